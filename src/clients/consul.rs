@@ -68,6 +68,12 @@ impl Agent {
         self.0.unresponsive() != Some(Respondent::Agent)
     }
 
+    /// Returns the error if Consul's leader has left a request undone, as it does while its disk
+    /// hangs. A missing permission is no such error.
+    pub(crate) fn leader_stall(&self) -> Option<String> {
+        self.0.stall()
+    }
+
     /// Returns all nodes that the agent knows, alive or not: `GET /v1/agent/members`.
     pub(crate) fn members(&self, log: &Log) -> anyhow::Result<Members> {
         let answer = self

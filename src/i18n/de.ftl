@@ -140,6 +140,8 @@ no-monitor-title = kein Ceph-Monitor antwortet
 no-manager-title = Ceph hat keinen aktiven Manager
 unseen-title = petanotify kann { $checks } nicht prüfen
 no-leader-title = Consul hat keinen Leader
+no-writes-title = Consul speichert keine Änderungen
+paths-cannot-move = iSCSI-Pfade können nicht wechseln
 lost-title = Consul erreicht { $nodes } nicht, die OSDs laufen
 iscsi-unserved-title = kein Knoten stellt { $disks } bereit
 iscsi-forgotten-title = PetaSAN hat { $disks } nicht wieder gestartet
@@ -190,6 +192,7 @@ again = { $what ->
     [manager] Ceph hat wieder einen aktiven Manager
     [checks] petanotify kann { $names } wieder prüfen
     [leader] Consul hat wieder einen Leader
+    [writes] Consul speichert wieder Änderungen
     [lost] Consul erreicht { $names } wieder
     [served] { $names } { $number ->
         [one] ist
@@ -497,6 +500,7 @@ step-manager = Einen Manager (ceph-mgr) starten, meist auf { $number ->
     [one] { $names }
    *[other] einem von { $names }
 }.
+step-consul-leader = Die Platte des Consul-Leaders prüfen. Hängt sie, Consul dort stoppen, damit ein anderer Server übernimmt. Das nennt den Leader: consul operator raft list-peers -stale
 step-consul-servers = Die Consul-Server auf { $nodes } starten. Bis dahin speichert Consul keine Änderung; Ceph hängt nicht davon ab.
 step-agent = Den Consul-Agenten auf { $nodes } neu starten. Nur der Agent antwortet nicht mehr; die Maschine läuft.
 step-start-disks = Diese Disks in der Weboberfläche von PetaSAN starten: { $disks }

@@ -138,6 +138,8 @@ no-monitor-title = no monitor of Ceph answers
 no-manager-title = Ceph has no active manager
 unseen-title = petanotify cannot check { $checks }
 no-leader-title = Consul has no leader
+no-writes-title = Consul accepts no writes
+paths-cannot-move = iSCSI paths cannot move
 lost-title = Consul has lost { $nodes }, whose OSDs are up
 iscsi-unserved-title = no node serves { $disks }
 iscsi-forgotten-title = PetaSAN did not restart { $disks }
@@ -187,6 +189,7 @@ again = { $what ->
     [manager] Ceph has an active manager again
     [checks] petanotify can check { $names } again
     [leader] Consul has a leader again
+    [writes] Consul accepts writes again
     [lost] Consul reaches { $names } again
     [served] { $names } { $number ->
         [one] is
@@ -494,6 +497,7 @@ step-manager = Start a manager (ceph-mgr), usually on { $number ->
     [one] { $names }
    *[other] one of { $names }
 }.
+step-consul-leader = Check the disk of Consul's leader. If it hangs, stop Consul there, so that another server leads. This names the leader: consul operator raft list-peers -stale
 step-consul-servers = Start the Consul servers on { $nodes }. Until then, Consul stores no change; Ceph does not depend on it.
 step-agent = Restart the Consul agent on { $nodes }. Only the agent has stopped answering; the machine runs.
 step-start-disks = Start these disks in PetaSAN's web interface: { $disks }

@@ -123,6 +123,8 @@ no-monitor-title = 没有 Ceph Monitor 响应
 no-manager-title = Ceph 没有活动的 Manager
 unseen-title = petanotify 无法检查：{ $checks }
 no-leader-title = Consul 没有 leader
+no-writes-title = Consul 无法写入
+paths-cannot-move = iSCSI 路径无法迁移
 lost-title = Consul 联系不到 { $nodes }，但其 OSD 在线
 iscsi-unserved-title = 没有节点提供 { $disks }
 iscsi-forgotten-title = PetaSAN 未重新启动 { $disks }
@@ -172,6 +174,7 @@ again = { $what ->
     [manager] Ceph 又有活动的 Manager
     [checks] petanotify 又可以检查：{ $names }
     [leader] Consul 又有 leader
+    [writes] Consul 已恢复写入
     [lost] Consul 又能联系到 { $names }
     [served] { $names } { $number ->
         [1] 已恢复服务
@@ -456,6 +459,7 @@ step-manager = 启动一个 Manager（ceph-mgr），通常在{ $number ->
     [1] { " " }{ $names } 上
    *[other] { " " }{ $names } 之一上
 }。
+step-consul-leader = 检查 Consul leader 的磁盘。如果磁盘卡住，请停止该节点上的 Consul，让其他服务器接任。此命令会显示 leader：consul operator raft list-peers -stale
 step-consul-servers = 启动 { $nodes } 上的 Consul 服务器。在此之前 Consul 无法保存更改；Ceph 不依赖于它。
 step-agent = 重启 { $nodes } 上的 Consul 代理。只是代理不再响应，机器仍在运行。
 step-start-disks = 在 PetaSAN 的 Web 界面启动这些磁盘：{ $disks }

@@ -198,7 +198,7 @@ pub(crate) fn is_included(entity: &Entity, entities: &[ProblemRef<'_>]) -> bool 
         Entity::Pool(_) => [Entity::NearlyFull, Entity::BackfillFull, Entity::Full]
             .map(is_there)
             .contains(&true),
-        Entity::ConsulAgent(_) => is_there(Entity::ConsulLeader),
+        Entity::ConsulAgent(_) | Entity::ConsulWrites => is_there(Entity::ConsulLeader),
         Entity::Health(code) => codes::worse_than(&code.0)
             .iter()
             .any(|worse| is_there(Entity::Health((*worse).into()))),

@@ -251,6 +251,13 @@ pub(super) fn cause_titles(catalog: &Catalog, cluster: &Cluster, cause: &Cause<'
                 .chain([title.clone()])
                 .collect()
         }
+        ProblemDetail::CheckFailed(_) if *cause.entity == Entity::ConsulWrites => {
+            let title = tr!(catalog, "no-writes-title");
+            let has_disks = !cluster.iscsi.running.is_empty();
+            let then = tr!(catalog, "paths-cannot-move");
+            let longer = has_disks.then(|| tr!(catalog, "clauses", first = title.as_str(), then));
+            longer.into_iter().chain([title]).collect()
+        }
         ProblemDetail::CheckFailed(why) => vec![failed_check_title(catalog, cause, why)],
         ProblemDetail::Lost(_) => {
             let nodes = phrases::list_first(catalog, cause.names(), 3);
@@ -471,6 +478,7 @@ pub(super) fn recovery_titles(
             (what, vec![if has_text { text } else { code.to_string() }])
         }
         (ProblemDetail::CheckFailed(_), Entity::ConsulLeader) => ("leader", vec![String::new()]),
+        (ProblemDetail::CheckFailed(_), Entity::ConsulWrites) => ("writes", vec![String::new()]),
         (ProblemDetail::CheckFailed(why), _) => {
             let what = match why.kind() {
                 CheckErrorKind::NoMonitor => "monitors",

@@ -69,6 +69,8 @@ pub enum Entity {
     /// One of petanotify's own checks cannot run.
     Check(CheckName),
     ConsulLeader,
+    /// Consul has a leader, but it carries out no writes, for example because its disk hangs.
+    ConsulWrites,
     /// Consul has lost the agent on this node, but OSDs on the node are up.
     ConsulAgent(Name),
     /// An iSCSI disk of PetaSAN should run, but clients cannot reach it. The name is the disk's id,
@@ -106,6 +108,7 @@ impl Entity {
             Entity::Crashes => (Category::Health, "crashes", ""),
             Entity::Check(check) => (Category::Other, "", check.as_str()),
             Entity::ConsulLeader => (Category::Other, "leader", ""),
+            Entity::ConsulWrites => (Category::Other, "writes to Consul", ""),
             Entity::ConsulAgent(node) => (Category::Other, "agent of ", &node.0),
             Entity::IscsiDisk(id) => (Category::Other, "iSCSI disk ", &id.0),
             Entity::IscsiPaths => (Category::Other, "iSCSI paths", ""),
@@ -161,6 +164,7 @@ impl Entity {
             Entity::BackfillFull,
             Entity::NearlyFull,
             Entity::ConsulLeader,
+            Entity::ConsulWrites,
             Entity::IscsiPaths,
             Entity::Fencing,
             Entity::Crashes,
@@ -295,7 +299,8 @@ mod tests {
             Entity::Gateways(_) => Entity::Crashes,
             Entity::Crashes => Entity::Check(CheckName::Osds),
             Entity::Check(_) => Entity::ConsulLeader,
-            Entity::ConsulLeader => Entity::ConsulAgent("node1".into()),
+            Entity::ConsulLeader => Entity::ConsulWrites,
+            Entity::ConsulWrites => Entity::ConsulAgent("node1".into()),
             Entity::ConsulAgent(_) => Entity::IscsiDisk("00001".into()),
             Entity::IscsiDisk(_) => Entity::IscsiPaths,
             Entity::IscsiPaths => Entity::Fencing,

@@ -50,6 +50,8 @@ pub struct Observations {
     /// not answer.
     pub jobs: Option<BTreeMap<String, FailedReplication>>,
     pub nodes: Option<Result<Membership, CheckError>>,
+    /// The error of a request that Consul's leader has not carried out in this pass.
+    pub consul_stall: Option<String>,
     /// PetaSAN's iSCSI disks. `None` if Consul was not asked or did not answer. `Err` if PetaSAN
     /// stores its disks in an unknown format.
     pub iscsi: Option<Result<facts::Iscsi, CheckError>>,
@@ -67,6 +69,22 @@ pub struct Observations {
     pub contacts: Option<BTreeMap<Name, String>>,
     /// Set if this machine started less than 10 minutes ago ([`STARTUP_GRACE`]).
     pub has_just_started: bool,
+}
+
+impl Observations {
+    /// Returns why checks could not run, each reason once.
+    pub(crate) fn errors(&self) -> BTreeSet<String> {
+        fn error<T>(answer: &Option<Result<T, CheckError>>) -> Option<String> {
+            Some(answer.as_ref()?.as_ref().err()?.clone().into())
+        }
+        let errors = [
+            error(&self.capacity),
+            error(&self.nodes),
+            error(&self.osds),
+            error(&self.health),
+        ];
+        errors.into_iter().flatten().collect()
+    }
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -171,7 +189,9 @@ impl Cluster {
         evaluation.run_check(CheckName::Capacity, observed.capacity, |it, usage| {
             it.evaluate_capacity(usage, space, health)
         });
-        evaluation.run_check(CheckName::Nodes, observed.nodes, Evaluation::evaluate_nodes);
+        evaluation.run_check(CheckName::Nodes, observed.nodes, |it, seen| {
+            it.evaluate_nodes(seen, observed.consul_stall)
+        });
         evaluation.run_check(CheckName::Osds, observed.osds, |it, seen| {
             it.evaluate_osds(seen, &observed.evidence)
         });

@@ -345,6 +345,7 @@ pub(super) mod stored {
                             | Entity::Quota(_)
                             | Entity::Gateways(_)
                             | Entity::Crashes
+                            | Entity::ConsulWrites
                     );
                 let kinds = problems.entry(entity.category()).or_default();
                 kinds[usize::from(is_new)].insert(entity.key(), problem);

@@ -68,6 +68,10 @@ pub(crate) fn evaluate(
         .for_each(|(to, _)| state.rename_legacy_webhook(to));
     let observed = Observations {
         contacts: unreachable_contacts(context, &state.contacts, &routing),
+        consul_stall: context
+            .agent
+            .get()
+            .and_then(|it| it.as_ref().ok()?.leader_stall()),
         ..seen.observed
     };
     state.resolve_working_contacts(context.now);

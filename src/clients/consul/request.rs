@@ -32,6 +32,14 @@ const FAST_REQUEST: Duration = Duration::from_millis(200);
 /// servers can elect a new leader.
 const RETRY_PAUSE: Duration = Duration::from_millis(300);
 
+/// What Consul answers if its leader cannot append to its log, in lower case.
+const RAFT_ERRORS: [&str; 4] = [
+    "timed out enqueuing",
+    "leadership lost",
+    "no space left",
+    "input/output error",
+];
+
 const NOT_CONSUL: &str = "is this a Consul agent? see consul.address";
 
 #[derive(Debug)]
@@ -68,6 +76,8 @@ struct ConnectionState {
     /// once, because a server would have to forward them.
     unresponsive: Option<(Respondent, ClientError)>,
     leaderless: bool,
+    /// The error of the last request that the leader did not carry out, although it was allowed.
+    stall: Option<String>,
 }
 
 impl Connection {
@@ -94,6 +104,7 @@ impl Connection {
                 time_left: settings.timeout,
                 unresponsive: None,
                 leaderless: false,
+                stall: None,
             }),
         }
     }
@@ -104,6 +115,10 @@ impl Connection {
 
     pub(super) fn is_leaderless(&self) -> bool {
         self.state().leaderless
+    }
+
+    pub(super) fn stall(&self) -> Option<String> {
+        self.state().stall.clone()
     }
 
     /// Returns who did not answer an earlier request, or `None` if all requests were answered.
@@ -186,6 +201,12 @@ impl Connection {
     /// Returns an error if `answer` only says that the agent could not forward the request to a
     /// server. Otherwise returns `answer`.
     fn record_answer(&self, of: Respondent, answer: Answer) -> Result<Answer, ClientError> {
+        if of == Respondent::Leader
+            && answer.status().is_server_error()
+            && answer.contains_any(&RAFT_ERRORS)
+        {
+            self.state().stall = Some(answer.refusal_error("").message);
+        }
         if of == Respondent::Agent || !answer.is_agent_disconnected() {
             return Ok(answer);
         }
@@ -240,6 +261,9 @@ impl Connection {
                 // agent is the problem.
                 let is_slow = failure.fault == HttpErrorKind::TimedOut;
                 let silent = if is_slow { of } else { Respondent::Agent };
+                if silent == Respondent::Leader {
+                    self.state().stall = Some(error.message.clone());
+                }
                 Err(self.record_failure(silent, error))
             }
         }

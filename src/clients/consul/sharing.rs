@@ -73,6 +73,13 @@ impl Agent {
         Ok(completion["Results"][0]["KV"]["ModifyIndex"].as_u64())
     }
 
+    /// Tests whether Consul would store a value under `key`, and changes nothing: Consul checks the
+    /// token and its log before it finds that no key has this index.
+    pub(crate) fn test_write(&self, key: &str, log: &Log) -> anyhow::Result<()> {
+        const UNUSED_INDEX: u64 = (1 << 53) - 1;
+        self.compare_and_set(key, b"", UNUSED_INDEX, log).map(drop)
+    }
+
     /// Returns the name of the node that holds a lock, if any: `GET /v1/kv/KEY`, then
     /// `GET /v1/session/info/ID`.
     pub(crate) fn lock_holder(&self, lock: &str, log: &Log) -> anyhow::Result<Option<String>> {

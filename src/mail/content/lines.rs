@@ -179,6 +179,11 @@ impl LineWriter<'_> {
                 Some(crash) => describe_past_disk_error(catalog, crash, self.now, self.zone),
                 None => vec![self.describe_finding(cause.entity, finding, since)],
             },
+            ProblemDetail::CheckFailed(why) if *cause.entity == Entity::ConsulWrites => {
+                let titles = cause_titles(catalog, self.cluster, cause).into_iter();
+                let error = one_line(why.reason());
+                titles.take(1).map(with_since).chain([error]).collect()
+            }
             ProblemDetail::CheckFailed(why) if *cause.entity != Entity::ConsulLeader => {
                 let checks = phrases::list_checks(catalog, &cause.entities);
                 let why = match why.kind() {

@@ -190,6 +190,9 @@ impl ContentBuilder<'_> {
                 let may_be_retired = matches!(cause.entity, Entity::Gateways(_));
                 steps.extend(may_be_retired.then(|| tr!(catalog, "step-retire-gateways")));
             }
+            ProblemDetail::CheckFailed(_) if *cause.entity == Entity::ConsulWrites => {
+                steps.push(tr!(catalog, "step-consul-leader"));
+            }
             ProblemDetail::CheckFailed(why) if *cause.entity != Entity::ConsulLeader => {
                 let (number, names) = self.count_and_list(&cluster.topology.monitors);
                 steps.push(match why.kind() {

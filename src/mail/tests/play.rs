@@ -505,6 +505,7 @@ impl Play {
             space: Some(&self.space),
         };
         Observations {
+            consul_stall: None,
             inquiry: Inquiry::plan(answers, &self.checks, &self.state.cluster, self.now),
             evidence: self.evidence(),
             smart: None,

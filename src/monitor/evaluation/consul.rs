@@ -11,7 +11,12 @@ impl Evaluation<'_> {
     pub(super) fn evaluate_nodes(
         &mut self,
         membership: Membership,
+        stall: Option<String>,
     ) -> Result<CheckResult, CheckError> {
+        if let Some(error) = stall.filter(|_| membership.leaderless.is_none()) {
+            let detail = ProblemDetail::CheckFailed(error.into());
+            self.other_problems.insert(Entity::ConsulWrites, detail);
+        }
         self.update_consul_leader(membership.leaderless);
         let prefix = self.rules.nodes_prefix;
         let before = self.before.get(&CheckName::Nodes);
@@ -129,6 +134,7 @@ impl Evaluation<'_> {
         let checks: BTreeSet<CheckName> = self.cluster.checks.keys().copied().collect();
         let nodes_up = self.cluster.topology.nodes_up.clone();
         let stopped = self.stopped_disks();
+        let is_leaderless = self.cluster.leaderless.is_some();
         let is_anybody_reachable = contacts.is_some();
         for (name, why) in contacts.into_iter().flatten() {
             let detail = ProblemDetail::Health(Finding::error(why, Effect::Contact));
@@ -139,6 +145,8 @@ impl Evaluation<'_> {
             is_unobserved: &|entity| match entity {
                 Entity::IscsiDisk(_) | Entity::IscsiPaths | Entity::Fencing => !sees_iscsi,
                 Entity::Check(_) => false,
+                // Without a leader, Consul accepts no writes either.
+                Entity::ConsulWrites => !sees_consul || is_leaderless,
                 Entity::Contact(_) => !is_anybody_reachable,
                 _ => !sees_consul,
             },

@@ -1,6 +1,6 @@
 use anyhow::anyhow;
 
-use super::diagnostic::{Diagnostic, Subject, split_advice};
+use super::diagnostic::{Diagnostic, Subject, Verdict, split_advice};
 use super::hosts;
 use crate::clients::consul::{self, Agent, minimal_acl_policy};
 use crate::config::petasan;
@@ -14,6 +14,8 @@ use crate::text::{count, machine_name, shell_quote};
 
 const AGENT: Subject = Subject("consul", "agent");
 
+const WRITES: Subject = Subject("consul", "writes");
+
 const LOG: &str = "Look at what the agent logs while it runs:\n  consul monitor";
 
 const SERVERS: &str = "See which servers there are, and start those that are missing:\n  \
@@ -22,6 +24,28 @@ const SERVERS: &str = "See which servers there are, and start those that are mis
 const ENTRIES: &str = "Look at it:\n  consul kv get KEY";
 
 pub(super) fn diagnose(context: &Context, log: &Log) -> Vec<Diagnostic> {
+    let mut found = diagnose_nodes(context, log);
+    // A failure above has the same cause, and its advice includes the right to write.
+    if context.settings.shares_state() && found.iter().all(|it| it.outcome != Verdict::Failed) {
+        found.extend(diagnose_writes(context, log));
+    }
+    found
+}
+
+fn diagnose_writes(context: &Context, log: &Log) -> Option<Diagnostic> {
+    let written = context
+        .consul()
+        .and_then(|it| it.test_write(STATE_KEY, log));
+    let error = with_policy_advice(from_anyhow(&written.err()?), context);
+    let found = format!(
+        "the nodes cannot share their state, so mails may arrive twice: {}",
+        error.message
+    );
+    let advice = error.advice.filter(|_| error.is_forbidden);
+    Some(WRITES.warning(found, advice.as_deref().unwrap_or(LOG)))
+}
+
+fn diagnose_nodes(context: &Context, log: &Log) -> Vec<Diagnostic> {
     // Without the check of nodes, there is nothing to test here. Consul also contains PetaSAN's
     // mail settings, but `mail.rs` tests whether petanotify can read them.
     if context.settings.checks.nodes.is_none() {
