@@ -8,13 +8,12 @@ pub use crate::clients::ceph::librados::run_if_helper;
 use crate::commands::nagios;
 use crate::config::environment::Environment;
 use crate::logging::{Log, Priority};
+use crate::pass::rejoin::rejoin;
 use crate::report::verdict::Verdict;
 use crate::runtime::as_service::{self, Output, Privileges, Runner, Service};
-use crate::runtime::context::Context;
-use crate::runtime::context::wall_clock;
+use crate::runtime::context::{Context, store_for, wall_clock};
 use crate::runtime::exit::{CommandError, Completion, MISCONFIGURED};
 use crate::runtime::locked_state;
-use crate::state::file::StateStore;
 use crate::state::identity::state_file_beside;
 use crate::terminal::Style;
 use crate::{clients, commands, config};
@@ -253,8 +252,7 @@ fn create_context(cli: &Cli, environment: Environment, log: &Log) -> Result<Cont
         .state
         .clone()
         .unwrap_or_else(|| settings.state_file.clone());
-    let second_place = config::locate::fallback_state_file(&environment, &state_file);
-    let store = StateStore::new(state_file, second_place);
+    let store = store_for(&environment, state_file);
     let catalog = commands::wording::load_catalog(&settings.mail, log);
     let style = Style::for_stdout(cli.global.color, &environment);
     let mut context = Context {
@@ -263,7 +261,13 @@ fn create_context(cli: &Cli, environment: Environment, log: &Log) -> Result<Cont
         ..Context::new(settings, environment, store, catalog, style, log.clone())
     };
     let own_state = state_file_beside(context.store.file(), &context.config_file());
-    if own_state.exists() {
+    let has_rejoined = |regular: &mut Context| {
+        matches!(cli.command, Some(Command::Check(options)) if !options.dry_run) && {
+            regular.disable_consul_if_absent();
+            rejoin(regular, &store_for(&regular.environment, own_state.clone()))
+        }
+    };
+    if own_state.exists() && !has_rejoined(&mut context) {
         if matches!(cli.command, Some(Command::Config(Config::Check(_)))) {
             let reason = describe_other_state(&context, &own_state);
             context.settings.warnings.push(format!(

@@ -87,7 +87,7 @@ impl History {
         self.tally.forget_before(self.report.period_start(now));
         (self.revision, self.observed) = (cluster.revision, Some(now));
         self.since.get_or_insert(now);
-        self.forget_old(now);
+        self.take_expired(now);
         if was_any_open || self.entries.iter().any(Entry::is_open) {
             self.shrink();
         }
@@ -215,7 +215,7 @@ impl History {
         }
         self.entries.sort_by_key(|it| it.key);
         if let Some(now) = self.observed {
-            self.forget_old(now);
+            self.take_expired(now);
         }
         self.shrink();
     }
@@ -224,9 +224,16 @@ impl History {
         self.entries.iter_mut().filter(|it| it.is_open())
     }
 
-    fn forget_old(&mut self, now: Timestamp) {
-        let is_kept = |it: &Entry| it.ended.is_none_or(|ended| age(ended, now) <= RETENTION);
-        self.entries.retain(is_kept);
+    /// Removes the entries that ended more than [`RETENTION`] ago, and returns them.
+    pub(crate) fn take_expired(&mut self, now: Timestamp) -> Vec<Entry> {
+        let is_old = |it: &mut Entry| it.ended.is_some_and(|ended| age(ended, now) > RETENTION);
+        self.entries.extract_if(.., is_old).collect()
+    }
+
+    /// Puts back what [`History::take_expired`] has removed.
+    pub(crate) fn restore(&mut self, mut entries: Vec<Entry>) {
+        entries.retain(|entry| !self.entries.iter().any(|it| it.is_same(entry)));
+        self.entries.splice(..0, entries);
     }
 
     /// Makes the entries fit into [`MAX_BYTES`]. The oldest first lose their timelines, and only

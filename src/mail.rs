@@ -57,6 +57,7 @@ use crate::notify::check_events::CheckEvent;
 use crate::notify::decide::is_harm_unreported;
 use crate::notify::diff::{ProblemDiff, ProblemRef};
 use crate::notify::log::{LastNotified, NotificationLog, recipient_key};
+use crate::notify::open_alerts::page_keys;
 use crate::notify::queue::{MailKind, QueuedMail};
 use crate::text::{fnv1a, format_clock_time, format_time, sanitize_name};
 use crate::tr;
@@ -206,10 +207,10 @@ impl<'a> Notification<'a> {
             .unwrap_or(&self.incident.id);
         if self.queued.kind != MailKind::Cleared {
             let next = self.last_notified.number.saturating_add(1);
-            return vec![format!("{incident}/{next}")];
+            return page_keys(incident, next..=next).collect();
         }
-        let pages = (1..=self.last_notified.number).map(|number| format!("{incident}/{number}"));
-        let inherited = self.last_notified.open_alerts.inherited_pages();
+        let pages = page_keys(incident, 1..=self.last_notified.number);
+        let inherited = self.last_notified.open_alerts.inherited_page_keys();
         pages.chain(inherited).collect()
     }
 

@@ -16,6 +16,7 @@ pub(crate) mod import;
 pub(crate) mod log_lines;
 pub(crate) mod observe;
 pub(crate) mod probe;
+pub(crate) mod rejoin;
 pub(crate) mod routing;
 pub(crate) mod self_monitoring;
 mod settle;

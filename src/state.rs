@@ -9,7 +9,7 @@ pub mod identity;
 mod migration;
 pub mod replica;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt;
 
 use jiff::Timestamp;
@@ -19,6 +19,7 @@ use serde::{Deserialize, Serialize};
 use self::admin_changes::AdminChange;
 use self::certificates::CertificateHistory;
 pub use self::clock::Clock;
+use self::clock::ClockGap;
 use self::identity::Identity;
 use self::replica::{Leader, Replica};
 use crate::config::Destination;
@@ -62,6 +63,11 @@ pub struct State {
     pub identity: Identity,
     pub last_pass: Option<LastPass>,
     pub clock: Option<Clock>,
+    #[serde(
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "deserialize_or_default"
+    )]
+    pub clock_gap: Option<ClockGap>,
     pub queue: Queue,
     /// What each recipient knows from earlier mails. The state file contains this in another form,
     /// see [`StoredLog`].
@@ -75,6 +81,9 @@ pub struct State {
     /// last planned the mails. The mails must then be planned again.
     #[serde(skip)]
     pub is_changed: bool,
+    /// Set while another node leads. This node then plans only the all-clears to these recipients.
+    #[serde(skip)]
+    pub only_all_clears: Option<BTreeSet<(String, Topic)>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub leader: Option<Leader>,
     /// All nodes that have ever shared the state. Each node writes the current time here every
@@ -161,6 +170,12 @@ impl State {
         let log = &mut self.notified;
         let queue = &mut self.queue;
         let plan = Planner { log, queue }.plan(&mut self.cluster, rules, now);
+        if let Some(owed) = &self.only_all_clears {
+            self.queue.0.retain(|mail| {
+                let to = mail.address().map(recipient_key).unwrap_or_default();
+                mail.kind == MailKind::Cleared && owed.contains(&(to, mail.topic()))
+            });
+        }
         self.record_planned_fates(&before, now);
         plan
     }
@@ -474,6 +489,44 @@ mod tests {
             let ahead = silence.until.as_second() - now.0;
             assert_eq!(ahead, 60 * MINUTE - age, "{what}");
             assert_eq!(state.clock, Some(clock(now.0, now.1)), "{what}");
+        }
+    }
+
+    #[test]
+    fn uptime_of_another_machine_ages_nothing() {
+        for (shown, age) in [(5 * MINUTE, 15 * MINUTE), (-MINUTE, 10 * MINUTE)] {
+            let mut state = ten_minutes_old(Some(clock(TODAY, 500)), TODAY);
+            state.correct_clock_jump(clock(TODAY + shown, 100 * DAY));
+            let silence = &state.cluster.silences[0];
+            assert_eq!(TODAY + shown - silence.since.as_second(), age);
+        }
+    }
+
+    #[test]
+    fn one_boot_with_a_wrong_clock_loses_nothing() {
+        let year = 365 * DAY;
+        let entry =
+            serde_json::json!({"entries": [{"began": at(TODAY - DAY), "ended": at(TODAY - DAY)}]});
+        for error in [2 * 60 * MINUTE, year, -year, -TODAY] {
+            // The clock is corrected in the same boot, or by the next one.
+            for uptime in [150, 20] {
+                let mut state = ten_minutes_old(Some(clock(TODAY, 500)), TODAY);
+                state.history = serde_json::from_value(entry.clone()).unwrap();
+                let before = state.clone();
+                for (wall, up) in [(TODAY + error, 30), (TODAY + error + MINUTE, 90)] {
+                    state.correct_clock_jump(clock(wall, up));
+                    let silences = &mut state.cluster.silences;
+                    silences.retain(|it| !it.has_expired(at(wall)));
+                    state.history.take_expired(at(wall));
+                    state = parse(&serialize(&state).unwrap()).unwrap();
+                }
+                state.correct_clock_jump(clock(TODAY + 2 * MINUTE, uptime));
+                let what = format!("{error} s, uptime {uptime} s");
+                assert_eq!(state.cluster, before.cluster, "{what}");
+                assert_eq!(state.history, before.history, "{what}");
+                assert_eq!(state.queue, before.queue, "{what}");
+                assert_eq!(state.clock_gap, None, "{what}");
+            }
         }
     }
 

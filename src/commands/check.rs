@@ -17,10 +17,10 @@ use crate::monitor::cluster::CheckState;
 use crate::notify::plan::recipient_name;
 use crate::pass::deliver::{DeliveryCounts, deliver};
 use crate::pass::evaluate::{Alert, PassEvaluation, catch_up_history, evaluate};
-use crate::pass::identify::{identify, identify_as_follower};
+use crate::pass::identify::{describe_doubt, identify, identify_as_follower};
 use crate::pass::import::CacheUse;
 use crate::pass::log_lines::{log_findings, log_former_recipients, log_undelivered, mail_subject};
-use crate::pass::observe::{Mode, PendingAnswers, ask_ceph, observe};
+use crate::pass::observe::{Mode, Observation, PendingAnswers, ask_ceph, observe};
 use crate::pass::probe::probe_channels;
 use crate::pass::time_budget::{MIN_MAIL_TIME, PASS_TIME, mail_time_budget};
 use crate::pass::{self_monitoring, weekly_report};
@@ -28,6 +28,7 @@ use crate::report::waits;
 use crate::runtime::context::{Context, print, print_json};
 use crate::runtime::exit::{CommandError, Completion};
 use crate::runtime::locked_state::{self, LockedState};
+use crate::state::identity::Doubt;
 use crate::state::{LastPass, State};
 use crate::terminal::stdout_is_terminal;
 use crate::text::count;
@@ -56,11 +57,16 @@ pub(super) enum PassOutput {
 
 pub(super) fn run_pass(context: &Context, output: PassOutput) -> Result<Completion, CommandError> {
     let begin = Instant::now();
+    // Only the node that checks the cluster for all nodes sends the heartbeat.
     let ended = match load_and_elect(context) {
-        Ok((locked, Some(ceph))) => run_as_leader(context, locked, ceph, output, begin),
-        // Another node sends the mails and the heartbeat for all nodes, so return without sending a
-        // heartbeat.
-        Ok((locked, None)) => return run_as_follower(context, locked, output),
+        Ok((mut locked, Some(ceph))) => {
+            let seen = observe(context, ceph, &locked.state.cluster, Mode::Real, begin);
+            if let Some(doubt) = identify(context, &mut locked.state, seen.fsid.as_deref())? {
+                return ignore_answers(context, locked, &seen, &doubt, output);
+            }
+            run_as_leader(context, locked, seen, output, begin)
+        }
+        Ok((locked, None)) => return run_as_follower(context, locked, output, begin),
         Err(error) => Err(error),
     };
     let are_all_ways_open = ended.as_ref().is_ok_and(|end| end.are_all_channels_up);
@@ -111,12 +117,10 @@ fn load_and_elect(
 fn run_as_leader(
     context: &Context,
     mut locked: LockedState<'_>,
-    ceph: PendingAnswers,
+    seen: Observation,
     output: PassOutput,
     begin: Instant,
 ) -> Result<PassEnd, CommandError> {
-    let seen = observe(context, ceph, &locked.state.cluster, Mode::Real, begin);
-    identify(context, &mut locked.state, seen.fsid.as_deref())?;
     let evaluation = evaluate(context, &mut locked.state, seen, CacheUse::Write);
     log_evaluation(context, &locked.state, &evaluation);
     let sent = send_due_mails(context, &mut locked, &evaluation, begin);
@@ -264,23 +268,75 @@ fn have_all_checks_run(state: &State) -> bool {
         && !state.replica.is_leader_overdue()
 }
 
-/// Ends the run early, because another node sends the mails for all nodes. Only saves the state and
-/// writes the metrics of this node.
+/// Ends a pass whose answers may be about another cluster.
+fn ignore_answers(
+    context: &Context,
+    locked: LockedState<'_>,
+    seen: &Observation,
+    doubt: &Doubt,
+    output: PassOutput,
+) -> Result<Completion, CommandError> {
+    let errors = seen.observed.errors();
+    errors.iter().for_each(|error| context.log.error(error));
+    let message = describe_doubt(context, &locked.state, doubt);
+    context.log.warning(message);
+    end_without_check(context, locked, "nothing is mailed", output)?;
+    Ok(Completion::complete_if(errors.is_empty()))
+}
+
+/// Runs the pass on a node that leaves the mails to another.
 fn run_as_follower(
     context: &Context,
     mut locked: LockedState<'_>,
     output: PassOutput,
+    begin: Instant,
 ) -> Result<Completion, CommandError> {
     identify_as_follower(context, &mut locked.state)?;
     catch_up_history(context, &mut locked.state);
+    if !replica::unshared_alerts(&locked.state).is_empty() {
+        send_own_all_clears(context, &mut locked, begin)?;
+    }
+    let message = "another node sends the mail; what this one knows: petanotify status";
+    context.log.info(message);
+    end_without_check(context, locked, message, output)
+}
+
+/// Checks the cluster only to end the alerts that this node sent while it led. The new leader does
+/// not know of them until the nodes can share the state again.
+fn send_own_all_clears(
+    context: &Context,
+    locked: &mut LockedState<'_>,
+    begin: Instant,
+) -> Result<(), CommandError> {
+    let state = &mut locked.state;
+    let seen = observe(
+        context,
+        ask_ceph(context),
+        &state.cluster,
+        Mode::DryRun,
+        begin,
+    );
+    if identify(context, state, seen.fsid.as_deref())?.is_some() {
+        return Ok(());
+    }
+    state.only_all_clears = Some(replica::unshared_alerts(state));
+    let evaluation = evaluate(context, state, seen, CacheUse::Read);
+    send_due_mails(context, locked, &evaluation, begin).map(drop)
+}
+
+/// Saves the state, and writes the metrics and the verdict from the last check.
+fn end_without_check(
+    context: &Context,
+    mut locked: LockedState<'_>,
+    message: &str,
+    output: PassOutput,
+) -> Result<Completion, CommandError> {
     locked.save()?;
     let state = &locked.state;
     self_monitoring::write_verdict(context, state);
     if let Some(last_pass) = &state.last_pass {
         self_monitoring::write_metrics(context, state, last_pass, &DeliveryCounts::default());
     }
-    let message = "another node sends the mail; what this one knows: petanotify status";
-    context.log.info(message);
     if output == PassOutput::Json {
         print_json(&to_json(context, state, 0, &DeliveryCounts::default(), &[]))?;
     } else if output == PassOutput::Summary {
@@ -301,7 +357,13 @@ fn dry_run(context: &Context, format: cli::OutputFormat) -> Result<Completion, C
         Mode::DryRun,
         begin,
     );
-    identify(context, &mut state, seen.fsid.as_deref())?;
+    if identify(context, &mut state, seen.fsid.as_deref())?.is_some() {
+        context.log.warning(format_args!(
+            "{} may be the state of another cluster, so this is what would be mailed if nobody had been notified yet",
+            context.store.file().display()
+        ));
+        state = State::default();
+    }
     let evaluation = evaluate(context, &mut state, seen, CacheUse::Read);
     log_findings(context, &state);
     evaluation.routing.log_gaps(context);

@@ -34,6 +34,7 @@ pub(crate) fn status(context: &Context, format: OutputFormat) -> Result<Completi
         file: context.store.file().to_owned(),
         is_timer_off: is_late && is_timer_off(&context.log),
         is_calm: !context.settings.notify.flapping,
+        unshared: context.reason_for_not_sharing(&state),
     };
     let plan = Routing::from_cache(context).plan_mails(context, &mut state.clone());
     let waits = waits::describe_waits(&plan.waits, context.now, &context.zone);
@@ -86,6 +87,8 @@ fn to_json(context: &Context, state: &State) -> Value {
         // The node that sends the mails for all nodes, or null if the nodes do not share their
         // state.
         "speaks": state.leader.as_ref().map(|leader| &leader.node),
+        // Why this node does not share the state although it should, or null.
+        "unshared": context.reason_for_not_sharing(state),
         "checks": checks.collect::<Value>(),
         "capacity": storage,
         "growth": growth.map(|growth| json!({"bytes_per_day": growth.bytes_per_day})),

@@ -127,7 +127,7 @@ pub(crate) fn fallback_state_file(environment: &Environment, state_file: &Path) 
 
 /// Returns the path of the state file, and where this path was set. `from_file` is the setting
 /// `state.file`. Ignores `--state`, which the caller handles.
-pub(super) fn state_file(
+pub(crate) fn state_file(
     environment: &Environment,
     from_file: Option<(PathBuf, Origin)>,
 ) -> (PathBuf, Origin) {

@@ -22,7 +22,7 @@ const CEPH_ADMIN: &str = "client.admin";
 const CEPH_CONF: &str = "/etc/ceph/ceph.conf";
 
 /// The variable that contains the folder with the credentials of this process (systemd.exec(5)).
-const CREDENTIALS: &str = "CREDENTIALS_DIRECTORY";
+pub(crate) const CREDENTIALS: &str = "CREDENTIALS_DIRECTORY";
 
 /// The folders with the files that systemd copies as credentials for the service. A command that
 /// root runs gets no copies, so it reads the files in these folders.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 
 use crate::monitor::incident::TopicState;
+use crate::monitor::silence::add_silence;
 use crate::notify::log::{LastNotified, NotificationLog, recipient_key};
 use crate::notify::queue::QueuedMail;
 use crate::state::State;
@@ -46,7 +47,23 @@ pub(crate) fn merge(own: &mut State, theirs: State) {
         adopt(own, theirs);
         apply_remote_changes(own, &ours.changes, ours.members);
     } else {
-        merge_diverged(own, ours, theirs);
+        merge_diverged(own, ours, theirs, same);
+    }
+}
+
+/// Merges a state of the same cluster that was kept in another file, and never shared.
+pub(crate) fn merge_unshared(own: &mut State, mut other: State) {
+    // Silences are replayed from the records of the last day only, and the states may have been
+    // apart for weeks.
+    let silences = std::mem::take(&mut own.cluster.silences);
+    let of_other = std::mem::replace(&mut other.cluster.silences, silences.clone());
+    own.cluster.silences = silences;
+    own.history.join(other.history.clone());
+    other.leader.clone_from(&own.leader);
+    other.identity = own.identity.clone();
+    merge_diverged(own, shared_part(own), other, 0);
+    for silence in of_other {
+        add_silence(&mut own.cluster.silences, silence);
     }
 }
 
@@ -65,8 +82,9 @@ fn apply_remote_changes(
 }
 
 /// Merges two copies that have both changed. The current problems come from the copy with the later
-/// check. What a recipient knows comes from the copy with the later mail to them.
-fn merge_diverged(own: &mut State, ours: State, theirs: State) {
+/// check. What a recipient knows comes from the copy with the later mail to them. Both copies were
+/// equal at revision `same`.
+fn merge_diverged(own: &mut State, ours: State, theirs: State, same: u64) {
     let leader = theirs.leader.clone();
     let (mut later, mut earlier) = if ours.cluster.last_evaluated > theirs.cluster.last_evaluated {
         (ours, theirs)
@@ -82,21 +100,17 @@ fn merge_diverged(own: &mut State, ours: State, theirs: State) {
     apply_remote_changes(&mut later, &earlier.changes, earlier.members);
     for (topic, topic_state) in earlier.cluster.topics {
         for (to, known) in earlier.notified.by_topic(topic) {
-            let last = later
-                .notified
-                .get(to, topic)
-                .and_then(LastNotified::last_activity);
-            if known.last_activity() > last {
-                later.notified.set(to, topic, known.clone());
-            }
+            let other = later.notified.get(to, topic).cloned().unwrap_or_default();
+            let joined = merge_last_notified(other, known.clone(), same);
+            later.notified.set(to, topic, joined);
         }
         // If the incident has ended in one of the copies, forget what recipients knew about it
-        // before its end.
+        // before its end. But that end has closed no alert whose id it did not know.
         let kept = later.cluster.topic(topic);
         let ended = kept.and_then(|it| it.ended).max(topic_state.ended);
-        later
-            .notified
-            .retain(|_, of, known| of != topic || known.last_activity() > ended);
+        later.notified.retain(|_, of, known| {
+            of != topic || known.last_activity() > ended || known.has_unshared_alerts(same)
+        });
         let last = later.cluster.revision;
         let joined = later.cluster.topics.entry(topic).or_default();
         merge_topic(joined, topic_state, last);
@@ -106,6 +120,24 @@ fn merge_diverged(own: &mut State, ours: State, theirs: State) {
     }
     own.is_changed |= later.is_changed;
     adopt(own, later);
+}
+
+/// Returns what a recipient knows from the later mail. A person reads that mail as the current
+/// state, but a webhook keeps the alerts of both open.
+fn merge_last_notified(one: LastNotified, other: LastNotified, same: u64) -> LastNotified {
+    let (mut later, earlier) = if other.last_activity() > one.last_activity() {
+        (other, one)
+    } else {
+        (one, other)
+    };
+    if !earlier.has_unshared_alerts(same) || later.revision == earlier.revision {
+        later
+    } else if later.has_open_alert() {
+        later.inherit_alerts(&earlier);
+        later
+    } else {
+        earlier
+    }
 }
 
 /// Removes the mark `unconfirmed` from each mail that only `other` records as delivered. Otherwise,

@@ -9,7 +9,7 @@ use super::election::{ConsulAccess, MEMBER_REFRESH, NodeView, Role, hears_others
 use super::merge::{adopt, merge, shared_part};
 use super::release_0_1::LegacyKeys;
 use crate::facts::kv::KvEntry;
-use crate::monitor::age;
+use crate::monitor::{Topic, age};
 use crate::state::State;
 use crate::state::replica::{Leader, Replica};
 
@@ -114,6 +114,23 @@ pub(crate) fn merge_if_newer(state: &mut State, found: Option<(State, u64)>) {
 pub(crate) fn was_leader(state: &State) -> bool {
     let leader = state.leader.as_ref();
     state.replica.unshared_runs == 0 && leader.is_some_and(|leader| leader.node == state.replica.me)
+}
+
+/// Returns the recipients to whom this node has reported a problem that the other nodes cannot
+/// learn of, each with the topic.
+pub(crate) fn unshared_alerts(state: &State) -> BTreeSet<(String, Topic)> {
+    let replica = &state.replica;
+    // In the first pass without a quorum, no node leads yet.
+    if !replica.is_ahead || replica.unshared_runs <= 1 {
+        return BTreeSet::new();
+    }
+    let of_topic = |topic| {
+        let notified = state.notified.by_topic(topic);
+        notified
+            .filter(|(_, known)| known.has_open_alert() && known.revision > replica.revision)
+            .map(move |(to, _)| (to.to_owned(), topic))
+    };
+    Topic::ALL.into_iter().flat_map(of_topic).collect()
 }
 
 /// Starts a run: reads the shared state, and decides which node sends the mail.

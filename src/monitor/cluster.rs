@@ -537,7 +537,8 @@ impl Cluster {
     }
 
     /// Forgets what is known of Ceph, because a new cluster has taken its place. Its problems count
-    /// as removed, so that recipients learn of their end, and no mail calls them solved.
+    /// as removed, so that recipients learn of their end, and no mail calls them solved. Its
+    /// silences end, because they would hide other OSDs with the same numbers.
     pub(crate) fn forget_ceph(&mut self, now: Timestamp) {
         let revision = self.next_revision(now);
         let mut old = std::mem::take(self);
@@ -559,7 +560,6 @@ impl Cluster {
             },
             leaderless: old.leaderless,
             iscsi: old.iscsi,
-            silences: old.silences,
             ..Cluster::default()
         };
     }

@@ -254,6 +254,19 @@ pub fn next_id(silences: &[Silence]) -> u32 {
     highest.unwrap_or(0).saturating_add(1)
 }
 
+/// Adds a silence from another copy of the state, unless it is there already. Returns it if it was
+/// added. Its id changes if another silence has the same one.
+pub(crate) fn add_silence(silences: &mut Vec<Silence>, mut silence: Silence) -> Option<&Silence> {
+    if silences.iter().any(|other| other.key == silence.key) {
+        return None;
+    }
+    if silences.iter().any(|other| other.id == silence.id) {
+        silence.id = next_id(silences);
+    }
+    silences.push(silence);
+    silences.last()
+}
+
 /// Parses the end of a silence.
 ///
 /// Accepts `14:00` (the next time that the clock shows this), `2026-11-24 14:00`, and times with an

@@ -53,6 +53,7 @@ impl OpenAlerts {
         OpenAlerts {
             checks,
             paged_by_severity,
+            ..OpenAlerts::default()
         }
     }
 
@@ -84,12 +85,19 @@ impl OpenAlerts {
             let other = other.filter(|other| *other != recorded);
             [recorded].into_iter().chain(other)
         };
+        let inherited = self.inherited_checks.iter().map(|(check, id)| CheckEvent {
+            check: *check,
+            incident: id.clone(),
+            kind: MailKind::Cleared,
+        });
         if mail.kind == MailKind::Cleared {
             let mut checks: Vec<Category> = self.checks.keys().copied().collect();
             if checks.is_empty() {
                 checks.push(mail.category);
             }
-            return checks.into_iter().flat_map(clear).collect();
+            return inherited
+                .chain(checks.into_iter().flat_map(clear))
+                .collect();
         }
         let mut checks = diff.checks_with_new_causes();
         if checks.is_empty() {
@@ -126,6 +134,13 @@ impl OpenAlerts {
     pub(crate) fn after_events(&self, events: Vec<CheckEvent>) -> Self {
         let mut open = self.clone();
         for event in events {
+            if open
+                .inherited_checks
+                .remove(&(event.check, event.incident.clone()))
+                && event.kind == MailKind::Cleared
+            {
+                continue;
+            }
             match event.kind {
                 MailKind::Cleared => open.checks.remove(&event.check),
                 _ => open.checks.insert(event.check, event.incident),
@@ -133,6 +148,7 @@ impl OpenAlerts {
         }
         if open.checks.is_empty() {
             open.paged_by_severity.clear();
+            open.inherited_pages.clear();
         }
         open
     }

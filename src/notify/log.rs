@@ -208,6 +208,25 @@ impl LastNotified {
         self.thread.as_deref()?.strip_prefix('<')?.split('.').next()
     }
 
+    /// Returns whether this is a webhook that has been left with alerts after `revision`. Only the
+    /// node that sent them knows their ids until it shares its state.
+    pub(crate) fn has_unshared_alerts(&self, revision: u64) -> bool {
+        self.has_open_alert() && self.revision > revision && !is_default(&self.open_alerts)
+    }
+
+    /// Takes over the alerts that another node has opened for the same webhook, so that the
+    /// all-clear closes them too.
+    pub(crate) fn inherit_alerts(&mut self, other: &LastNotified) {
+        self.open_alerts.inherit(other.open_alerts.clone());
+        match other.thread_incident() {
+            Some(id) if Some(id) != self.thread_incident() => {
+                let pages = &mut self.open_alerts.inherited_pages;
+                pages.insert(id.to_owned(), other.number);
+            }
+            _ => self.number = self.number.max(other.number),
+        }
+    }
+
     /// Returns whether the recipient knows exactly what this mail reported.
     pub(crate) fn is_result_of(&self, sent: &SentMail) -> bool {
         self.revision == sent.revision

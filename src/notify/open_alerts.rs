@@ -4,6 +4,7 @@
 //! alert for each check, as `status --json` lists them, from `raised` to `cleared`.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 
@@ -20,18 +21,47 @@ pub struct OpenAlerts {
     /// with its severity.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) paged_by_severity: BTreeSet<String>,
+    /// Alerts that another node has raised under other ids, while the nodes could not share the
+    /// state.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(super) inherited_checks: BTreeSet<(Category, String)>,
+    /// The number of pages of each incident that such a node has opened.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(super) inherited_pages: BTreeMap<String, u32>,
 }
 
 impl OpenAlerts {
     pub(crate) fn extend(&mut self, other: OpenAlerts) {
         self.checks.extend(other.checks);
         self.paged_by_severity.extend(other.paged_by_severity);
+        self.inherited_checks.extend(other.inherited_checks);
+        self.inherited_pages.extend(other.inherited_pages);
     }
 
-    /// Returns the keys of the pages that release 1.0 or 1.1 may have opened.
-    pub(crate) fn inherited_pages(&self) -> impl Iterator<Item = String> {
-        self.paged_by_severity
-            .iter()
-            .flat_map(|id| ["warning", "critical"].map(|severity| format!("{id}/{severity}")))
+    /// Adds the alerts of another node. Unlike [`OpenAlerts::extend`], keeps both ids of a check.
+    pub(super) fn inherit(&mut self, mut other: OpenAlerts) {
+        let checks = std::mem::take(&mut other.checks);
+        self.extend(other);
+        self.inherited_checks.extend(checks);
+        self.inherited_checks
+            .retain(|(check, id)| self.checks.get(check) != Some(id));
     }
+
+    /// Returns the keys of the pages that release 1.0 or 1.1, or another node, may have opened.
+    pub(crate) fn inherited_page_keys(&self) -> impl Iterator<Item = String> {
+        let by_severity = self
+            .paged_by_severity
+            .iter()
+            .flat_map(|id| ["warning", "critical"].map(|severity| format!("{id}/{severity}")));
+        let numbered = self.inherited_pages.iter();
+        by_severity.chain(numbered.flat_map(|(id, count)| page_keys(id, 1..=*count)))
+    }
+}
+
+/// Returns the keys of these pages of an incident.
+pub(crate) fn page_keys(
+    incident: &str,
+    numbers: RangeInclusive<u32>,
+) -> impl Iterator<Item = String> {
+    numbers.map(move |number| format!("{incident}/{number}"))
 }

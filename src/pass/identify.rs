@@ -7,10 +7,11 @@ use crate::report::screen::STALE_AFTER;
 use crate::runtime::context::Context;
 use crate::runtime::exit::CommandError;
 use crate::state::State;
-use crate::state::identity::{ClusterMatch, ObservedCluster, state_file_beside};
+use crate::state::identity::{ClusterMatch, Doubt, ObservedCluster, state_file_beside};
 use crate::text::sanitize_name;
 
 /// Records the cluster in the state. If it was reinstalled, ends the problems of its predecessor.
+/// Returns a doubt if the answers may be about another cluster, and must be ignored.
 ///
 /// # Errors
 /// The state is that of another cluster. It must not be saved, and the pass must begin again with
@@ -19,37 +20,62 @@ pub(crate) fn identify(
     context: &Context,
     state: &mut State,
     fsid: Option<&str>,
-) -> Result<(), CommandError> {
+) -> Result<Option<Doubt>, CommandError> {
+    let config_file = &context.config_file();
     let observed = ObservedCluster {
         fsid,
-        config_file: &context.config_file(),
+        config_file,
         is_named_otherwise: is_named_otherwise(context, state),
         is_state_in_use: state
             .cluster
             .last_evaluated
             .is_some_and(|it| age(it, context.now) <= STALE_AFTER),
     };
-    match state.identity.judge(observed) {
+    match state.identity.compare(observed) {
         ClusterMatch::Same => {}
+        ClusterMatch::Doubtful(doubt) => {
+            state.identity.record_doubt(doubt.clone());
+            return Ok(Some(doubt));
+        }
         ClusterMatch::Other(mark) => {
             let file = state_file_beside(context.store.file(), &mark);
             return Err(CommandError::OtherCluster(file));
         }
-        ClusterMatch::Reinstalled => {
-            let [before, now] = [state.identity.fsid.as_deref(), fsid]
-                .map(|it| sanitize_name(it.unwrap_or_default()));
-            context.log.warning(format_args!(
-                "Ceph's fsid has changed from {before} to {now}, so this is a new cluster: the problems of the old one are no longer watched"
-            ));
-            state.cluster.forget_ceph(context.now);
-            let event = Event::new(state.cluster.revision, context.now, EventKind::Reinstalled);
-            for topic in Topic::ALL {
-                state.history.record(topic, &event);
-            }
-        }
+        ClusterMatch::Reinstalled => end_old_cluster(context, state, fsid.unwrap_or_default()),
     }
-    state.identity.record(observed);
-    Ok(())
+    state.identity.record(fsid, config_file);
+    Ok(None)
+}
+
+/// Ends the problems and silences of the state's cluster, because the one with `fsid` replaces it.
+pub(super) fn end_old_cluster(context: &Context, state: &mut State, fsid: &str) {
+    let before = sanitize_name(state.identity.fsid.as_deref().unwrap_or_default());
+    context.log.warning(format_args!(
+        "Ceph's fsid has changed from {before} to {}, so this is a new cluster: the problems of the old one are no longer watched, and its silences end",
+        sanitize_name(fsid)
+    ));
+    state.cluster.forget_ceph(context.now);
+    let event = Event::new(state.cluster.revision, context.now, EventKind::Reinstalled);
+    for topic in Topic::ALL {
+        state.history.record(topic, &event);
+    }
+}
+
+pub(crate) fn describe_doubt(context: &Context, state: &State, doubt: &Doubt) -> String {
+    let file = context.store.file().display();
+    let known = |it: &Option<String>| sanitize_name(it.as_deref().unwrap_or_default());
+    match doubt {
+        Doubt::Fsid(seen) => format!(
+            "Ceph answers with fsid {}, but {file} is the state of {}. This check changes nothing; if the next one finds the same, the cluster counts as reinstalled",
+            sanitize_name(seen),
+            known(&state.identity.fsid)
+        ),
+        Doubt::Config(_) => format!(
+            "this configuration is for {}, but {file} is the state of {}, and no fsid shows whether that is the same cluster. This check changes nothing; if the next one has the same configuration, it continues this state. For a second cluster, set state.file",
+            known(&context.settings.cluster_name),
+            known(&state.name)
+        ),
+    }
 }
 
 /// Like [`identify`], for a node that leaves the checks to another. It asks Ceph only if a second
@@ -62,12 +88,12 @@ pub(crate) fn identify_as_follower(
     if identity.knows_config(&context.config_file()) {
         return Ok(());
     }
-    let is_doubtful = identity.has_config() || is_named_otherwise(context, state);
+    let is_doubtful = identity.config_file().is_some() || is_named_otherwise(context, state);
     let is_asked = is_doubtful && identity.fsid.is_some();
     let fsid = is_asked
         .then(|| ask_ceph(context).into_fsid(context))
         .flatten();
-    identify(context, state, fsid.as_deref())
+    identify(context, state, fsid.as_deref()).map(drop)
 }
 
 fn is_named_otherwise(context: &Context, state: &State) -> bool {

@@ -84,7 +84,9 @@ pub(crate) fn send_heartbeat(
     left: Duration,
 ) {
     let settings = &context.settings.heartbeat;
-    let Some(url) = &settings.url else { return };
+    let Some(url) = context.heartbeat_url() else {
+        return;
+    };
     let is_complete = match ended {
         Ok(Completion::Complete) => true,
         Ok(Completion::Incomplete) | Err(CommandError::State(_) | CommandError::Output(_))

@@ -62,6 +62,8 @@ pub(crate) struct ScreenView {
     pub is_timer_off: bool,
     /// Set if `notify.flapping.enabled` is off, so that every problem ends after the same time.
     pub is_calm: bool,
+    /// Why this node does not share the state with other nodes, although it should.
+    pub unshared: Option<String>,
 }
 
 /// Draws the screen. If the terminal has at least 40 columns, no line is wider than the terminal.
@@ -103,7 +105,11 @@ pub(crate) fn render_status(
         screen.write_line("in Ceph", Style::yellow, &text);
     }
     screen.write_last_pass();
-    if let Some(leader) = state.leader.as_ref().filter(|_| state.members.len() > 1) {
+    if let Some(reason) = &view.unshared {
+        let text =
+            format!("this node does not share its state, so mails may arrive twice: {reason}");
+        screen.write_line("nodes", Style::yellow, &text);
+    } else if let Some(leader) = state.leader.as_ref().filter(|_| state.members.len() > 1) {
         let name = sanitize_name(&leader.node);
         let nodes = state.members.len();
         let text = format!("{name} sends the mail for all {nodes} nodes");

@@ -15,12 +15,13 @@ use super::exit::CommandError;
 use crate::clients::ceph::Session;
 use crate::clients::consul::Agent;
 use crate::config::environment::Environment;
-use crate::config::{CheckName, HaMode, Language, Origin, Settings, key, locate};
+use crate::config::{CheckName, HaMode, Language, Origin, Secret, Settings, key, locate, secret};
 use crate::i18n::Catalog;
 use crate::logging::Log;
 use crate::mail::MailSource;
 use crate::simulator::SimulatedCluster;
 use crate::state::file::{LoadedState, StateStore};
+use crate::state::identity::state_file_beside;
 use crate::state::{Clock, State};
 use crate::terminal::Style;
 use crate::text::escape_unsafe_json;
@@ -42,6 +43,8 @@ pub(crate) struct Context {
     pub environment: Environment,
     pub store: StateStore,
     pub state_option: bool,
+    /// Set if `store` is beside the configured state file, which is that of another cluster.
+    pub separation: Option<Separation>,
     /// Set for `check --dry-run`, which also works for a user who may not read the state.
     pub is_dry_run: bool,
     pub log: Log,
@@ -61,6 +64,13 @@ pub(crate) struct Context {
     pub agent: OnceLock<Result<Arc<Agent>, String>>,
     /// Set only in `petanotify demo`.
     pub simulation: Option<Simulation>,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct Separation {
+    pub regular_file: PathBuf,
+    /// Set if the regular state would be shared with other nodes.
+    pub would_share: bool,
 }
 
 /// Takes the place of Ceph, Consul, the mail servers and the clock.
@@ -89,6 +99,7 @@ impl Context {
             environment,
             store,
             state_option: false,
+            separation: None,
             is_dry_run: false,
             log,
             style,
@@ -197,9 +208,35 @@ impl Context {
     /// Changes to the state of a second cluster. It is not shared, because the state in Consul is
     /// that of the first.
     pub(crate) fn use_state_of_other_cluster(&mut self, file: PathBuf) {
-        let second_place = locate::fallback_state_file(&self.environment, &file);
-        self.store = StateStore::new(file, second_place);
+        let separation = Separation {
+            regular_file: self.store.file().to_owned(),
+            would_share: self.shares_state(),
+        };
+        self.separation.get_or_insert(separation);
+        self.store = store_for(&self.environment, file);
         self.settings.ha.mode = HaMode::Off;
+    }
+
+    /// Returns where to send the heartbeat. The URL that systemd passes to all commands of the unit
+    /// is for the first cluster. From another one, it would hide that the first is not checked.
+    pub(crate) fn heartbeat_url(&self) -> Option<&Secret> {
+        let url = self.settings.heartbeat.url.as_ref();
+        let origin = self.settings.origin(key!("heartbeat.url_file"));
+        let is_passed = matches!(origin, Origin::Environment(name) if name == secret::CREDENTIALS);
+        let is_another_fsid = self.separation.as_ref().is_some_and(|it| {
+            self.store.file() != state_file_beside(&it.regular_file, &self.config_file())
+        });
+        url.filter(|_| !(is_another_fsid || (is_passed && self.is_further_cluster())))
+    }
+
+    /// Returns whether both the configuration and the state are others than the service's own.
+    fn is_further_cluster(&self) -> bool {
+        let environment = &self.environment;
+        let config = self.settings.config_file.as_deref();
+        let (state, _) = locate::state_file(environment, None);
+        config.is_some_and(|it| !locate::is_searched(it, environment))
+            && self.store.file() != state
+            && (state.exists() || locate::config_in_use(None, environment).is_some())
     }
 
     pub(crate) fn import_cache_path(&self) -> PathBuf {
@@ -214,6 +251,11 @@ impl Context {
             now: self.now,
         }
     }
+}
+
+pub(crate) fn store_for(environment: &Environment, file: PathBuf) -> StateStore {
+    let second_place = locate::fallback_state_file(environment, &file);
+    StateStore::new(file, second_place)
 }
 
 /// Returns the current time without fractions of a millisecond, so that people can read and edit it

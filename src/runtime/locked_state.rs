@@ -73,6 +73,15 @@ pub(crate) fn read_state(context: &Context) -> Result<State, CommandError> {
     Ok(loaded.state)
 }
 
+/// Reads the state without a lock, with what other nodes have shared since it was saved.
+pub(crate) fn read_shared_state(context: &Context) -> Option<State> {
+    let mut state = context.store.read(context.clock).ok()?.state;
+    if let Some(Ok(shared)) = shared_store(context).map(|nodes| nodes.read(true)) {
+        replica::merge_if_newer(&mut state, shared);
+    }
+    Some(state)
+}
+
 /// Returns an error if there is a state that this user may not read. `closed` is its path.
 pub(crate) fn refuse_unreadable_state(closed: Option<&Path>) -> Result<(), CommandError> {
     match closed {

@@ -15,7 +15,7 @@ use serde_json::json;
 use super::State;
 use crate::history::event::{Event, Fate};
 use crate::monitor::incident::Ack;
-use crate::monitor::silence::{Silence, next_id};
+use crate::monitor::silence::{Silence, add_silence};
 use crate::monitor::{Category, age};
 use crate::notify::plan::QueueExit;
 use crate::notify::queue::MailId;
@@ -96,15 +96,10 @@ impl State {
         let silences = &mut self.cluster.silences;
         match &change.action {
             AdminAction::Silence(silence) => {
-                let mut silence = silence.clone();
-                if silences.iter().any(|other| other.id == silence.id) {
-                    silence.id = next_id(silences);
-                }
-                // Do not add the silence twice. It may exist without a record of the change,
-                // because petanotify 1.0 on another node keeps silences, but deletes these records.
-                if silences.iter().all(|other| other.key != silence.key) {
-                    self.history.record_silence(&silence);
-                    silences.push(silence);
+                // The silence may exist without a record of the change, because petanotify 1.0 on
+                // another node keeps silences, but deletes these records.
+                if let Some(added) = add_silence(silences, silence.clone()) {
+                    self.history.record_silence(added);
                 }
             }
             AdminAction::EndSilence { key } => {

@@ -7,10 +7,12 @@ use serde::{Deserialize, Serialize};
 
 use super::State;
 use super::admin_changes::{AdminAction, AdminChange};
+use crate::history::entry::Entry;
+use crate::monitor::age;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::incident::TopicState;
 use crate::monitor::problem::ProblemState;
-use crate::monitor::silence::Silence;
+use crate::monitor::silence::{self, Silence};
 use crate::notify::queue::QueuedMail;
 
 /// The time of day and the uptime of the machine, read at the same moment. People and time servers
@@ -26,13 +28,43 @@ pub struct Clock {
 /// minutes, and petanotify does not need more precise times.
 const MAX_DRIFT: SignedDuration = SignedDuration::from_mins(5);
 
+/// If the time of day has gone back, a longer difference of uptimes is that of two machines.
+const MAX_PAUSE: SignedDuration = SignedDuration::from_hours(1);
+
 impl Clock {
-    /// Returns what the time of day would be at this uptime if nobody had changed the clock.
-    /// Returns `None` if the machine was restarted, because the uptime then began again at zero.
-    fn expected_wall_time(self, uptime_ms: i64) -> Option<Timestamp> {
-        let passed = uptime_ms.checked_sub(self.uptime_ms)?;
-        let passed = (passed >= 0).then(|| SignedDuration::from_millis(passed))?;
-        self.wall.checked_add(passed).ok()
+    /// Returns what the time of day would be `now` if nobody had changed the clock. Returns `None`
+    /// if the uptime cannot show that: it begins at zero after a restart, and it is another one on
+    /// a machine to which the state was copied.
+    fn expected_wall_time(self, now: Clock) -> Option<Timestamp> {
+        let running = SignedDuration::from_millis(now.uptime_ms.checked_sub(self.uptime_ms)?);
+        let shown = now.wall.duration_since(self.wall);
+        let longest = if shown.is_negative() {
+            MAX_PAUSE
+        } else {
+            shown + MAX_DRIFT
+        };
+        let is_same_boot = !running.is_negative() && running <= longest;
+        self.wall.checked_add(running).ok().filter(|_| is_same_boot)
+    }
+}
+
+/// A step in the time of day that no uptime confirms. Either the machine was off for this long, or
+/// it has started with a wrong clock. Only a later jump shows which, so the step must be reversible.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ClockGap {
+    before: Timestamp,
+    after: Timestamp,
+    /// The silences and incidents from before the gap that have expired since.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    silences: Vec<Silence>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    incidents: Vec<Entry>,
+}
+
+impl ClockGap {
+    /// Negative if the clock was behind after the restart.
+    fn length(&self) -> SignedDuration {
+        self.after.duration_since(self.before)
     }
 }
 
@@ -41,20 +73,32 @@ impl Clock {
 struct ClockJump {
     by: SignedDuration,
     now: Timestamp,
+    /// The end of a [`ClockGap`], and how much of it this jump takes back. The clock that recorded
+    /// earlier times was right by this much.
+    undone: Option<(Timestamp, SignedDuration)>,
 }
 
 impl ClockJump {
+    /// Returns the shift for what was recorded at this time.
+    fn offset(self, recorded: Timestamp) -> SignedDuration {
+        match self.undone {
+            Some((end, length)) if recorded < end => self.by + length,
+            _ => self.by,
+        }
+    }
+
     /// Shifts times at which something is to happen.
     fn shift_planned<'a>(self, times: impl IntoIterator<Item = &'a mut Timestamp>) {
         for time in times {
-            *time = time.saturating_add(self.by).unwrap_or(*time);
+            *time = time.saturating_add(self.offset(*time)).unwrap_or(*time);
         }
     }
 
     /// Shifts times at which something has happened. None of them can be in the future.
     fn shift_past<'a>(self, times: impl IntoIterator<Item = &'a mut Timestamp>) {
         for time in times {
-            *time = time.saturating_add(self.by).unwrap_or(*time).min(self.now);
+            self.shift_planned([&mut *time]);
+            *time = self.now.min(*time);
         }
     }
 
@@ -77,6 +121,13 @@ impl ClockJump {
         self.shift_past(&mut state.replica.upgraded);
         self.shift_past(state.contacts.times_mut());
         self.shift_past(state.history.times_mut());
+        if let Some(gap) = &mut state.clock_gap {
+            self.shift_planned([&mut gap.before, &mut gap.after]);
+            self.shift_past(gap.incidents.iter_mut().flat_map(Entry::times_mut));
+            for silence in &mut gap.silences {
+                self.shift_silence(silence);
+            }
+        }
     }
 
     fn shift_cluster(self, cluster: &mut Cluster) {
@@ -135,12 +186,10 @@ impl ClockJump {
 
     fn shift_silence(self, silence: &mut Silence) {
         let length = silence.until.duration_since(silence.since);
-        self.shift_past([&mut silence.since]);
-        self.shift_planned([&mut silence.until]);
         // Another node, whose clock was right, may have added the silence. It must not last longer
-        // than planned.
-        let latest = self.now.saturating_add(length).unwrap_or(silence.until);
-        silence.until = silence.until.min(latest);
+        // than planned, so its end follows its beginning.
+        self.shift_past([&mut silence.since]);
+        silence.until = (silence.since.saturating_add(length)).unwrap_or(silence.until);
     }
 
     fn shift_mail(self, mail: &mut QueuedMail) {
@@ -169,16 +218,71 @@ impl State {
     /// ten minutes ago then still seems ten minutes old, even if the clock was set back by a year.
     pub fn correct_clock_jump(&mut self, now: Clock) {
         let last = self.clock.replace(now);
-        let steady = last.and_then(|last| last.expected_wall_time(now.uptime_ms));
+        let steady = last.and_then(|last| last.expected_wall_time(now));
         // After a restart, or a run on another node, the uptime can't show how far the clock has
         // jumped. But if the last run seems to be in the future, the clock was set back at least
         // that far.
         let last_pass = last.map(|last| last.wall).max(self.cluster.last_evaluated);
         let expected = steady.max(last_pass.filter(|then| *then > now.wall));
-        let by = now.wall.duration_since(expected.unwrap_or(now.wall));
-        if steady.is_none() || by.abs() > MAX_DRIFT {
-            ClockJump { by, now: now.wall }.shift_state(self);
+        let mut jump = ClockJump {
+            by: now.wall.duration_since(expected.unwrap_or(now.wall)),
+            now: now.wall,
+            undone: None,
+        };
+        let restart = last.filter(|_| steady.is_none()).map(|last| ClockGap {
+            before: last.wall,
+            after: now.wall,
+            silences: Vec::new(),
+            incidents: Vec::new(),
+        });
+        let step = restart.as_ref().map_or(jump.by, ClockGap::length);
+        let is_correction = self.undo_gap(step, restart.is_some(), &mut jump);
+        if steady.is_none() || jump.by.abs() > MAX_DRIFT {
+            jump.shift_state(self);
         }
+        // An ordinary reboot must not replace a gap that may still turn out to be a wrong clock.
+        let shortest = self.clock_gap.as_ref().map_or(MAX_DRIFT, |_| MAX_PAUSE);
+        if !is_correction && step.abs() > shortest && restart.is_some() {
+            self.clock_gap = restart;
+        }
+        self.keep_what_gap_expires(now.wall);
+    }
+
+    /// Takes the gap back if the clock has now made a `step` in the opposite direction. Returns
+    /// whether it has.
+    fn undo_gap(&mut self, step: SignedDuration, is_restart: bool, jump: &mut ClockJump) -> bool {
+        let is_opposite = |gap: &mut ClockGap| match gap.length() {
+            behind if behind.is_negative() => step + behind > -MAX_DRIFT,
+            _ => step < -MAX_DRIFT,
+        };
+        let Some(gap) = self.clock_gap.take_if(is_opposite) else {
+            return false;
+        };
+        if !gap.length().is_negative() {
+            jump.undone = Some((gap.after, gap.length().min(-jump.by)));
+        } else if is_restart {
+            // The stored times were set back with the clock.
+            jump.by = -gap.length();
+        }
+        for silence in gap.silences {
+            silence::add_silence(&mut self.cluster.silences, silence);
+        }
+        self.history.restore(gap.incidents);
+        true
+    }
+
+    fn keep_what_gap_expires(&mut self, now: Timestamp) {
+        // No silence from before the gap lasts longer.
+        self.clock_gap
+            .take_if(|gap| age(gap.after, now) > silence::MAX_DURATION);
+        let Some(gap) = self.clock_gap.as_mut().filter(|it| it.after > it.before) else {
+            return;
+        };
+        let is_lost = |it: &&Silence| it.since < gap.after && it.has_expired(now);
+        for lost in self.cluster.silences.iter().filter(is_lost) {
+            silence::add_silence(&mut gap.silences, lost.clone());
+        }
+        gap.incidents.extend(self.history.take_expired(now));
     }
 }
 

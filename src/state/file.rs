@@ -63,6 +63,13 @@ pub(crate) enum LockError {
     Unusable(anyhow::Error),
 }
 
+impl LockError {
+    pub(crate) fn into_cause(self) -> anyhow::Error {
+        let (LockError::Held(cause) | LockError::Unusable(cause)) = self;
+        cause
+    }
+}
+
 #[derive(Debug)]
 pub struct LoadedState {
     pub state: State,
@@ -312,6 +319,16 @@ impl StateStore {
         Ok(Some(error.context(format!(
             "what is to be remembered is in {second}{until}"
         ))))
+    }
+
+    /// Renames the state file to `FILE.merged`, and removes its other copies.
+    pub(crate) fn retire(&self) -> anyhow::Result<()> {
+        let file = &self.regular_file;
+        for copy in [&with_suffix(file, ".bak"), &self.fallback_file] {
+            let _ = fs::remove_file(copy);
+        }
+        fs::rename(file, with_suffix(file, ".merged"))
+            .with_context(|| format!("cannot rename {}", file.display()))
     }
 
     /// Tests whether the state file can be written. Returns the free space for this user, in bytes.

@@ -4,8 +4,10 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-/// How many replaced clusters are remembered.
-const MAX_FORMER: usize = 8;
+use crate::monitor::problem::is_default;
+
+/// How many other clusters are remembered.
+const MAX_OTHERS: usize = 8;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -13,14 +15,29 @@ pub struct Identity {
     /// The id that Ceph gives a cluster when it is installed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) fsid: Option<String>,
-    /// The clusters that this one has replaced. If one of them answers again while this one is
-    /// still checked, both exist.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    former: Vec<String>,
+    /// Set while only one pass has seen `fsid`. That pass may have been a trial.
+    #[serde(skip_serializing_if = "is_default")]
+    is_tentative: bool,
+    /// Clusters that have answered between two answers of this one, and so exist beside it.
+    #[serde(rename = "former", skip_serializing_if = "Vec::is_empty")]
+    others: Vec<String>,
     /// The configuration with which this node watches the cluster; empty if it has no file. It is
     /// not shared.
     #[serde(skip_serializing_if = "Option::is_none")]
     config_file: Option<String>,
+    /// Set if this node's last pass was [`ClusterMatch::Doubtful`]. It is not shared.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    doubt: Option<Doubt>,
+}
+
+/// Why a pass may be about another cluster than the state.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Doubt {
+    /// The usual configuration has reached the cluster with this fsid.
+    Fsid(String),
+    /// This other configuration names another cluster, and no fsid can be compared.
+    Config(String),
 }
 
 /// The cluster that a pass has asked.
@@ -38,7 +55,9 @@ pub(crate) struct ObservedCluster<'a> {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum ClusterMatch {
     Same,
-    /// The configuration is the same, but a new cluster answers.
+    /// The pass may be a trial or a lasting change. Only the next pass shows which.
+    Doubtful(Doubt),
+    /// The configuration is the same, but a new cluster has answered twice in a row.
     Reinstalled,
     /// The cluster needs a state of its own. The text sets it apart from all others.
     Other(String),
@@ -46,54 +65,72 @@ pub(crate) enum ClusterMatch {
 
 impl Identity {
     pub(crate) fn knows_config(&self, config_file: &str) -> bool {
-        self.config_file.as_deref() == Some(config_file)
+        self.config_file() == Some(config_file)
     }
 
-    pub(crate) fn has_config(&self) -> bool {
-        self.config_file.is_some()
+    pub(crate) fn config_file(&self) -> Option<&str> {
+        self.config_file.as_deref()
     }
 
-    pub(crate) fn judge(&self, observed: ObservedCluster<'_>) -> ClusterMatch {
+    pub(crate) fn is_tentative(&self) -> bool {
+        self.is_tentative
+    }
+
+    /// Only two different fsids prove that a pass needs another state. Anything less counts if two
+    /// passes in a row show it, because then the passes about the state's cluster have stopped.
+    pub(crate) fn compare(&self, observed: ObservedCluster<'_>) -> ClusterMatch {
         let is_same_config = self.knows_config(observed.config_file);
-        let by_config = || ClusterMatch::Other(observed.config_file.to_owned());
-        match (self.fsid.as_deref(), observed.fsid) {
-            (None, _) => ClusterMatch::Same,
-            (Some(known), Some(seen)) if known == seen => ClusterMatch::Same,
-            (Some(_), Some(_)) if !is_same_config => by_config(),
-            (Some(_), Some(seen))
-                if observed.is_state_in_use && self.former.iter().any(|it| it == seen) =>
+        let if_repeated = |doubt: Doubt, outcome| {
+            if self.doubt.as_ref() == Some(&doubt) {
+                outcome
+            } else {
+                ClusterMatch::Doubtful(doubt)
+            }
+        };
+        match self.fsid.as_deref().zip(observed.fsid) {
+            Some((known, seen)) if known == seen => ClusterMatch::Same,
+            Some(_) if !is_same_config => ClusterMatch::Other(observed.config_file.to_owned()),
+            Some((_, seen))
+                if observed.is_state_in_use && self.others.iter().any(|it| it == seen) =>
             {
                 ClusterMatch::Other(seen.to_owned())
             }
-            (Some(_), Some(_)) => ClusterMatch::Reinstalled,
-            (Some(_), None)
-                if self.has_config() && !is_same_config && observed.is_named_otherwise =>
-            {
-                by_config()
+            Some((_, seen)) => if_repeated(Doubt::Fsid(seen.to_owned()), ClusterMatch::Reinstalled),
+            None if !is_same_config && observed.is_named_otherwise => {
+                let doubt = Doubt::Config(observed.config_file.to_owned());
+                if_repeated(doubt, ClusterMatch::Same)
             }
-            (Some(_), None) => ClusterMatch::Same,
+            None => ClusterMatch::Same,
         }
+    }
+
+    pub(crate) fn record_doubt(&mut self, doubt: Doubt) {
+        self.doubt = Some(doubt);
     }
 
     /// Makes the observed cluster that of this state. Without Ceph's answer, another configuration
     /// may still turn out to be that of another cluster.
-    pub(crate) fn record(&mut self, observed: ObservedCluster<'_>) {
-        if observed.fsid.is_some() || self.config_file.is_none() {
-            self.config_file = Some(observed.config_file.to_owned());
+    pub(crate) fn record(&mut self, fsid: Option<&str>, config_file: &str) {
+        if fsid.is_some() || self.config_file.is_none() {
+            self.config_file = Some(config_file.to_owned());
         }
-        if let Some(seen) = observed.fsid
-            && let Some(before) = self.fsid.replace(seen.to_owned()).filter(|it| it != seen)
-        {
-            self.former.retain(|it| it != seen);
-            self.former.insert(0, before);
-            self.former.truncate(MAX_FORMER);
+        if let Some(Doubt::Fsid(other)) = self.doubt.take() {
+            self.others.retain(|it| *it != other);
+            self.others.insert(0, other);
+            self.others.truncate(MAX_OTHERS);
+        }
+        self.is_tentative = self.fsid.is_none() && fsid.is_some();
+        if let Some(seen) = fsid {
+            self.others.retain(|it| it != seen);
+            self.fsid = Some(seen.to_owned());
         }
     }
 
     /// Takes what the nodes share, unless a release that does not know it has dropped it.
     pub(crate) fn adopt(&mut self, shared: Identity) {
         if shared.fsid.is_some() {
-            (self.fsid, self.former) = (shared.fsid, shared.former);
+            (self.fsid, self.others) = (shared.fsid, shared.others);
+            self.is_tentative = shared.is_tentative;
         }
     }
 }

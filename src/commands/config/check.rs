@@ -211,6 +211,13 @@ fn check_heartbeat(context: &Context) -> Vec<Diagnostic> {
         return Vec::new();
     };
     let shown = url.redacted_url();
+    if context.heartbeat_url().is_none() {
+        let found =
+            format!("{shown} is for the service's first cluster, so this one sends no heartbeat");
+        return vec![
+            HEARTBEAT.warning(found, "Give this configuration its own heartbeat.url_file."),
+        ];
+    }
     vec![match heartbeat::probe(url, settings.timeout) {
         Ok(()) => HEARTBEAT.ok(format!("{shown} answers")),
         Err(mut error) => {

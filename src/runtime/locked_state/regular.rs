@@ -12,6 +12,7 @@ use rustix::io::Errno;
 use crate::config::Origin;
 use crate::config::key;
 use crate::runtime::context::Context;
+use crate::state::State;
 
 const SERVICE: &str = "/var/lib/petanotify";
 
@@ -63,6 +64,26 @@ impl Context {
                 "this pass shares nothing with other nodes, for {} is not this node's regular state: see petanotify-ha(7)",
                 self.store.file().display()
             ));
+        }
+    }
+
+    /// Returns why this node does not share `state` with other nodes, although its settings ask for
+    /// that.
+    pub(crate) fn reason_for_not_sharing(&self, state: &State) -> Option<String> {
+        let replica = &state.replica;
+        if let Some(separation) = &self.separation {
+            let file = separation.regular_file.display();
+            let reason = format!("{file} is the state of another cluster");
+            separation.would_share.then_some(reason)
+        } else if !self.settings.shares_state() {
+            None
+        } else if !self.is_nodes_own_state() {
+            let file = self.store.file().display();
+            Some(format!("{file} is not its regular state"))
+        } else if replica.is_refused {
+            Some("Consul has not accepted its last write".to_owned())
+        } else {
+            (replica.unshared_runs > 0).then(|| "it cannot read the state in Consul".to_owned())
         }
     }
 

@@ -2,10 +2,13 @@
 
 use std::fs;
 
+use jiff::SignedDuration;
 use serde_json::json;
 
-use crate::support::ceph::{Status, tree_of};
-use crate::support::cluster::Cluster;
+use super::sharing::nodes;
+use crate::support::ceph::{Behaviour, Query, Status, tree_of};
+use crate::support::cluster::{Cluster, Run};
+use crate::support::consul::{self, Consul};
 use crate::support::relay::{Fault, Mail, Stage};
 
 fn answer_as(cluster: &Cluster, fsid: &str, down: &[u32]) {
@@ -78,6 +81,7 @@ fn problems_of_a_replaced_cluster_are_neither_lost_nor_solved() {
     cluster.relay.fault(Stage::Greeting, Fault::Drop);
     cluster.check().exits(1);
     answer_as(&cluster, "new", &[]);
+    cluster.check().logs(&["fsid new", "changes nothing"]);
     cluster.check().logs(&["fsid has changed from old to new"]);
     cluster.relay.heal();
     let mail = cluster.only_mail_within(10);
@@ -108,4 +112,175 @@ fn clusters_that_take_turns_under_one_configuration_are_kept_apart() {
     // The second was a mistake in the configuration, which somebody has corrected.
     cluster.run_minutes(5);
     assert!(cluster.run(&["status"]).stdout.contains("prod: 1 OSD down"));
+}
+
+#[test]
+fn one_answer_of_another_cluster_changes_nothing() {
+    let cluster = Cluster::new();
+    answer_as(&cluster, "ours", &[1]);
+    assert_eq!(cluster.subjects().len(), 1);
+    let before = cluster.state();
+    answer_as(&cluster, "theirs", &[4]);
+    let dry_run = cluster.run(&["check", "--dry-run"]);
+    assert!(dry_run.stdout.contains("osd.4"), "{}", dry_run.stdout);
+    assert_eq!(cluster.subjects(), [""; 0]);
+    for part in ["cluster", "told", "queue", "history", "last_pass"] {
+        assert_eq!(cluster.state()[part], before[part], "{part}");
+    }
+    answer_as(&cluster, "ours", &[1]);
+    assert_eq!(cluster.run_minutes(5), [""; 0]);
+}
+
+#[test]
+fn new_cluster_inherits_no_silence() {
+    let cluster = Cluster::new();
+    answer_as(&cluster, "old", &[]);
+    cluster.check().exits(0);
+    let silence = ["silence", "add", "--for", "2d", "--osd", "1"];
+    cluster.run(&silence).exits(0);
+    answer_as(&cluster, "new", &[1]);
+    assert_eq!(cluster.run_minutes(2), [DOWN]);
+}
+
+const DOWN: &str = "[prod] 1 OSD down on node1: osd.1";
+
+/// Runs a pass with a copy of the configuration, in which the cluster is called like that file.
+fn check_as(cluster: &Cluster, name: &str) -> Run {
+    let text = fs::read_to_string(cluster.config_file()).unwrap();
+    let text = text.replace("\"prod\"", &format!("{name:?}"));
+    let config = cluster.file(&format!("{name}.toml"), &text, 0o600);
+    let [config, state] = [config, cluster.state_file()].map(|it| it.display().to_string());
+    cluster.run(&["--config", &config, "--state", &state, "check"])
+}
+
+fn fall_silent(cluster: &Cluster) {
+    let refusal = Behaviour::Fail {
+        stdout: Vec::new(),
+        stderr: "[errno 13] RADOS permission denied".to_owned(),
+        exit: 1,
+    };
+    for query in [Query::Status, Query::OsdTree] {
+        cluster.ceph.set_behaviour(query, &refusal);
+    }
+}
+
+fn separate_states(cluster: &Cluster) -> Vec<String> {
+    let mut names = cluster.state_names();
+    names.retain(|it| it.starts_with("state-") && it.ends_with(".json"));
+    names
+}
+
+#[test]
+fn new_configuration_keeps_the_state_while_ceph_is_silent() {
+    for silent_passes in [1, 3] {
+        let mut cluster = Cluster::new();
+        answer_as(&cluster, "ours", &[1]);
+        assert_eq!(cluster.subjects(), [DOWN]);
+        cluster.without_flags();
+        fall_silent(&cluster);
+        for _ in 0..silent_passes {
+            check_as(&cluster, "main")
+                .exits(1)
+                .logs(&["permission denied"]);
+        }
+        answer_as(&cluster, "ours", &[]);
+        for _ in 0..2 {
+            check_as(&cluster, "main").exits(0);
+            cluster.advance_time(SignedDuration::from_mins(4));
+        }
+        assert_eq!(subjects(&cluster), ["[main] all OSDs are up again"]);
+        assert_eq!(separate_states(&cluster), [""; 0]);
+    }
+}
+
+#[test]
+fn second_cluster_that_does_not_answer_leaves_the_state_of_the_first_alone() {
+    let mut cluster = Cluster::new();
+    cluster.without_flags();
+    for _ in 0..3 {
+        answer_as(&cluster, "first", &[1]);
+        check_as(&cluster, "prod").exits(0);
+        fall_silent(&cluster);
+        check_as(&cluster, "staging")
+            .exits(1)
+            .logs(&["set state.file"]);
+        assert_eq!(cluster.state()["name"], "prod");
+    }
+    assert_eq!(subjects(&cluster), [DOWN]);
+}
+
+#[test]
+fn nodes_share_again_after_a_trial_has_taken_the_state() {
+    let mut all: [Cluster; 3] = nodes();
+    all.iter_mut().for_each(Cluster::without_flags);
+    answer_as(&all[0], "other", &[]);
+    check_as(&all[0], "trial").exits(0);
+    for down in [&[][..], &[], &[1], &[1]] {
+        for node in &all {
+            answer_as(node, "ours", down);
+            check_as(node, "prod").exits(0);
+        }
+    }
+    assert_eq!(all.iter().flat_map(subjects).collect::<Vec<_>>(), [DOWN]);
+    assert_eq!(all.iter().flat_map(separate_states).count(), 0);
+}
+
+/// Release 1.3 has left such states beside the regular one.
+#[test]
+fn separate_state_of_the_same_cluster_is_merged() {
+    let mut cluster = Cluster::new();
+    answer_as(&cluster, "ours", &[1]);
+    assert_eq!(cluster.subjects(), [DOWN]);
+    let silence = ["silence", "add", "--for", "7d", "--osd", "5"];
+    cluster.run(&silence).exits(0);
+    cluster.advance_time(SignedDuration::from_hours(48));
+    cluster.without_flags();
+    answer_as(&cluster, "mistaken", &[1, 2]);
+    check_as(&cluster, "main").exits(0);
+    assert_eq!(subjects(&cluster).len(), 1);
+    let [config, state] = [cluster.folder().join("main.toml"), cluster.state_file()]
+        .map(|it| it.display().to_string());
+    let status = || cluster.run(&["--config", &config, "--state", &state, "status"]);
+    assert!(status().stdout.contains("this node does not share"));
+    let separate = cluster.state_folder().join(&separate_states(&cluster)[0]);
+    let text = fs::read_to_string(&separate).unwrap();
+    fs::write(separate, text.replace("mistaken", "ours")).unwrap();
+
+    answer_as(&cluster, "ours", &[1, 2, 5]);
+    check_as(&cluster, "main")
+        .exits(0)
+        .logs(&["is merged into"]);
+    assert_eq!(
+        subjects(&cluster),
+        [""; 0],
+        "osd.2 is known, osd.5 silenced"
+    );
+    assert_eq!(separate_states(&cluster), [""; 0]);
+    assert!(!status().stdout.contains("does not share"));
+}
+
+#[test]
+fn second_cluster_sends_no_heartbeat_for_the_first() {
+    let mut cluster = Cluster::new();
+    let switch = Consul::start();
+    switch.fault_everywhere(&consul::Fault::Status(200, "OK".to_owned()));
+    let url = format!("http://{}/first", switch.address());
+    cluster.file("heartbeat-url", &url, 0o600);
+    let [folder, states] =
+        [cluster.folder(), &cluster.state_folder()].map(|it| it.display().to_string());
+    cluster.env("CREDENTIALS_DIRECTORY", &folder);
+    cluster.env("CONFIGURATION_DIRECTORY", &folder);
+    cluster.env("STATE_DIRECTORY", &states);
+    cluster.without_flags();
+    answer_as(&cluster, "first", &[]);
+    cluster.check().exits(0);
+    assert_eq!(switch.requests().len(), 1);
+    // The service's only cluster may have its configuration anywhere.
+    check_as(&cluster, "moved").exits(0);
+    assert_eq!(switch.requests().len(), 2);
+    answer_as(&cluster, "second", &[]);
+    check_as(&cluster, "staging").exits(0);
+    cluster.set("state.file", "\"staging.json\"");
+    check_as(&cluster, "staging").exits(0);
+    assert_eq!(switch.requests().len(), 2);
 }

@@ -1,8 +1,10 @@
 //! petanotify on several nodes of a cluster: one sends the mail, and all share the state.
 
-use crate::support::ceph::Status;
+use std::collections::BTreeSet;
+
+use crate::support::ceph::{Status, tree_of};
 use crate::support::cluster::Cluster;
-use crate::support::consul::{Consul, Fault, Request};
+use crate::support::consul::{Consul, Fault, Reads, Request};
 use crate::support::relay::{self, Mail, Stage};
 
 const LEADER: &str = "PetaSAN/Services/ClusterLeader";
@@ -11,7 +13,7 @@ const DOWN: &str = "[prod] 1 OSD down on node2: osd.1";
 
 /// Returns the nodes of a cluster. Each has its own stand-ins, but the Consul agents share their
 /// servers.
-fn nodes<const N: usize>() -> [Cluster; N] {
+pub(super) fn nodes<const N: usize>() -> [Cluster; N] {
     let first = Consul::start();
     first.five_nodes();
     std::array::from_fn(|place| {
@@ -233,4 +235,134 @@ fn other_cluster_does_not_follow_the_leader_of_this_one() {
         .capacity(Status::healthy().with("fsid", "another".into()).into());
     assert_eq!(two.subjects(), [DOWN.replace("prod", "remote")]);
     assert_eq!(one.subjects(), [""; 0]);
+}
+
+/// Lets each node page and send JSON to `receiver`.
+fn add_webhooks(all: &mut [Cluster], receiver: &Consul) {
+    receiver.fault_everywhere(&Fault::Status(200, "{}".to_owned()));
+    for node in all {
+        node.file("key", &"k".repeat(32), 0o600);
+        let url = format!("webhook = \"http://{}", receiver.address());
+        node.recipient_from_toml(&format!("{url}/v2/enqueue\"\nkey_file = \"key\""));
+        node.recipient_from_toml(&format!("{url}/own\"\nformat = \"json\""));
+    }
+}
+
+/// Returns the pages and the JSON alerts that were opened and not closed.
+fn open_alerts(receiver: &Consul) -> BTreeSet<String> {
+    let mut open = BTreeSet::new();
+    let requests = receiver.requests();
+    let posts = requests.iter().filter(|it| it.method == "POST");
+    for event in posts.map(Request::json) {
+        let key = event.get("dedup_key").unwrap_or(&event["incident"]);
+        if event["event_action"] == "resolve" || event["kind"] == "cleared" {
+            open.remove(&key.to_string());
+        } else {
+            open.insert(key.to_string());
+        }
+    }
+    open
+}
+
+fn play(nodes: &[&Cluster], down: &[u32], minutes: usize) {
+    for _ in 0..minutes {
+        for node in nodes {
+            node.ceph.osds(tree_of(&["node1", "node2"], 2, down));
+            node.advance_time(jiff::SignedDuration::from_mins(1));
+            node.check();
+        }
+    }
+}
+
+#[test]
+fn pages_of_a_leader_without_quorum_are_resolved_after_it_returns() {
+    // It returns during the next leader's incident, or after the end of that.
+    for down in [&[0][..], &[]] {
+        let mut all: [Cluster; 2] = nodes();
+        let receiver = Consul::start();
+        add_webhooks(&mut all, &receiver);
+        let [one, two] = &all;
+        all.iter().for_each(|node| _ = node.check().exits(0));
+        one.consul.lose_leader();
+        play(&[one, two], &[], 3);
+        play(&[one, two], &[3], 1);
+        assert_eq!(open_alerts(&receiver).len(), 2);
+        // Incidents are named by the second in which they begin.
+        std::thread::sleep(std::time::Duration::from_secs(1));
+        play(&[two], &[0], 4);
+        assert_eq!(open_alerts(&receiver).len(), 4);
+        one.consul.heal();
+        play(&[two], down, 12);
+        play(&[one, two], down, 2);
+        play(&[one, two], &[], 12);
+        assert_eq!(open_alerts(&receiver), BTreeSet::new(), "{down:?}");
+    }
+}
+
+#[test]
+fn former_leader_ends_its_own_alerts_while_nothing_can_be_shared() {
+    let mut all: [Cluster; 2] = nodes();
+    let receiver = Consul::start();
+    add_webhooks(&mut all, &receiver);
+    let [one, two] = &all;
+    all.iter().for_each(|node| _ = node.check().exits(0));
+    for node in &all {
+        for path in ["/v1/kv/petanotify/state", "/v1/txn"] {
+            let refusal = Fault::Status(403, "Permission denied".to_owned());
+            node.consul.fault(path, refusal);
+        }
+    }
+    play(&[one, two], &[], 3);
+    play(&[two], &[3], 4);
+    assert_eq!(two.relay.take_mails().len(), 1);
+    assert!(two.run(&["status"]).stdout.contains("does not share"));
+    play(&[one, two], &[], 6);
+    assert_eq!(open_alerts(&receiver), BTreeSet::new());
+    let subjects: Vec<String> = two.relay.take_mails().iter().map(Mail::subject).collect();
+    assert_eq!(subjects, ["[prod] all OSDs are up again"]);
+    play(&[one, two], &[0], 1);
+    let sent = all.each_ref().map(|node| node.relay.take_mails().len());
+    assert_eq!(sent, [1, 0]);
+}
+
+#[test]
+fn consul_that_accepts_no_writes_is_reported() {
+    let full = Fault::Status(500, "raft apply failed: no space left on device".to_owned());
+    for (path, fault) in [("/v1/kv/petanotify/state", Fault::Hang), ("/v1/txn", full)] {
+        let [mut node] = nodes();
+        node.set("consul.timeout", "\"1s\"");
+        node.check().exits(0);
+        node.consul.fault_for(path, Reads::Default, fault);
+        let mail = node.only_mail_within(7);
+        assert!(
+            mail.starts_with("[prod] Consul accepts no writes"),
+            "{mail}"
+        );
+        assert!(mail.contains("Check the disk of Consul's leader"), "{mail}");
+        node.consul.heal();
+        assert_eq!(node.run_minutes(6), ["[prod] Consul accepts writes again"]);
+    }
+}
+
+#[test]
+fn token_that_may_not_write_is_named_by_config_check_and_blames_no_server() {
+    let [node] = nodes();
+    node.check().exits(0);
+    let shared = node.consul.servers().below("petanotify/");
+    assert!(
+        !node
+            .run(&["config", "check"])
+            .stdout
+            .contains("cannot share")
+    );
+    assert_eq!(node.consul.servers().below("petanotify/"), shared);
+    let denied = r#"{"Errors": [{"OpIndex": 0, "What": "Permission denied"}]}"#;
+    node.consul
+        .fault("/v1/txn", Fault::Status(409, denied.to_owned()));
+    let report = node.run(&["config", "check"]).stdout;
+    assert!(
+        report.contains("cannot share") && report.contains("consul acl policy create"),
+        "{report}"
+    );
+    assert_eq!(node.run_minutes(7), [""; 0]);
 }

@@ -46,13 +46,20 @@ fn calm(cluster: &Cluster) -> Vec<String> {
 /// See `tests/fixtures/state/README.md`.
 #[test]
 fn state_survives_an_upgrade() {
-    for release in ["89b39a7", "65bb65c", "8b840a0", "651488f"] {
+    for release in ["89b39a7", "65bb65c", "8b840a0", "651488f", "107f675"] {
         println!("{release}");
         let mut cluster = lab();
         cluster.set("checks.nodes.enabled", "false");
         cluster.ceph.capacity(status(61.0, None));
         cluster.ceph.osds(osds(&[4, 12]));
         install_recorded_state(&cluster, release);
+        // From 1.3 on, a state knows its cluster.
+        let answer: Value = serde_json::from_slice(&status(61.0, None)).unwrap();
+        cluster.change_state(|value| {
+            if let Some(fsid) = value.get_mut("fsid") {
+                fsid.clone_from(&answer["fsid"]);
+            }
+        });
         let queue = cluster.queue();
         assert_eq!(
             (queue.len(), &queue[0]["attempts"]),

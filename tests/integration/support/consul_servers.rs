@@ -1,5 +1,5 @@
-//! A stand-in for Consul's servers, with keys, sessions, locks and transactions. It answers like
-//! Consul 1.8.7 (see `clients/consul_recording.rs`), but no session expires.
+//! A stand-in for Consul's servers, with keys, sessions, locks, transactions and events. It answers
+//! like Consul 1.8.7 (see `clients/consul_recording.rs`), but no session expires.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -20,6 +20,7 @@ pub(crate) struct Servers {
     delays: BTreeMap<String, Instant>,
     /// Set while two of three servers are down.
     pub(crate) leaderless: bool,
+    events: Vec<Value>,
 }
 
 #[derive(Clone)]
@@ -90,6 +91,15 @@ impl Servers {
 
     /// Answers a request to the agent of `node` about a key, a session or a transaction.
     pub(crate) fn answer(&mut self, request: &Request, node: &str) -> (u16, String) {
+        // Events need no leader.
+        if request.path.starts_with("/v1/event/fire/") {
+            let id = self.events.len().to_string();
+            let event = json!({"ID": id, "Payload": STANDARD.encode(&request.body)});
+            self.events.push(event.clone());
+            return (200, event.to_string());
+        } else if request.path == "/v1/event/list" {
+            return (200, json!(self.events).to_string());
+        }
         let is_read = request.method == "GET";
         if self.leaderless && !(is_read && request.is_stale()) {
             return (500, "No cluster leader".to_owned());
