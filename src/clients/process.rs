@@ -1,5 +1,7 @@
 //! Runs a program with limits on its time and output.
 
+mod memory;
+
 use std::io::{self, Read, Write as _};
 use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
 use std::panic::resume_unwind;
@@ -15,6 +17,7 @@ use rustix::process::{
     set_child_subreaper, wait, waitid,
 };
 
+pub(crate) use self::memory::MemoryWatch;
 use crate::config::environment::SECRET_VARIABLES;
 
 /// The size of the buffer for reading output. A pipe holds this much by default (pipe(7)), so one
@@ -169,6 +172,28 @@ pub(crate) fn run(
     limits: RunLimits,
     is_answer: impl Fn(&[u8]) -> bool,
 ) -> io::Result<ProcessOutput> {
+    run_watched(command, input, limits, is_answer, |_| None)
+}
+
+/// Like [`run`], under a [`MemoryWatch`]. A program that takes too much memory counts as one whose
+/// output is too long.
+pub(crate) fn run_within_memory(
+    command: &mut Command,
+    input: Option<Vec<u8>>,
+    limits: RunLimits,
+    is_answer: impl Fn(&[u8]) -> bool,
+) -> io::Result<ProcessOutput> {
+    let watch_memory = |program| Some(MemoryWatch::new(program));
+    run_watched(command, input, limits, is_answer, watch_memory)
+}
+
+fn run_watched(
+    command: &mut Command,
+    input: Option<Vec<u8>>,
+    limits: RunLimits,
+    is_answer: impl Fn(&[u8]) -> bool,
+    watch_memory: fn(Pid) -> Option<MemoryWatch>,
+) -> io::Result<ProcessOutput> {
     let deadline = Instant::now() + limits.time;
     let pipe_if = |wanted| {
         if wanted {
@@ -182,6 +207,7 @@ pub(crate) fn run(
         .stdout(pipe_if(limits.stdout_bytes.is_some()))
         .stderr(Stdio::piped())
         .spawn()?;
+    let memory = watch_memory(Pid::from_child(&child));
     let mut watched = CapturedOutput::default();
     let cut_short = watch(&mut child, input)
         .map(|events| watched.collect(&events, limits, deadline, is_answer));
@@ -189,7 +215,9 @@ pub(crate) fn run(
     if !(ended_well && limits.children == ChildPolicy::LeaveRunning) {
         let _ = kill_process_group(Pid::from_child(&child), Signal::KILL);
     }
-    let end = match cut_short? {
+    let is_too_large = memory.is_some_and(|it| it.has_killed());
+    let too_long = is_too_large.then_some(Termination::TooLong(Stream::Stdout));
+    let end = match too_long.or(cut_short?) {
         None => Termination::Exit(child.wait()?),
         Some(end) => {
             kill(child);
