@@ -50,11 +50,37 @@ pub struct Quota {
     pub limit: u64,
     /// Set if the numbers count objects instead of bytes.
     pub is_of_objects: bool,
+    /// Set if `used` is the count on which Ceph enforces the quota. Otherwise it is from `ceph df`,
+    /// which leaves out the holes of sparse objects.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_exact: bool,
 }
 
 impl Quota {
     pub(crate) fn percent(self) -> f64 {
         100.0 * self.used as f64 / self.limit.max(1) as f64
+    }
+
+    /// Returns the quota of which more is used; `other` if they are equal.
+    pub(crate) fn nearer(self, other: Quota) -> Quota {
+        if self.percent() > other.percent() {
+            self
+        } else {
+            other
+        }
+    }
+
+    /// Keeps an exact count of an earlier pass if this pass has none. The lower figure of `ceph df`
+    /// does not prove that the pool has room again.
+    pub(crate) fn or_last_exact(self, last: Option<Quota>) -> Quota {
+        match last.filter(|it| it.is_exact && !self.is_exact) {
+            Some(last) if last.is_of_objects == self.is_of_objects => {
+                let limit = self.limit;
+                self.nearer(Quota { limit, ..last })
+            }
+            Some(last) => self.nearer(last),
+            None => self,
+        }
     }
 }
 

@@ -2,6 +2,7 @@
 //! through librados or the `ceph` command.
 
 pub mod answer;
+mod budget;
 mod cli;
 pub(crate) mod disks;
 mod error;
@@ -9,6 +10,7 @@ pub mod evidence;
 mod helper;
 pub(crate) mod librados;
 mod question;
+pub(crate) mod quotas;
 mod session;
 #[cfg(test)]
 mod tests;

@@ -5,6 +5,7 @@
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Context as _, anyhow, bail};
 use jiff::Timestamp;
@@ -12,6 +13,8 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
+use super::budget::Budget;
+use super::question::beginning;
 use crate::facts::{
     ClusterStatus, DiskLocation, Domain, DownOsd, Gateway, GatewayKind, Health, HealthCheck,
     HealthSeverity, Host, Maintenance, OsdId, OsdTree, Quota, SpaceUsage, Usage,
@@ -27,9 +30,31 @@ pub(super) const SUMMARY_CHARS: usize = 200;
 /// has about 100 that can be muted.
 const MAX_MUTES: usize = 20;
 
+/// The memory that a parsed answer may take. That of 100,000 placement groups takes 20 MiB, and a
+/// pass keeps up to eight such answers.
+const MAX_PARSED_BYTES: usize = 40 << 20;
+
+/// The same for an answer of which only a few figures are kept.
+const MAX_PASSING_BYTES: usize = 256 << 20;
+
+/// Longer answers are parsed one after the other, because parsing may copy them.
+const LONG_BYTES: usize = 256 << 10;
+
 /// Parses the first JSON value in the output of `ceph`. Skips lines before it, such as warnings,
 /// and ignores everything after it.
 pub(crate) fn parse_json<T: DeserializeOwned>(printed: &[u8]) -> anyhow::Result<T> {
+    parse_within(printed, MAX_PARSED_BYTES)
+}
+
+/// For answers of the first round, which are parsed before any other question is asked.
+fn parse_whole(printed: &[u8]) -> anyhow::Result<Value> {
+    parse_within(printed, MAX_PASSING_BYTES)
+}
+
+fn parse_within<T: DeserializeOwned>(printed: &[u8], memory: usize) -> anyhow::Result<T> {
+    static TURN: Mutex<()> = Mutex::new(());
+    let _turn =
+        (printed.len() > LONG_BYTES).then(|| TURN.lock().unwrap_or_else(PoisonError::into_inner));
     // The output may have several megabytes. Try `from_utf8` first, because it is faster than
     // `from_utf8_lossy`.
     let printed =
@@ -46,31 +71,38 @@ pub(crate) fn parse_json<T: DeserializeOwned>(printed: &[u8]) -> anyhow::Result<
         .chain(ends)
         .find(|at| begins(&printed[*at..]));
     let Some(begin) = begin else {
-        return Err(match one_line(&printed) {
+        return Err(match one_line(beginning(&printed)) {
             empty if empty.is_empty() => anyhow!("it printed nothing"),
             words => anyhow!("it printed no JSON but: {}", quote(&words)),
         });
     };
     let text = &printed[begin..];
-    parse_first_value(text).or_else(|error| {
+    let mut budget = Budget::new(memory);
+    let error = match budget.parse(text) {
+        Ok(value) => return Ok(value),
+        Err(error) => error,
+    };
+    if error.is_syntax() {
         // Old releases of Ceph print undefined ratios as `nan` or `inf`, which is not valid JSON.
         let mut repaired = text.to_owned();
         for word in ["nan", "-nan", "inf", "-inf"] {
             repaired = repaired.replace(&format!(":{word}"), ":null");
         }
-        parse_first_value(&repaired).map_err(|_| {
-            if error.is_eof() {
-                let length = text.trim_end().len();
-                anyhow!("the answer breaks off after {length} bytes")
-            } else {
-                anyhow!("cannot make sense of the answer: {error}")
-            }
-        })
-    })
-}
-
-fn parse_first_value<T: DeserializeOwned>(text: &str) -> serde_json::Result<T> {
-    T::deserialize(&mut serde_json::Deserializer::from_str(text))
+        budget = Budget::new(memory);
+        if let Ok(value) = budget.parse(&repaired) {
+            return Ok(value);
+        }
+    }
+    let length = text.trim_end().len();
+    if budget.is_exceeded() {
+        let most = memory >> 20;
+        bail!("the answer of {length} bytes would take more than {most} MiB of memory");
+    } else if error.is_eof() {
+        bail!("the answer breaks off after {length} bytes");
+    }
+    // The error may quote a text of any length.
+    let cause = truncate(beginning(&error.to_string()), SUMMARY_CHARS);
+    bail!("cannot make sense of the answer: {cause}")
 }
 
 /// Parses the used space and the flags for maintenance, such as `noout`, from the output of
@@ -96,7 +128,7 @@ pub fn parse_status(printed: &[u8]) -> anyhow::Result<ClusterStatus> {
     struct Mgrmap {
         available: bool,
     }
-    let whole: Value = parse_json(printed)?;
+    let whole = parse_whole(printed)?;
     let Status { pgmap, mgrmap } = deserialize_part(&whole)?;
     let (used_bytes, total_bytes) = match (pgmap.bytes_used, pgmap.bytes_total) {
         (Some(used), Some(total)) => (used, total),
@@ -122,7 +154,7 @@ pub fn parse_status(printed: &[u8]) -> anyhow::Result<ClusterStatus> {
 }
 
 pub fn parse_df(printed: &[u8]) -> anyhow::Result<SpaceUsage> {
-    let answer: Value = parse_json(printed)?;
+    let answer = parse_whole(printed)?;
     let classes = answer["stats_by_class"]
         .as_object()
         .into_iter()
@@ -138,7 +170,10 @@ pub fn parse_df(printed: &[u8]) -> anyhow::Result<SpaceUsage> {
     let percents = pools.clone().filter_map(|(name, stats)| {
         Some((name.to_owned(), stats["percent_used"].as_f64()? * 100.0))
     });
-    let quotas = pools.filter_map(|(name, stats)| Some((name.to_owned(), nearest_quota(stats)?)));
+    let quotas = pools.filter_map(|(name, stats)| {
+        let (bytes, objects) = (["stored", "quota_bytes"], ["objects", "quota_objects"]);
+        Some((name.to_owned(), nearest_quota(stats, bytes, objects)?))
+    });
     Ok(SpaceUsage {
         classes: classes.collect(),
         pools: percents.collect(),
@@ -146,19 +181,31 @@ pub fn parse_df(printed: &[u8]) -> anyhow::Result<SpaceUsage> {
     })
 }
 
-/// A quota limits the bytes that clients have stored, without their copies. 0 means no quota.
-fn nearest_quota(stats: &Value) -> Option<Quota> {
-    let quota = |used: &str, limit: &str, is_of_objects| {
+/// Parses the output of `ceph osd pool get-quota`. Returns `None` if the pool has no quota, or if
+/// Ceph is too old to print the counts.
+pub fn parse_quota(printed: &[u8]) -> anyhow::Result<Option<Quota>> {
+    let bytes = ["current_num_bytes", "quota_max_bytes"];
+    let objects = ["current_num_objects", "quota_max_objects"];
+    let quota = nearest_quota(&parse_json(printed)?, bytes, objects);
+    Ok(quota.map(|it| Quota {
+        is_exact: true,
+        ..it
+    }))
+}
+
+/// `bytes` and `objects` each name the fields of a count and of its limit. Copies do not count, and
+/// a limit of 0 means no quota.
+fn nearest_quota(stats: &Value, bytes: [&str; 2], objects: [&str; 2]) -> Option<Quota> {
+    let quota = |[used, limit]: [&str; 2], is_of_objects| {
         Some(Quota {
             used: stats[used].as_u64()?,
             limit: stats[limit].as_u64().filter(|limit| *limit > 0)?,
             is_of_objects,
+            is_exact: false,
         })
     };
-    let bytes = quota("stored", "quota_bytes", false);
-    let objects = quota("objects", "quota_objects", true);
-    let quotas = bytes.into_iter().chain(objects);
-    quotas.max_by(|one, other| one.percent().total_cmp(&other.percent()))
+    let quotas = quota(bytes, false).into_iter().chain(quota(objects, true));
+    quotas.reduce(Quota::nearer)
 }
 
 /// An entry of `ceph device ls`.
@@ -182,7 +229,7 @@ pub(super) struct DeviceLocation {
 /// Returns `pci-0000:00:1f.2-ata-1` for `/dev/disk/by-path/pci-0000:00:1f.2-ata-1`.
 pub(super) fn slot_name(path: &str) -> Option<String> {
     let name = path.rsplit('/').next().filter(|name| !name.is_empty())?;
-    Some(truncate(&one_line(name), SUMMARY_CHARS))
+    Some(truncate(beginning(name), SUMMARY_CHARS))
 }
 
 pub fn parse_device_list(printed: &[u8]) -> anyhow::Result<BTreeMap<String, DiskLocation>> {
@@ -257,7 +304,7 @@ struct WithHealth {
 /// # Errors
 /// The output is not valid JSON, or `health.checks` or the `severity` of a check is missing.
 pub fn parse_health(printed: &[u8]) -> anyhow::Result<Health> {
-    let whole: Value = parse_json(printed)?;
+    let whole = parse_whole(printed)?;
     let answer: WithHealth = deserialize_part(&whole)?;
     let states = whole["pgmap"]["pgs_by_state"]
         .as_array()

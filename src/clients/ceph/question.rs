@@ -14,6 +14,8 @@ const LINE_CHARS: usize = 300;
 const MAX_BYTES: usize = 16 << 20;
 /// The same for dumps. Those of 10,000 OSDs and of 100,000 placement groups have about 14 MB.
 const MAX_DUMP_BYTES: usize = 32 << 20;
+/// The same for questions about one OSD or pool, of which a pass asks many. They take 2 kB.
+const MAX_SINGLE_BYTES: usize = 1 << 20;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Question {
@@ -51,10 +53,10 @@ impl Question {
     }
 
     pub(super) fn max_bytes(&self) -> usize {
-        if self.prefix.ends_with(" dump") {
-            MAX_DUMP_BYTES
-        } else {
-            MAX_BYTES
+        match self.prefix {
+            "osd dump" | "osd crush dump" | "pg dump" => MAX_DUMP_BYTES,
+            "osd metadata" | "osd pool get-quota" => MAX_SINGLE_BYTES,
+            _ => MAX_BYTES,
         }
     }
 
@@ -114,11 +116,19 @@ impl Reply {
     }
 }
 
+/// Returns more of a text than any message quotes. [`one_line`] can take eight times the memory of
+/// its argument.
+pub(super) fn beginning(text: &str) -> &str {
+    let text = text.trim_start();
+    let end = text.char_indices().nth(10_000);
+    end.map_or(text, |(at, _)| &text[..at])
+}
+
 pub(super) fn last_line(text: &[u8]) -> Option<String> {
     String::from_utf8_lossy(text)
         .lines()
         .rev()
-        .map(one_line)
+        .map(|line| one_line(beginning(line)))
         .find(|line| !line.is_empty())
         .map(|line| truncate(&line, LINE_CHARS))
 }

@@ -5,10 +5,14 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 
 use crate::clients::ceph::answer::{SUMMARY_CHARS, parse_json};
+use crate::clients::ceph::question::beginning;
 use crate::facts::{
     Bucket, Choice, CrushMap, MappedOsd, OsdId, OsdMap, PlacementGroup, Pool, Selection,
 };
-use crate::text::{one_line, truncate};
+use crate::text::truncate;
+
+/// The details of each health check go into the state. No cluster has this many checks at once.
+const MAX_CHECKS: usize = 100;
 
 /// Parses the output of `ceph health detail`.
 pub fn parse_health_detail(printed: &[u8]) -> anyhow::Result<BTreeMap<String, Vec<String>>> {
@@ -26,9 +30,11 @@ pub fn parse_health_detail(printed: &[u8]) -> anyhow::Result<BTreeMap<String, Ve
         message: String,
     }
     let Answer { checks } = parse_json(printed)?;
-    let text = |line: &Line| truncate(&one_line(&line.message), SUMMARY_CHARS);
+    let text = |line: &Line| truncate(beginning(&line.message), SUMMARY_CHARS);
     let checks = checks.into_iter();
     Ok(checks
+        .filter(|(code, _)| code.len() <= SUMMARY_CHARS)
+        .take(MAX_CHECKS)
         .map(|(code, check)| (code, check.detail.iter().map(text).collect()))
         .collect())
 }

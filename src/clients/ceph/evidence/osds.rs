@@ -1,15 +1,16 @@
 //! Parses what Ceph 14.2 to 20.2 knows about single OSDs: its log, crash reports and disks.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use serde::Deserialize;
 use serde_json::Value;
 
 use crate::clients::ceph::answer::{Device, SUMMARY_CHARS, parse_json, slot_name};
+use crate::clients::ceph::question::beginning;
 use crate::facts::{Crash, Disk, DiskRole, LoggedStop, OsdId, OsdMetadata, Stop};
 use crate::monitor::crashes::RECENT_CRASH;
-use crate::text::{one_line, truncate};
+use crate::text::truncate;
 
 /// What a line of the log says about the OSD with which it begins. "marked itself dead" is no stop:
 /// an OSD that still runs says it, too.
@@ -59,17 +60,30 @@ pub fn parse_log(printed: &[u8]) -> anyhow::Result<BTreeMap<OsdId, LoggedStop>> 
 
 /// Parses the output of `ceph crash ls-new`, and leaves out the crashes of other daemons.
 pub fn parse_crashes(printed: &[u8]) -> anyhow::Result<Vec<Crash>> {
-    let reports: Vec<Value> = parse_json(printed)?;
+    /// Whoever posts a report chooses its fields and their types. One odd report must not hide the
+    /// others.
+    #[derive(Default, Deserialize)]
+    #[serde(default)]
+    struct Report {
+        entity_name: Value,
+        timestamp: Value,
+        assert_func: Value,
+        io_error: Value,
+        io_error_path: Value,
+    }
+    fn text(field: &Value) -> &str {
+        field.as_str().unwrap_or_default()
+    }
+    let reports: Vec<Report> = parse_json(printed)?;
     let crashes = reports.iter().filter_map(|report| {
-        let text = |field: &str| report[field].as_str().unwrap_or_default();
         // On Ceph 20, a failed flush has no `io_error`.
         let is_of_disk =
-            report["io_error"] == true || text("assert_func").contains("KernelDevice::flush()");
-        let path = text("io_error_path");
+            report.io_error == true || text(&report.assert_func).contains("KernelDevice::flush()");
+        let path = text(&report.io_error_path);
         let role = ROLES.into_iter().find(|(.., end)| path.ends_with(end));
         Some(Crash {
-            osd: OsdId::from_name(text("entity_name"))?,
-            at: text("timestamp").parse().ok()?,
+            osd: OsdId::from_name(text(&report.entity_name))?,
+            at: text(&report.timestamp).parse().ok()?,
             disk_error: is_of_disk.then(|| role.map_or(DiskRole::Unknown, |(role, ..)| role)),
         })
     });
@@ -95,7 +109,7 @@ pub(super) fn crashes_in_details(
 }
 
 fn clean(text: &str) -> Option<String> {
-    Some(truncate(&one_line(text), SUMMARY_CHARS)).filter(|it| !it.is_empty())
+    Some(truncate(beginning(text), SUMMARY_CHARS)).filter(|it| !it.is_empty())
 }
 
 /// Parses the output of `ceph osd metadata ID`.
@@ -161,8 +175,9 @@ pub fn parse_disks(printed: &[u8]) -> anyhow::Result<Vec<(Disk, Vec<OsdId>)>> {
             slot: place.and_then(|it| slot_name(&it.path)),
             ..Disk::default()
         };
+        let mut seen = BTreeSet::new();
         let osds = device.daemons.iter().filter_map(|it| OsdId::from_name(it));
-        (disk, osds.collect())
+        (disk, osds.filter(|osd| seen.insert(*osd)).collect())
     });
     Ok(disks.collect())
 }

@@ -97,6 +97,16 @@ fn role_of_a_disk_is_not_guessed() {
 }
 
 #[test]
+fn groups_of_the_largest_clusters_fit_into_memory() {
+    let state = "active+undersized+degraded+remapped+backfill_wait";
+    let group = json!({"pgid": "2.1fff", "state": state, "acting": vec![9999; 11]}).to_string();
+    let groups = vec![group; 100_000].join(",");
+    let printed = format!(r#"{{"pg_ready":true,"pg_stats":[{groups}]}}"#);
+    let groups = parse_groups(printed.as_bytes()).unwrap().unwrap();
+    assert_eq!(groups.len(), 100_000);
+}
+
+#[test]
 fn chunk_without_an_osd_is_no_copy() {
     let group = json!({"pgid": "2.1f", "state": "active+undersized", "acting": [3, i32::MAX, 1]});
     let printed = json!({"pg_ready": true, "pg_stats": [group]}).to_string();
