@@ -1,6 +1,7 @@
 //! Asks Ceph with the `ceph` command, one process for each question.
 
-use std::ffi::OsString;
+use std::env;
+use std::ffi::{CStr, OsString};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -29,6 +30,10 @@ pub(super) const HEAD_START: Duration = Duration::from_secs(2);
 /// petanotify does not kill `ceph` at once, because the exit status may still report an error.
 /// `ceph.command` may also start a container, which needs time to clean up.
 const EXIT_GRACE: Duration = Duration::from_secs(2);
+
+/// The settings with which ceph.conf makes a client create files. They are set to nothing, because
+/// with `$pid` in its name, each process would leave another file behind.
+pub(super) const FILE_SETTINGS: [&CStr; 2] = [c"admin_socket", c"log_file"];
 
 /// `left` is what remains of the question's time `limit`, which errors name.
 pub(super) fn ask(
@@ -66,7 +71,7 @@ fn run(
     };
     let is_answer = |stdout: &[u8]| answer::parse_json::<IgnoredAny>(stdout).is_ok();
     let begun = Instant::now();
-    let run = process::run(&mut command, None, limits, is_answer)
+    let run = process::run_within_memory(&mut command, None, limits, is_answer)
         .map_err(|error| Error::cannot_run(command.get_program().as_ref(), &error))?;
     let took = begun.elapsed().as_millis();
     log.info(format_args!("{question}: {took} ms"));
@@ -94,13 +99,37 @@ pub(super) fn command(
 ) -> Result<Command, Error> {
     let words = settings.command.split_first();
     let (program, arguments) = words.ok_or_else(Error::no_command)?;
+    if let Some(word) = question.words().into_iter().find(|it| !is_plain(it)) {
+        return Err(Error::unsafe_word(&word));
+    }
     let mut command = Command::new(program);
     command
         .args(arguments)
         .args(connection_options(settings, limit))
         .args(question.words())
-        .args(["--format", "json"]);
+        .args(["--format", "json"])
+        .env("CEPH_ARGS", ceph_args_without_files());
     Ok(command)
+}
+
+/// Returns whether a word is safe on the command line. Names come from the cluster, and must become
+/// neither an option nor code for the shell behind `ssh`.
+fn is_plain(word: &str) -> bool {
+    !word.starts_with('-')
+        && word
+            .chars()
+            .all(|c| c.is_alphanumeric() || " ._-+:@,=/%".contains(c))
+}
+
+/// These options go into the environment, because `ceph.command` may be a program that takes only
+/// the usual arguments. Keep the underscores: `ceph` itself rejects or drops `--admin-socket`.
+fn ceph_args_without_files() -> OsString {
+    let mut options = env::var_os("CEPH_ARGS").unwrap_or_default();
+    for name in FILE_SETTINGS {
+        let space = if options.is_empty() { "" } else { " " };
+        options.push(format!("{space}--{}=", name.to_string_lossy()));
+    }
+    options
 }
 
 /// Returns the options that say which cluster to ask, as whom, and how long to wait for a monitor.

@@ -23,7 +23,7 @@ pub(crate) enum ErrorKind {
     Unavailable,
     /// The process that asks was ended by a signal.
     Crashed,
-    /// Ceph refused the connection or the question, or the process gave up on it.
+    /// Ceph refused the connection or the question.
     Failed,
     TimedOut,
     TooLong,
@@ -70,6 +70,11 @@ impl Error {
         Error::new(ErrorKind::Unavailable, "ceph.command is empty".into())
     }
 
+    pub(super) fn unsafe_word(word: &str) -> Self {
+        let message = format!("{} is not safe on a command line", quote(word));
+        Error::new(ErrorKind::Unavailable, message.into())
+    }
+
     pub(super) fn not_simulated() -> Self {
         Error::new(ErrorKind::Failed, "the simulator lacks this command".into())
     }
@@ -101,6 +106,18 @@ impl Error {
             format!("{who} answer `{question}` by hand? (ceph.timeout)"),
         );
         Error::new(ErrorKind::TimedOut, error)
+    }
+
+    /// Blames all monitors for a timeout, because they have answered no other question either.
+    pub(super) fn without_monitor(mut self, settings: &config::Ceph) -> Self {
+        self.error.advice = advice_for_stderr(settings, None, "timed out");
+        self
+    }
+
+    /// For every question that the helper had open, because any of them may be the cause.
+    pub(super) fn out_of_memory() -> Self {
+        let message = "an answer is too long for the memory, so it was ended";
+        Error::new(ErrorKind::Crashed, message.into())
     }
 
     pub(super) fn too_long(question: &Question, stream: Stream) -> Self {
@@ -140,10 +157,14 @@ impl Error {
             advice: advice_for_stderr(settings, status.code(), &String::from_utf8_lossy(stderr)),
             ..ClientError::from(message)
         };
-        match status.signal() {
-            Some(_) => Error::new(ErrorKind::Crashed, error),
-            None => Error::new(ErrorKind::Failed, error),
-        }
+        let kind = if status.signal().is_some() {
+            ErrorKind::Crashed
+        } else if status.code() == Some(Errno::TIMEDOUT.raw_os_error()) {
+            ErrorKind::TimedOut
+        } else {
+            ErrorKind::Failed
+        };
+        Error::new(kind, error)
     }
 }
 

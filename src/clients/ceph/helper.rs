@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 use super::cli::{STDERR_TAIL_BYTES, connection_options};
 use super::error::Error;
 use super::question::{Question, Reply, last_line};
-use crate::clients::process::{self, RunLimits, Stream};
+use crate::clients::process::{self, MemoryWatch, RunLimits, Stream};
 use crate::config;
 use crate::logging::Log;
 
@@ -56,6 +56,7 @@ pub(super) enum Outcome {
     /// This many bytes follow.
     Answer(u64),
     TooLong,
+    TimedOut,
     /// The exit status and the message that the `ceph` command would have.
     Failed(u8, String),
 }
@@ -65,10 +66,17 @@ pub(super) struct Helper {
     settings: config::Ceph,
     log: Log,
     /// `None` only while the helper is dropped.
-    child: Option<Child>,
+    child: Option<(Child, MemoryWatch)>,
     /// The pipe for requests, and the id of the next one.
     requests: Mutex<(ChildStdin, u64)>,
     inbox: Arc<Inbox>,
+}
+
+/// A question that the helper has been sent.
+pub(super) struct Ticket<'a> {
+    question: &'a Question,
+    id: u64,
+    sent: Instant,
 }
 
 /// What the helper has printed. Threads read its pipes, because it may hang at any point.
@@ -81,6 +89,8 @@ struct Inbox {
 #[derive(Debug, Default)]
 struct Received {
     answers: HashMap<u64, (Outcome, Vec<u8>)>,
+    /// Set once Ceph has answered or refused a question.
+    is_ceph_heard: bool,
     stderr: Vec<u8>,
     is_stderr_closed: bool,
     /// Set when the helper has ended and all its answers are read.
@@ -136,7 +146,7 @@ impl Helper {
             let helper = Helper {
                 settings: settings.clone(),
                 log: log.clone(),
-                child: Some(child),
+                child: Some((child, MemoryWatch::new(pid))),
                 requests: Mutex::new((stdin, 0)),
                 inbox: Arc::default(),
             };
@@ -153,25 +163,47 @@ impl Helper {
         status.is_some_and(|status| status.signal().is_some())
     }
 
-    pub(super) fn ask(&self, question: &Question, limit: Duration) -> Result<Reply, Error> {
-        let begun = Instant::now();
-        let id = self.send(question);
+    fn is_too_large(&self) -> bool {
+        self.child.as_ref().is_some_and(|(_, it)| it.has_killed())
+    }
+
+    /// Waits until the helper has answered or ended, or until `limit` has passed since the question
+    /// was sent. Returns whether it has.
+    pub(super) fn wait(&self, ticket: &Ticket<'_>, limit: Duration) -> bool {
         let is_open = |received: &mut Received| {
             let has_ended = received.status.is_some() && received.is_stderr_closed;
-            !received.answers.contains_key(&id) && !has_ended
+            !received.answers.contains_key(&ticket.id) && !has_ended
         };
+        let left = limit.saturating_sub(ticket.sent.elapsed());
         let (mut received, _) = self
             .inbox
             .has_changed
-            .wait_timeout_while(self.inbox.lock(), limit, is_open)
+            .wait_timeout_while(self.inbox.lock(), left, is_open)
             .unwrap_or_else(PoisonError::into_inner);
+        !is_open(&mut received)
+    }
+
+    /// [Waits](Helper::wait) for the answer, and returns it.
+    pub(super) fn receive(&self, ticket: Ticket<'_>, limit: Duration) -> Result<Reply, Error> {
+        self.wait(&ticket, limit);
+        let Ticket { question, id, sent } = ticket;
+        let mut received = self.inbox.lock();
         let answer = received.answers.remove(&id);
-        let status = received.status;
+        let (status, is_ceph_heard) = (received.status, received.is_ceph_heard);
         let stderr = received.stderr.clone();
         drop(received);
         let asked_as = format!("{question}, through librados");
-        let took = begun.elapsed().as_millis();
-        self.log.info(format_args!("{asked_as}: {took} ms"));
+        let took = sent.elapsed();
+        let milliseconds = took.as_millis();
+        self.log.info(format_args!("{asked_as}: {milliseconds} ms"));
+        let timed_out = || {
+            let error = Error::timed_out(question, limit.min(took), &stderr);
+            if is_ceph_heard || question.is_for_manager() {
+                error
+            } else {
+                error.without_monitor(&self.settings)
+            }
+        };
         let error = match (answer, status) {
             (Some((Outcome::Answer(_), bytes)), _) => {
                 return Ok(Reply {
@@ -185,18 +217,30 @@ impl Helper {
                 let exit = ExitStatus::from_raw(i32::from(code) << 8);
                 Error::exited(&self.settings, exit, &[], message.as_bytes())
             }
+            (Some((Outcome::TimedOut, _)), _) | (None, None) => timed_out(),
             (None, Some(exit)) if exit.code() == Some(NO_LIBRARY.into()) => {
                 return Err(Error::no_library(self.settings.via, &stderr));
             }
+            (None, Some(_)) if self.is_too_large() => Error::out_of_memory(),
             (None, Some(exit)) => Error::exited(&self.settings, exit, &[], &stderr),
-            (None, None) => Error::timed_out(question, limit, &stderr),
         };
         Err(error.asked_as(&asked_as))
     }
 
-    /// Returns the id of the request. The few requests of a pass fit into the pipe, so this does
-    /// not block even if the helper reads none.
-    fn send(&self, question: &Question) -> u64 {
+    /// Like [`Helper::receive`], for a helper that has no other question. If it takes too much
+    /// memory, the answer to this one is to blame.
+    pub(super) fn ask_alone(self, question: &Question, limit: Duration) -> Result<Reply, Error> {
+        let reply = self.receive(self.send(question), limit);
+        if reply.is_err() && self.is_too_large() {
+            let asked_as = format!("{question}, through librados");
+            return Err(Error::too_long(question, Stream::Stdout).asked_as(&asked_as));
+        }
+        reply
+    }
+
+    /// The requests of a pass fit into the pipe, so this does not block even if the helper reads
+    /// none. A long series of questions is not sent on to a helper that answers none.
+    pub(super) fn send<'a>(&self, question: &'a Question) -> Ticket<'a> {
         let mut requests = self.requests.lock().unwrap_or_else(PoisonError::into_inner);
         let (stdin, next_id) = &mut *requests;
         let request = Request {
@@ -208,13 +252,18 @@ impl Helper {
         *next_id += 1;
         // If the helper has ended, its exit status says why.
         let _ = stdin.write_all(format!("{}\n", serde_json::json!(request)).as_bytes());
-        request.id
+        Ticket {
+            question,
+            id: request.id,
+            sent: Instant::now(),
+        }
     }
 }
 
 impl Drop for Helper {
     fn drop(&mut self) {
-        if let Some(child) = self.child.take() {
+        if let Some((child, memory)) = self.child.take() {
+            drop(memory);
             process::kill(child);
         }
     }
@@ -234,7 +283,10 @@ impl Inbox {
         let mut stdout = BufReader::new(stdout);
         while let Some((header, bytes)) = read_answer(&mut stdout) {
             let Header { id, outcome } = header;
-            self.update(|received| _ = received.answers.insert(id, (outcome, bytes)));
+            self.update(|received| {
+                received.is_ceph_heard |= !matches!(outcome, Outcome::TimedOut);
+                received.answers.insert(id, (outcome, bytes));
+            });
         }
         // The status is lost if petanotify was started with SIGCHLD ignored.
         let status = process::exit_status(helper).unwrap_or(ExitStatus::from_raw(1 << 8));

@@ -20,6 +20,7 @@ use clap::Parser;
 use libloading::Library;
 use rustix::io::Errno;
 
+use super::cli::{FILE_SETTINGS, STDERR_TAIL_BYTES};
 use super::helper::{Header, NO_LIBRARY, Outcome, Request, SUBCOMMAND};
 
 const LIBRARY: &str = "librados.so.2";
@@ -116,6 +117,9 @@ fn answer(
     let request: Request = serde_json::from_str(request).map_err(io::Error::from)?;
     let (outcome, bytes) = match librados.command(connection, &request) {
         Ok(bytes) if bytes.len() > request.max_bytes => (Outcome::TooLong, Vec::new()),
+        Err(failure) if c_int::from(failure.code) == Errno::TIMEDOUT.raw_os_error() => {
+            (Outcome::TimedOut, Vec::new())
+        }
         Ok(bytes) => (Outcome::Answer(bytes.len() as u64), bytes),
         Err(Failure { code, message }) => (Outcome::Failed(code, message), Vec::new()),
     };
@@ -243,6 +247,11 @@ impl Librados {
                 format!("{INITIALIZING}rados_initialize failed with error code: {created}");
             return Err(Failure::new(-created, message));
         }
+        for name in FILE_SETTINGS {
+            // SAFETY: the handle is valid, and both strings outlive the call. This overrides the
+            // configuration file, and must come first: reading that file opens the log.
+            unsafe { (self.conf_set)(handle, name.as_ptr(), c"".as_ptr()) };
+        }
         let conf = access.conf.as_deref().map_or(ptr::null(), CStr::as_ptr);
         // SAFETY: the handle is valid. The string outlives the call; null means `$CEPH_CONF` or the
         // default places.
@@ -297,26 +306,28 @@ impl Librados {
         // SAFETY: the call above has just returned both buffers.
         let (answer, remarks) = unsafe {
             (
-                self.take(answer, answer_len),
-                self.take(remarks, remarks_len),
+                self.take(answer, answer_len.min(request.max_bytes + 1)),
+                self.take(remarks, remarks_len.min(STDERR_TAIL_BYTES)),
             )
         };
-        if result >= 0 {
+        if result == 0 {
             return Ok(answer);
         }
+        // Most error numbers are negative, but that of the manager's timeout is not.
+        let errno = result.saturating_abs();
         let remarks = String::from_utf8_lossy(&remarks);
-        let message = match Errno::from_raw_os_error(-result) {
-            Errno::ACCESS => format!("Error EACCES: {remarks}"),
-            Errno::TIMEDOUT if !request.is_for_manager => describe(-result),
-            errno => format!("Error {}: {remarks}", errno.raw_os_error()),
+        let message = if errno == Errno::ACCESS.raw_os_error() {
+            format!("Error EACCES: {remarks}")
+        } else {
+            format!("Error {errno}: {remarks}")
         };
-        Err(Failure::new(-result, message))
+        Err(Failure::new(errno, message))
     }
 
-    /// Copies a buffer of the library and frees it.
+    /// Copies the first `len` bytes from a buffer of the library, and frees it.
     ///
     /// # Safety
-    /// `buffer` is null, or librados has filled it with `len` bytes and it is not yet freed.
+    /// `buffer` is null, or librados has filled at least `len` bytes of it and it is not yet freed.
     unsafe fn take(&self, buffer: *mut c_char, len: usize) -> Vec<u8> {
         if buffer.is_null() {
             return Vec::new();
@@ -357,6 +368,8 @@ fn describe(errno: c_int) -> String {
 
 /// Which cluster to ask, as whom, and how.
 struct Access {
+    /// If this is empty, the library takes the name from the configuration file, as it does for the
+    /// `ceph` command: `backup.conf` makes `$cluster` stand for `backup`.
     cluster: CString,
     name: CString,
     conf: Option<CString>,
@@ -368,7 +381,11 @@ struct Access {
 
 /// One thread of each kind is enough for a few answers. The log goes to standard error, so that
 /// errors can quote it.
-const SETTINGS: [(&CStr, &CStr); 4] = [
+///
+/// The library must not give up on a question, because it would write the manager's late answer to
+/// a stack frame that is gone. The pass has a time limit of its own.
+const SETTINGS: [(&CStr, &CStr); 5] = [
+    (c"rados_mon_op_timeout", c"0"),
     (c"librados_thread_count", c"1"),
     (c"ms_async_op_threads", c"1"),
     (c"log_to_stderr", c"true"),
@@ -412,15 +429,14 @@ impl Access {
             .map(|(key, value)| (key, value.to_owned()))
             .collect();
         let timeout = c_string(options.connect_timeout.to_string())?;
-        settings.push((c"client_mount_timeout", timeout.clone()));
-        settings.push((c"rados_mon_op_timeout", timeout));
+        settings.push((c"client_mount_timeout", timeout));
         if let Some(keyring) = keyring {
             settings.push((c"keyring", c_string(keyring)?));
         }
         let program = (!words.is_empty()).then_some("ceph");
         let arguments = program.into_iter().chain(words.iter().copied());
         Ok(Access {
-            cluster: c_string(value_of(&["--cluster"]).unwrap_or("ceph"))?,
+            cluster: c_string(value_of(&["--cluster"]).unwrap_or_default())?,
             name: c_string(name.unwrap_or("client.admin"))?,
             conf: conf.map(c_string).transpose()?,
             settings,
@@ -449,18 +465,18 @@ mod tests {
             library_version: false,
         };
         for (environment, expected) in [
-            ("", ["/a.conf", "client.x", "ceph"]),
-            ("--id ops", ["/a.conf", "client.ops", "ceph"]),
+            ("", ["/a.conf", "client.x", ""]),
+            ("--id ops", ["/a.conf", "client.ops", ""]),
             (
                 " -n client.y  -c /b.conf --cluster=other ",
                 ["/b.conf", "client.y", "other"],
             ),
             (
                 "--name=client.z --mon-host=10.0.0.1",
-                ["/a.conf", "client.z", "ceph"],
+                ["/a.conf", "client.z", ""],
             ),
             // An option without its value is ignored.
-            ("--conf", ["/a.conf", "client.x", "ceph"]),
+            ("--conf", ["/a.conf", "client.x", ""]),
         ] {
             let access = Access::new(&options, environment).unwrap();
             let chosen = [&access.conf.unwrap(), &access.name, &access.cluster];

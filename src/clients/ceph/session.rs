@@ -9,12 +9,16 @@ use jiff::Timestamp;
 
 use super::cli::{self, HEAD_START};
 use super::error::{Error, ErrorKind};
-use super::helper::Helper;
+use super::helper::{Helper, Ticket};
 use super::question::{Question, Reply};
 use crate::clients::process::join_or_panic;
 use crate::config::{self, Via};
 use crate::logging::Log;
 use crate::simulator::SimulatedCluster;
+
+/// After a pass in which the library hung, it has this long before the command is asked, too. It
+/// needs some milliseconds when it works.
+const PATIENCE: Duration = Duration::from_secs(2);
 
 /// All questions of one pass. Through librados they share one connection, which ends with the
 /// session.
@@ -25,6 +29,9 @@ pub(crate) struct Session {
     /// `None` before the first question. The next question replaces a helper that has crashed.
     helper: Mutex<Option<Arc<Helper>>>,
     has_library_answered: AtomicBool,
+    has_library_hung: AtomicBool,
+    /// Set if the library hung in the last pass.
+    is_library_doubted: bool,
     simulated: Option<SimulatedCluster>,
 }
 
@@ -35,6 +42,8 @@ impl Session {
             log: log.clone(),
             helper: Mutex::new(None),
             has_library_answered: AtomicBool::new(false),
+            has_library_hung: AtomicBool::new(false),
+            is_library_doubted: false,
             simulated: None,
         }
     }
@@ -42,6 +51,20 @@ impl Session {
     /// If there is a `simulated` cluster, it gets all questions instead of Ceph.
     pub(crate) fn answered_by(self, simulated: Option<SimulatedCluster>) -> Self {
         Session { simulated, ..self }
+    }
+
+    /// Passes on what [`Session::has_library_hung`] returned in the last pass.
+    pub(crate) fn after(self, has_library_hung: bool) -> Self {
+        Session {
+            is_library_doubted: has_library_hung && self.settings.via == Via::Auto,
+            ..self
+        }
+    }
+
+    /// Returns whether the library has left a question unanswered. One pass can't tell whether the
+    /// library or the cluster is at fault, because it has no time left for the command.
+    pub(crate) fn has_library_hung(&self) -> bool {
+        self.has_library_hung.load(Ordering::Relaxed)
     }
 
     /// Returns the current time, or that of the simulated cluster.
@@ -81,12 +104,16 @@ impl Session {
     }
 
     fn start<'a>(&'a self, question: &'a Question, limit: Duration) -> Attempt<'a> {
+        let is_library_proven = self.has_library_answered.load(Ordering::Relaxed);
         Attempt {
             session: self,
             question,
             limit,
             deadline: Instant::now() + limit,
-            is_library_proven: self.has_library_answered.load(Ordering::Relaxed),
+            is_library_proven,
+            is_library_lost: self.is_library_doubted
+                && self.has_library_hung()
+                && !is_library_proven,
         }
     }
 
@@ -108,6 +135,8 @@ struct Attempt<'a> {
     deadline: Instant,
     /// Set if the library had answered another question before this one was asked.
     is_library_proven: bool,
+    /// Set if the library has hung again, and answered nothing. The next pass tries it anew.
+    is_library_lost: bool,
 }
 
 impl Attempt<'_> {
@@ -119,27 +148,34 @@ impl Attempt<'_> {
         if !settings.prefers_librados() {
             return cli::ask(settings, self.question, self.limit, self.limit, log);
         }
-        let error = match self.ask_library() {
-            Ok(reply) => {
-                let has_answered = &self.session.has_library_answered;
-                has_answered.store(true, Ordering::Relaxed);
-                return Ok(reply);
+        if self.is_library_lost {
+            return self.ask_command();
+        }
+        let first = match self.session.shared_helper() {
+            Ok(helper) => {
+                let ticket = helper.send(self.question);
+                let patience = PATIENCE.min(self.limit / 4);
+                if self.session.is_library_doubted && !helper.wait(&ticket, patience) {
+                    return self.ask_both(&helper, ticket);
+                }
+                helper.receive(ticket, self.limit)
             }
+            Err(error) => Err(error),
+        };
+        let error = match self.record(self.repeat_after_crash(first)) {
+            Ok(reply) => return Ok(reply),
             Err(error) => error,
         };
         // The library may have come with qemu, while `ceph` leads into a container with keys of its
         // own. But once the library has answered, a refusal is Ceph's and would be the same.
         let is_refused = self.is_library_proven && error.kind == ErrorKind::Failed;
         let is_final = is_refused || error.kind == ErrorKind::TooLong;
-        let Some(left) = self
-            .time_left()
-            .filter(|_| settings.via == Via::Auto && !is_final)
-        else {
+        if is_final || settings.via != Via::Auto || self.time_left().is_none() {
             return Err(error);
-        };
+        }
         let cause = anyhow::Error::from(error.clone());
         log.info(format_args!("{cause:#}; asking the ceph command"));
-        match cli::ask(settings, self.question, self.limit, left, log) {
+        match self.ask_command() {
             // A command that is not there says nothing about Ceph.
             Err(second)
                 if second.kind == ErrorKind::Unavailable
@@ -151,13 +187,51 @@ impl Attempt<'_> {
         }
     }
 
-    fn ask_library(&self) -> Result<Reply, Error> {
+    fn ask_command(&self) -> Result<Reply, Error> {
         let Session { settings, log, .. } = self.session;
-        let first = self.session.shared_helper()?.ask(self.question, self.limit);
+        let left = self.deadline.saturating_duration_since(Instant::now());
+        cli::ask(settings, self.question, self.limit, left, log)
+    }
+
+    /// Asks the command while the library still works on the question. Both have the same deadline,
+    /// so a cluster that answers neither is reported as early as ever, in the library's words.
+    fn ask_both(&self, helper: &Helper, ticket: Ticket<'_>) -> Result<Reply, Error> {
+        let log = &self.session.log;
+        let question = self.question;
+        log.info(format_args!(
+            "{question}: librados hung in the last check, and has not answered yet; asking the ceph command"
+        ));
+        match self.ask_command() {
+            Ok(reply) => {
+                let _ = self.record(helper.receive(ticket, Duration::ZERO));
+                Ok(reply)
+            }
+            Err(error) => {
+                log.info(format_args!("{:#}", anyhow::Error::from(error)));
+                self.record(helper.receive(ticket, self.limit))
+            }
+        }
+    }
+
+    /// Records what a result of the library says about the library.
+    fn record(&self, result: Result<Reply, Error>) -> Result<Reply, Error> {
+        let session = self.session;
+        match &result {
+            Ok(_) => session.has_library_answered.store(true, Ordering::Relaxed),
+            Err(error) if error.kind == ErrorKind::TimedOut => {
+                session.has_library_hung.store(true, Ordering::Relaxed);
+            }
+            Err(_) => {}
+        }
+        result
+    }
+
+    fn repeat_after_crash(&self, first: Result<Reply, Error>) -> Result<Reply, Error> {
+        let Session { settings, log, .. } = self.session;
         match (&first, self.time_left()) {
             // Another question may have caused the crash, so this one gets a process of its own.
             (Err(error), Some(left)) if error.kind == ErrorKind::Crashed => {
-                Helper::spawn(settings, left, log)?.ask(self.question, left)
+                Helper::spawn(settings, left, log)?.ask_alone(self.question, left)
             }
             _ => first,
         }

@@ -7,10 +7,10 @@ use std::sync::OnceLock;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
 
-use crate::support::ceph::{recorded, tree};
+use crate::support::ceph::{Behaviour, recorded, tree};
 use crate::support::cluster::{Cluster, LIMIT, Run, Running};
 use crate::support::consul::Fault;
 
@@ -171,14 +171,130 @@ fn settings_reach_the_library() {
     cluster.check().exits(0);
     let asked = calls(&cluster);
     for call in [
-        "create2 ceph client.petanotify",
+        // Without a name, the library calls the cluster `other`.
+        "create2  client.petanotify",
         "conf_read_file /etc/ceph/other.conf",
         "set keyring /etc/ceph/petanotify.keyring",
         "set client_mount_timeout 10",
-        "set rados_mon_op_timeout 10",
+        "set rados_mon_op_timeout 0",
     ] {
         assert!(asked.contains(&call.to_owned()), "{call}: {asked:?}");
     }
+}
+
+#[test]
+fn files_of_clients_are_turned_off_before_ceph_conf_is_read() {
+    let cluster = asked_via("librados");
+    cluster.check().exits(0);
+    let asked = calls(&cluster);
+    let before = asked
+        .split(|call| call.starts_with("conf_read_file"))
+        .next();
+    for call in ["set admin_socket ", "set log_file "] {
+        assert!(before.unwrap().contains(&call.to_owned()), "{asked:?}");
+    }
+}
+
+#[test]
+fn files_of_clients_are_turned_off_for_the_command() {
+    let mut cluster = asked_via("cli");
+    cluster.env("CEPH_ARGS", "--id backup");
+    let script = "echo \"$CEPH_ARGS\" >&2; exit 1";
+    cluster.ceph.further_script("status", script);
+    let options = "--id backup --admin_socket= --log_file=";
+    cluster.check().exits(1).logs(&["ceph status", options]);
+}
+
+#[test]
+fn positive_error_number_is_no_answer() {
+    for (result, words) in [
+        ("return 110", "does the manager answer"),
+        ("return 13", "lacks the right"),
+        ("return -2147483648", "exit 255"),
+    ] {
+        let cluster = asked_via("librados");
+        does(&cluster, "device ls", result);
+        let run = cluster.run(&["-v", "check"]);
+        run.exits(0).logs(&["ceph device ls", words]);
+    }
+}
+
+#[test]
+fn answer_that_swells_the_library_costs_neither_the_mail_nor_other_answers() {
+    let cluster = asked_via("auto");
+    does(&cluster, "osd tree", tree(&[("node1", &[(0, "down")])]));
+    does(&cluster, "crash ls-new", "swell");
+    let stop = r#"[{"message": "osd.0 marked itself down"}]"#;
+    does(&cluster, "log last", stop);
+    let run = cluster.run(&["-v", "check"]);
+    run.exits(0).logs(&["ceph crash ls-new", "too long"]);
+    assert!(!calls(&cluster).contains(&"swollen".to_owned()));
+    assert!(cluster.relay.take_mails()[0].text().contains("stopped"));
+}
+
+#[test]
+fn command_is_asked_after_a_pass_in_which_the_library_hung() {
+    for hanging in [
+        &["connect"][..],
+        &["status", "osd tree", "df"],
+        &["osd tree"],
+    ] {
+        let mut cluster = asked_via("auto");
+        cluster.set("ceph.timeout", "\"4s\"");
+        let down = tree(&[("node1", &[(0, "down"), (1, "up")])]);
+        cluster.ceph.osds(down.clone());
+        hanging.iter().for_each(|it| does(&cluster, it, "hang"));
+        assert!(cluster.pass(1).is_empty(), "{hanging:?}");
+        let mails = cluster.pass(0);
+        assert_eq!(mails[0].subject(), "[prod] 1 OSD down on node1: osd.0");
+        assert!(cluster.pass(0).is_empty(), "{hanging:?}");
+
+        does(&cluster, "connect", "0");
+        does(&cluster, "status", recorded("18.2.7/status.one-osd-down"));
+        does(&cluster, "osd tree", down);
+        does(&cluster, "df", "{}");
+        // A busy machine may be too slow for the library's head start.
+        wait_until("the library alone is asked", || {
+            let before = cluster.ceph.calls().len();
+            cluster.check().exits(0);
+            cluster.ceph.calls().len() == before
+        });
+        assert!(cluster.state()["has_library_hung"].is_null());
+    }
+}
+
+#[test]
+fn monitors_that_are_down_are_reported_whatever_the_command_does() {
+    let refusal = Behaviour::Fail {
+        stdout: Vec::new(),
+        stderr: "[errno 13] RADOS permission denied".to_owned(),
+        exit: 13,
+    };
+    for behaviour in [Behaviour::Hang, refusal] {
+        for hanging in [&["connect"][..], &["status", "osd tree", "df"]] {
+            let mut cluster = asked_via("auto");
+            cluster.pass(0);
+            cluster.set("ceph.timeout", "\"4s\"");
+            cluster.set("notify.blind_after", "\"1m\"");
+            cluster.ceph.set_behaviour_for_all(&behaviour);
+            hanging.iter().for_each(|it| does(&cluster, it, "hang"));
+            for _ in 0..2 {
+                both_checks_fail(&cluster.check(), "no monitor answers");
+                cluster.advance_time(SignedDuration::from_mins(1));
+            }
+            assert_eq!(cluster.relay.take_mails().len(), 1);
+        }
+    }
+}
+
+#[test]
+fn command_is_not_asked_for_a_library_that_is_required() {
+    let mut cluster = asked_via("librados");
+    cluster.set("ceph.timeout", "\"2s\"");
+    does(&cluster, "connect", "hang");
+    cluster.check().exits(1);
+    cluster.check().exits(1);
+    assert!(cluster.ceph.calls().is_empty());
 }
 
 #[test]
@@ -192,7 +308,7 @@ fn environment_reaches_the_library() {
     cluster.check().exits(0);
     let asked = calls(&cluster);
     for call in [
-        "create2 ceph client.backup",
+        "create2  client.backup",
         "conf_read_file /etc/ceph/by-environment.conf",
         "argument --mon-host=192.0.2.1",
         "set keyring /backup.keyring",

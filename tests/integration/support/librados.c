@@ -1,6 +1,6 @@
 /* A stand-in for librados.so.2. $LIBRADOS_FOLDER holds what it is to answer and do: a file for each command's prefix, or
  * none where Ceph says no; `connect` with an error number. Each may say `hang` or `crash`, and `connect` also `crash once`.
- * The calls are written to `calls`. */
+ * A command may also say `swell`, or `return` and a number. The calls are written to `calls`. */
 
 #include <errno.h>
 #include <stdarg.h>
@@ -51,6 +51,14 @@ static void obey(const char *what)
             pause();
     if (!strcmp(what, "crash"))
         abort();
+    if (!strcmp(what, "swell")) {
+        /* Receives an answer of 1 GiB. */
+        for (int i = 0; i < 1024; i++) {
+            char *volatile part = malloc(1 << 20);
+            memset(part, 1, 1 << 20);
+        }
+        note("swollen");
+    }
 }
 
 void rados_version(int *major, int *minor, int *extra)
@@ -132,7 +140,10 @@ static int command(const char *whom, const char *command, char **answer, size_t 
     *answer = content(name, answer_length);
     if (*answer) {
         obey(*answer);
-        return 0;
+        if (strncmp(*answer, "return ", strlen("return ")))
+            return 0;
+        *answer_length = 0;
+        return atoi(*answer + strlen("return "));
     }
     *words = strdup("access denied");
     *words_length = strlen(*words);
