@@ -10,23 +10,25 @@ use std::time::{Duration, Instant};
 use super::import;
 use super::settle::settle;
 use super::time_budget::second_round_budget;
-use crate::clients::ceph::{self, Answers, Session, Wanted, disks, evidence};
+use crate::clients::ceph::{self, Answers, Session, Wanted, disks, evidence, quotas};
 use crate::clients::consul::{self, Agent, Members, NodeKeys, iscsi};
 use crate::config::petasan::{self, FreshImport};
 use crate::facts::kv::KvEntry;
-use crate::facts::{CheckError, Disks, Evidence, FailedReplication, Iscsi, Membership};
+use crate::facts::{CheckError, Disks, Evidence, FailedReplication, Iscsi, Membership, Quota};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::evaluation::{Observations, STARTUP_GRACE};
 use crate::monitor::health::{REPLICATION, SMART};
 use crate::monitor::inquiry::{FirstAnswers, Inquiry};
 use crate::monitor::smart::{SmartSchedule, slots_since};
 use crate::runtime::context::Context;
+use crate::state::State;
 
 #[derive(Debug, Default)]
 pub(crate) struct Observation {
     pub observed: Observations,
     pub cluster_name: Option<String>,
     pub fsid: Option<String>,
+    pub has_library_hung: bool,
     /// PetaSAN's mail settings, or why they can't be read. `None` if petanotify does not need them.
     pub import: Option<Result<FreshImport, String>>,
 }
@@ -68,11 +70,11 @@ fn find_fsid(session: &Session, answers: &Answers, limit: Duration) -> Option<St
 }
 
 /// Starts to ask Ceph, and returns without waiting for the answers.
-pub(crate) fn ask_ceph(context: &Context) -> PendingAnswers {
+pub(crate) fn ask_ceph(context: &Context, state: &State) -> PendingAnswers {
     let settings = &context.settings;
     let wanted = Wanted::for_checks(&settings.checks);
     let limit = settings.ceph.timeout;
-    let session = Arc::new(context.ceph());
+    let session = Arc::new(context.ceph().after(state.has_library_hung));
     if wanted.status || wanted.osd_tree {
         session.connect();
     }
@@ -111,6 +113,9 @@ pub(crate) fn observe(
         let time = if has_manager { left } else { Duration::ZERO };
         let disks =
             disks.map(|cluster| scope.spawn(move || ask_disks(context, session, cluster, time)));
+        let pools = pools_with_quota(&answers);
+        let quotas = (!pools.is_empty())
+            .then(|| scope.spawn(move || ask_quotas(context, session, pools, time)));
         let patience = context.settings.ceph.settle_timeout.unwrap_or_default();
         let deadline = Instant::now() + patience.min(left);
         let membership = observed.nodes.as_ref().and_then(|it| it.as_ref().ok());
@@ -125,7 +130,13 @@ pub(crate) fn observe(
         if let Some(Ok((schedule, disks))) = disks.map(ScopedJoinHandle::join) {
             (observed.smart, observed.disks) = (Some(schedule), disks);
         }
+        if let Some(Ok(exact)) = quotas.map(ScopedJoinHandle::join)
+            && let Some(Ok(space)) = &mut answers.space
+        {
+            space.quotas.extend(exact);
+        }
     });
+    seen.has_library_hung = session.has_library_hung();
     observed.capacity = answers.status.map(|status| {
         let status = status.map_err(check_error)?;
         observed.maintenance = Some(status.maintenance);
@@ -166,6 +177,23 @@ fn inquire(
     }
     let found = evidence::ask(session, &inquiry.questions, limit, &context.log);
     (inquiry, found)
+}
+
+fn pools_with_quota(answers: &Answers) -> Vec<String> {
+    let space = answers.space.iter().flatten();
+    space.flat_map(|it| it.quotas.keys().cloned()).collect()
+}
+
+fn ask_quotas(
+    context: &Context,
+    session: &Session,
+    pools: Vec<String>,
+    time: Duration,
+) -> BTreeMap<String, Quota> {
+    let limit = quotas::TIME_LIMIT
+        .min(context.settings.ceph.timeout)
+        .min(time);
+    quotas::ask(session, pools, limit, &context.log)
 }
 
 fn check_error(error: anyhow::Error) -> CheckError {

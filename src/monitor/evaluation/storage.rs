@@ -181,12 +181,16 @@ impl Evaluation<'_> {
             let entity = Entity::Quota(pool.into());
             let before = self.cluster.problem(&entity).filter(|it| it.is_active());
             let was_pressing = before.is_some_and(|it| it.detail.severity() == Severity::Critical);
+            let quota = quota.or_last_exact(before.and_then(|it| match &it.detail {
+                ProblemDetail::Full(fullness) => fullness.quota,
+                _ => None,
+            }));
             let percent = quota.percent();
             let fullness = Fullness {
                 is_read_only: false,
                 ceph_messages: vec![format!("{entity} {} % used", percent.floor())],
                 is_quota: true,
-                quota: Some(*quota),
+                quota: Some(quota),
                 details: Vec::new(),
                 is_pressing: self.has_reached(percent, PRESSING_QUOTA_PERCENT, was_pressing),
             };
