@@ -10,7 +10,9 @@ import signal
 import sys
 
 from tests.system.cluster.common import END
-from tests.system.cluster.whole_mails import ALL_COPIES, NOT_BLOCKED, WholeMails, run_tests
+from tests.system.cluster.whole_mails import ALL_COPIES, NOT_BLOCKED, WholeMails, run_tests, tests_of
+from tests.system.parts import processes
+from tests.system.parts.ceph import BLUESTORE_BYTES, MIB
 from tests.system.parts.machines import into_private_network
 from tests.system.parts.processes import end_orderly_on_signals, wait_until
 
@@ -155,7 +157,38 @@ class Answers(WholeMails):
         self.expect(mail, subject="solved", urgent="no", clients=NOT_BLOCKED, data=ALL_COPIES)
 
 
+class SparseObjects(WholeMails):
+    """Needs BlueStore, because OSDs in memory store the holes of an object."""
+
+    def test_sparse_quota(self):
+        """a pool is at 90 % of its quota by the holes of its objects"""
+        self.addCleanup(self.ceph.delete_pool, "images")
+        self.ceph.create_pool("images", 1)
+        self.ceph.command("osd", "pool", "set-quota", "images", "max_bytes", 40 * MIB)
+        block = self.petanotify.folder / "block"
+        block.write_bytes(bytes(range(256)) * 16)
+        for number in range(9):
+            put = ["put", f"object-{number}", block, "--offset", 4 * MIB - 4096]
+            processes.run(["rados", "--conf", self.ceph.conf, "--pool", "images", *put])
+        wait_until(lambda: self.ceph.pool_usage("images")["objects"] == 9, "the objects to be counted")
+        self.assertLess(self.ceph.pool_usage("images")["stored"], 2 * MIB)
+        for via in ("librados", "cli"):
+            self.petanotify.settings["ceph"]["via"] = via
+            self.petanotify.state_file = self.petanotify.folder / via / "state.json"
+            self.expect(self.next_mail(within=2), "36.0 MiB … 40.0 MiB", subject=["images", "90 %", "quota"])
+
+
+def main(names):
+    on_disks = {"osd_bytes": BLUESTORE_BYTES, "configuration": "[osd]\nosd objectstore = bluestore\n"}
+    statuses = [
+        run_tests([case], names, **kind_of_ceph)
+        for case, kind_of_ceph in [(Answers, {}), (SparseObjects, on_disks)]
+        if tests_of([case], names).countTestCases()
+    ]
+    return max(statuses, default=1)
+
+
 if __name__ == "__main__":
     into_private_network()
     end_orderly_on_signals()
-    sys.exit(run_tests([Answers], sys.argv[1:]))
+    sys.exit(main(sys.argv[1:]))

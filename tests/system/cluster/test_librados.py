@@ -6,15 +6,18 @@ bullseye has Ceph 14, trixie 18 and forky 20. Without one, they use this machine
     python3 -m tests.system.cluster.test_librados [SUITE…]
 """
 
+import json
 import os
+import shutil
 import signal
 import sys
+import threading
 import time
 import unittest
 
 from tests.system.parts.ceph import Ceph
 from tests.system.parts.petanotify import MailedToFiles
-from tests.system.parts.processes import end_orderly_on_signals, private_folder, run
+from tests.system.parts.processes import end_orderly_on_signals, private_folder, run, wait_until
 from tests.system.parts.releases import run_on_suites
 
 folder = None
@@ -78,6 +81,98 @@ class Librados(unittest.TestCase):
         self.assertRegex(self.check()[0], "librados cannot be used: .*asking the ceph command")
         self.petanotify.settings["ceph"]["via"] = "librados"
         self.assertIn("is the package librados2 installed?", self.check(status=1)[0])
+
+    def use_conf(self, name, *lines):
+        """Gives petanotify a copy of ceph.conf with this name, and these further lines for its user."""
+        conf = self.petanotify.folder / name
+        conf.write_text("\n".join([ceph.conf.read_text(), f"[{ceph.readonly_name}]", *lines, ""]))
+        self.petanotify.settings["ceph"]["conf"] = str(conf)
+
+    def test_cluster_is_named_after_its_configuration_file(self):
+        here, settings = self.petanotify.folder, self.petanotify.settings["ceph"]
+        del settings["keyring"]
+        for file, cluster in [("backup.conf", "backup"), ("backup.cfg", "ceph")]:
+            keyring = shutil.copy(ceph.readonly_keyring, here / f"{cluster}.{ceph.readonly_name}.keyring")
+            self.use_conf(file, f"keyring = {here}/$cluster.$name.keyring")
+            for via in ("cli", "librados"):
+                settings["via"] = via
+                self.check()
+            # Whether this names the cluster, too, depends on the release.
+            self.petanotify.environment = {"CEPH_CONF": settings.pop("conf")}
+            of_library = self.petanotify.run("check").status
+            settings["via"] = "cli"
+            self.check(status=of_library)
+            os.remove(keyring)
+
+    def test_no_file_is_left_behind(self):
+        left = self.petanotify.folder / "left"
+        left.mkdir()
+        self.use_conf("ceph.conf", *(f"{it} = {left}/{it[:3]}.$pid" for it in ("admin socket", "log file", "pid file")))
+        for via in ("librados", "cli"):
+            self.petanotify.settings["ceph"]["via"] = via
+            self.check()
+            self.assertEqual(os.listdir(left), [], via)
+
+    def test_late_answer_of_the_manager(self):
+        self.use_conf("ceph.conf", "rados mon op timeout = 2")
+        self.petanotify.settings["ceph"]["timeout"] = "8s"
+        ceph.signal("mgr.x", signal.SIGSTOP)
+        thaw = threading.Timer(7, ceph.signal, ["mgr.x", signal.SIGCONT])
+        thaw.start()
+        self.addCleanup(thaw.join)
+        log, _ = self.check()
+        self.assert_library_alone(log)
+        self.assertIn("ceph device ls, through librados: ", log)
+        self.assertNotRegex(log, "printed nothing|signal|Error 110")
+
+    def test_command_stands_in_for_a_library_that_hangs(self):
+        # Loading a FIFO never ends. A wrapper shows the real library to the command.
+        hidden = self.petanotify.folder
+        os.mkfifo(hidden / "librados.so.2")
+        (hidden / "ceph").write_text('#!/bin/sh\nunset LD_LIBRARY_PATH\nexec /usr/bin/ceph "$@"\n')
+        (hidden / "ceph").chmod(0o755)
+        self.petanotify.environment = {"LD_LIBRARY_PATH": str(hidden), "PATH": f"{hidden}:{os.environ['PATH']}"}
+        self.check(status=1)
+        self.addCleanup(self.mend)
+        ceph.end_osd(1, signal.SIGKILL)
+        self.check()
+        (mail,) = self.petanotify.take_mails()
+        self.assertIn("1 OSD down on node2: osd.1", mail)
+        (hidden / "librados.so.2").unlink()
+        self.assert_library_alone(self.check()[0])
+
+    def mend(self):
+        ceph.heal()
+        ceph.wait_until_clean()
+
+    def test_huge_crash_reports(self):
+        if run(["ceph", "--version"]).startswith("ceph version 18."):
+            self.skipTest("Debian's Ceph 18 takes no crash reports")
+        self.addCleanup(ceph.forget_crashes)
+        now = time.strftime("%Y-%m-%dT%H:%M:%S.000000Z", time.gmtime())
+        file = self.petanotify.folder / "report"
+        # The monitors store at most 64 kB for each.
+        report = {"timestamp": now, "entity_name": "osd.1", "utsname_hostname": "node2", "more": [{"": 0}] * 6000}
+        for number in range(50):
+            file.write_text(json.dumps(report | {"crash_id": f"{now}_{number}"}))
+            run(["ceph", "--conf", ceph.conf, "crash", "post", "-i", file])
+        wait_until(lambda: "RECENT_CRASH" in ceph.health_codes(), "the monitors to hear of the crashes")
+        self.addCleanup(self.mend)
+        ceph.end_osd(1, signal.SIGKILL)
+        for via in ("librados", "cli"):
+            self.petanotify.settings["ceph"]["via"] = via
+            self.petanotify.state_file = self.petanotify.folder / via / "state.json"
+            log = self.petanotify.folder / f"{via}.log"
+            process = self.petanotify.start(log, "-v", "check")
+            _, status, usage = os.wait4(process.pid, 0)
+            process.returncode = status
+            self.assertEqual(status, 0)
+            (mail,) = self.petanotify.take_mails()
+            self.assertIn("1 OSD down on node2: osd.1", mail)
+            self.assertRegex(log.read_text(), r"ceph crash ls-new.*: \d+ ms")
+            self.assertNotRegex(log.read_text(), "too long|would take more")
+            print(f"{via}: {usage.ru_maxrss >> 10} MiB", end=" ... ", flush=True)
+            self.assertLess(usage.ru_maxrss >> 10, 150, "MiB of the largest process")
 
     def test_first_mail_has_true_answers(self):
         for how in (signal.SIGKILL, signal.SIGTERM):

@@ -115,16 +115,20 @@ def create_pool(ceph, name, groups, percent):
     return objects
 
 
+def tests_of(cases, names):
+    loader = unittest.TestLoader()
+    loader.testNamePatterns = [f"*{name}*" for name in names] or None
+    return unittest.TestSuite(map(loader.loadTestsFromTestCase, cases))
+
+
 def run_tests(cases, names, **kind_of_ceph):
     """Runs the tests of these classes, or those whose name contains one of `names`. Returns an exit status."""
     if not binary().exists():
         sys.exit(f"there is no {binary()}: run cargo build --release")
-    loader = unittest.TestLoader()
-    loader.testNamePatterns = [f"*{name}*" for name in names] or None
     result = PlainResult()
     with private_folder("petanotify-mails") as folder, Ceph(folder / "ceph", osds=4, hosts=3, **kind_of_ceph) as ceph:
         WholeMails.folder, WholeMails.ceph = folder, ceph
         create_pool(ceph, "vms", groups=8, percent=5)
-        unittest.TestSuite(map(loader.loadTestsFromTestCase, cases)).run(result)
+        tests_of(cases, names).run(result)
     print(f"{result.passed} passed, {len(result.failed)} failed")
     return 1 if result.failed or not result.passed else 0
