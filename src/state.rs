@@ -98,6 +98,10 @@ pub struct State {
     /// the settings have changed, all queued mails are tried again at once.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub transports: Option<u16>,
+    /// Set if librados on this node left a question unanswered in the last pass. The next pass then
+    /// asks the `ceph` command, too.
+    #[serde(skip_serializing_if = "is_default")]
+    pub has_library_hung: bool,
     #[serde(skip_serializing_if = "is_default")]
     pub contacts: Contacts,
     #[serde(skip_serializing_if = "is_default")]

@@ -61,6 +61,7 @@ pub(super) fn run_pass(context: &Context, output: PassOutput) -> Result<Completi
     let ended = match load_and_elect(context) {
         Ok((mut locked, Some(ceph))) => {
             let seen = observe(context, ceph, &locked.state.cluster, Mode::Real, begin);
+            locked.state.has_library_hung = seen.has_library_hung;
             if let Some(doubt) = identify(context, &mut locked.state, seen.fsid.as_deref())? {
                 return ignore_answers(context, locked, &seen, &doubt, output);
             }
@@ -97,7 +98,7 @@ fn load_and_elect(
     let mut locked = LockedState::for_pass(context)?;
     // If this node sent the mails in the last run, it will probably do so again. To save time,
     // start to ask Ceph now, before Consul has confirmed this.
-    let ceph = replica::was_leader(&locked.state).then(|| ask_ceph(context));
+    let ceph = replica::was_leader(&locked.state).then(|| ask_ceph(context, &locked.state));
     let role = locked.with_peers(|others, state| replica::elect(others, state, context.now));
     if !matches!(role, None | Some(Role::Leader)) {
         return Ok((locked, None));
@@ -110,7 +111,8 @@ fn load_and_elect(
             "{before} led, but has made no pass for a while: this node takes over; look there with: systemctl status petanotify.timer"
         ));
     }
-    Ok((locked, Some(ceph.unwrap_or_else(|| ask_ceph(context)))))
+    let ceph = ceph.unwrap_or_else(|| ask_ceph(context, &locked.state));
+    Ok((locked, Some(ceph)))
 }
 
 /// Runs the check on the node that sends the mails for all nodes.
@@ -311,7 +313,7 @@ fn send_own_all_clears(
     let state = &mut locked.state;
     let seen = observe(
         context,
-        ask_ceph(context),
+        ask_ceph(context, state),
         &state.cluster,
         Mode::DryRun,
         begin,
@@ -352,7 +354,7 @@ fn dry_run(context: &Context, format: cli::OutputFormat) -> Result<Completion, C
     let mut state = locked_state::read_state(context)?;
     let seen = observe(
         context,
-        ask_ceph(context),
+        ask_ceph(context, &state),
         &state.cluster,
         Mode::DryRun,
         begin,

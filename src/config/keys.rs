@@ -137,7 +137,8 @@ pub const KEYS: &[Key] = keys! {
         systemd passes to the service.";
     "ceph.via" = "auto", Word(&["cli ceph", "librados", "auto"]),
         "How Ceph is asked. Its library librados (package librados2) needs one connection and a twentieth of the processor time of \
-        the command. With \"auto\", the command is used if the library fails or if command is set.";
+        the command. With \"auto\", the command is used if the library fails or if command is set. If the library \
+        hangs, the next check asks both. The admin socket and the log file of ceph.conf are not created.";
     "ceph.settle_timeout" = "15s", LengthOrOff("30s"),
         "Ceph's figures show a failure only after some seconds. A check that finds a new failure waits at most this long for them, \
         so that its mail can say whether clients and data are affected.";

@@ -91,7 +91,7 @@ pub(crate) fn identify_as_follower(
     let is_doubtful = identity.config_file().is_some() || is_named_otherwise(context, state);
     let is_asked = is_doubtful && identity.fsid.is_some();
     let fsid = is_asked
-        .then(|| ask_ceph(context).into_fsid(context))
+        .then(|| ask_ceph(context, state).into_fsid(context))
         .flatten();
     identify(context, state, fsid.as_deref()).map(drop)
 }

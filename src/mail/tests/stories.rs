@@ -439,6 +439,7 @@ pub(crate) const STORIES: &[Story] = &[
             used: 90 << 30,
             limit: 100 << 30,
             is_of_objects: false,
+            is_exact: true,
         };
         let near = |play: &mut Play| _ = play.space.quotas.insert("vms".to_owned(), quota);
         Play::small().with(near).pass("02:14")
