@@ -50,21 +50,22 @@ def addresses(*endpoints):
 class Outage:
     """The cluster of an answer to `ceph osd tree`. Its OSDs that are down have just failed, with `causes` in turn."""
 
-    def __init__(self, tree, causes):
+    def __init__(self, tree, causes, now=None):
         self._random = random.Random(0)
         self._hosts = [node for node in tree["nodes"] if node["type"] == "host"]
         self._host_of = {osd: host["name"] for host in self._hosts for osd in sorted(host["children"])}
         self._per_host = len(self._hosts[0]["children"])
         down = [node["id"] for node in tree["nodes"] if node.get("status") == "down"]
         self.causes = {osd: causes[number % len(causes)] for number, osd in enumerate(down)}
-        now = datetime.now(UTC)
-        self._failed_at = {osd: now - timedelta(seconds=self._random.uniform(2, 50)) for osd in down}
         self._disks = {osd: self._disk("SEAGATE_ST8000NM0075") for osd in self._host_of}
         self._db_disks = {osd: self._disk("INTEL_SSDPE2KX010T8") for osd in list(self._host_of)[::OSDS_PER_DB_DEVICE]}
         pools = [pool for pool in POOLS if pool["size"] <= len(self._hosts)]
         per_pool = GROUPS_PER_OSD * len(self._host_of) // len(pools)
         self._pools = [{**pool, "pg_num": per_pool} for pool in pools]
         self.groups = [self._group(pool, number) for pool in pools for number in range(per_pool)]
+        self._now = now or datetime.now(UTC)
+        # Drawn last, so that disks and placement stay the same whichever OSDs are down.
+        self._failed_at = {osd: self._now - timedelta(seconds=self._random.uniform(2, 50)) for osd in down}
 
     def _disk(self, model):
         return f"{model}_{''.join(self._random.choices(string.ascii_uppercase + string.digits, k=10))}"
@@ -242,7 +243,7 @@ class Outage:
             "rules": [rule(0, "replicated_rule", "chooseleaf_firstn"), rule(1, "archive", "chooseleaf_indep")],
         }
 
-    def log(self):
+    def log(self, length=LOG_LINES):
         """`ceph log last 10000 info cluster` since Ceph 18, which keeps so many lines."""
 
         def last_words(osd):
@@ -253,9 +254,9 @@ class Outage:
             }.get(self.causes[osd], f"{failed} (connection refused reported by osd.{osd + 1})")
 
         lines = sorted((time, last_words(osd)) for osd, time in self._failed_at.items())
-        earlier = datetime.now(UTC) - timedelta(hours=1)
+        earlier = self._now - timedelta(hours=1)
         usual = "Health check update: Degraded data redundancy: 43/320000 objects degraded (0.013%) (PG_DEGRADED)"
-        lines = ([(earlier, usual)] * LOG_LINES + lines)[-LOG_LINES:]
+        lines = ([(earlier, usual)] * length + lines)[-length:]
         source = {"name": "mon.a", "rank": "mon.0", "addrs": addresses("10.0.0.1:3300", "10.0.0.1:6789")}
         return [
             {**source, "stamp": stamp(time), "seq": number, "channel": "cluster", "priority": "[INF]", "message": text}

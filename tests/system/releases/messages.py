@@ -1,0 +1,95 @@
+"""Reads what a delivery means, from its headers, its fields and the names in it."""
+
+import re
+import urllib.parse
+from collections import defaultdict
+from dataclasses import dataclass
+
+from .play import document
+from .recipients import WITNESSES
+
+
+@dataclass
+class Message:
+    minute: int
+    text: str
+    # The JSON object or the form of a webhook, else empty.
+    fields: dict
+    is_urgent: bool
+    # The checks whose alerts it ends.
+    cleared: set
+    # Set if it only says that something is over.
+    is_all_clear: bool
+
+    def names(self, word):
+        return re.search(rf"(?<![A-Za-z0-9]){re.escape(word)}(?![A-Za-z0-9])", self.text) is not None
+
+    @property
+    def title(self):
+        return self.fields.get("subject") or self.text.partition("\n")[0][:120]
+
+
+def read(deliveries):
+    """Returns the messages of each recipient."""
+    witnesses = {it.name for it in WITNESSES}
+    documents = defaultdict(list)
+    for delivery in deliveries:
+        if delivery.to in witnesses:
+            documents[delivery.minute].append(document(delivery.body))
+    messages = defaultdict(list)
+    for delivery in deliveries:
+        messages[delivery.to].append(_read(delivery, documents[delivery.minute]))
+    return messages
+
+
+def _read(delivery, witnessed):
+    fields = document(delivery.body)
+    if "urlencoded" in delivery.headers.get("content-type", ""):
+        fields = dict(urllib.parse.parse_qsl(delivery.body))
+    text = "\n".join(_texts(fields)) if fields else delivery.headers.get("title", "") + delivery.body
+    if "kind" in fields:
+        same = [fields]
+    else:
+        same = [it for it in witnessed if _letters(it.get("subject", "?")) in _letters(text)]
+    cleared = {it.get("check") for it in same if it.get("kind") == "cleared"}
+    is_all_clear = bool(same) and all(it.get("kind") == "cleared" for it in same)
+    if "event_action" in fields:
+        is_all_clear = fields["event_action"] == "resolve"
+    return Message(delivery.minute, _plain(text), fields, _is_urgent(delivery.headers, fields), cleared, is_all_clear)
+
+
+def _texts(value):
+    if isinstance(value, str):
+        return [value]
+    values = value.values() if isinstance(value, dict) else value if isinstance(value, list) else []
+    return [text for it in values for text in _texts(it)]
+
+
+def _letters(text):
+    return re.sub(r"&\w+;|[\W_]", "", text)
+
+
+def _plain(text):
+    """Drops the signature, which names the sending node, and writes out ranges such as osd.3-5."""
+
+    def written_out(found):
+        return " ".join(f"osd.{osd}" for osd in range(int(found[1]), int(found[2]) + 1))
+
+    title, _, rest = re.sub(r"osd\.(\d+)-(\d+)", written_out, text.partition("\n-- \n")[0]).partition("\n")
+    return f"{title}\n{' '.join(rest.split())}"
+
+
+def _is_urgent(headers, fields):
+    """Returns whether the message has the mark with which its service draws attention."""
+    return any(
+        [
+            headers.get("importance") == "high",
+            headers.get("x-priority") == "urgent",
+            fields.get("payload", fields).get("severity") == "critical",
+            fields.get("disable_notification") is False,
+            fields.get("msgtype") == "m.text",
+            # Gotify sends a number and makes a sound from 4 on. Pushover gets a form.
+            isinstance(fields.get("priority"), int) and fields["priority"] >= 4,
+            fields.get("priority") in ("1", "2"),
+        ]
+    )

@@ -1,0 +1,135 @@
+"""Plays random stories through the last release and the new program, and compares what they mean.
+
+Whoever the old program notified of a fault, the new one must notify too, no later and no less
+urgently. compare.py has all rules, and intended.py the exceptions. Needs the repository's history,
+libfaketime, cc, and root or user namespaces.
+"""
+
+import argparse
+import functools
+import os
+import re
+import shlex
+import sys
+from collections import Counter
+from concurrent.futures import ProcessPoolExecutor
+from pathlib import Path
+
+from tests.system.parts.last_release import LAST_RELEASE, built
+from tests.system.parts.petanotify import binary
+from tests.system.parts.processes import PartFailed, end_orderly_on_signals, private_folder, run
+
+from . import messages
+from .compare import differences
+from .intended import reason_for
+from .play import FAKE_TIME, TIME_NAMESPACE, Stage, build_library
+from .stories import ROUND, Story
+
+# So many differences of one rule are shown for a story, unless it is replayed.
+SHOWN = 2
+
+
+def parse_arguments():
+    parser = argparse.ArgumentParser(prog=f"python3 -m {__spec__.name}", description=__doc__)
+    parser.add_argument("--old", default=LAST_RELEASE, help="a commit or a path (default: %(default)s)")
+    parser.add_argument("--new", default=str(binary()), help="a commit or a path (default: the release build)")
+    parser.add_argument("--seed", type=int, default=0, help="the seed of the first story (default: %(default)s)")
+    parser.add_argument("--stories", type=int, default=ROUND, help="how many (default: %(default)s, one round)")
+    parser.add_argument("--verbose", action="store_true", help="print all differences, messages and errors")
+    return parser.parse_args()
+
+
+def program(name):
+    """A name with a slash is a path, and any other is a commit."""
+    if "/" not in name:
+        return built(name)
+    if not Path(name).is_file():
+        raise PartFailed(f"there is no {name}: run cargo build --release, or name another program")
+    return Path(name).resolve()
+
+
+def play(folder, old, new, seed):
+    """Returns the story as text, its differences, and what each program did."""
+    with Stage(folder / str(seed), folder) as stage:
+        story = Story(seed, functools.partial(stage.accepts, old))
+        records = [stage.play(it, story) for it in (old, new)]
+    found = differences(story, *records)
+    if not records[0].deliveries:
+        found.append("stand-ins: the old program notified nobody, so nothing was compared")
+    return str(story), found, [transcript(it) for it in records]
+
+
+def transcript(record):
+    lines = [
+        (it.minute, f"to {name}{' (urgent)' * it.is_urgent}{' (all-clear)' * it.is_all_clear}: {it.title}")
+        for name, received in messages.read(record.deliveries).items()
+        for it in received
+    ]
+    lines += [
+        (minute, f"{node}: {command} exits with {it.status}: {' '.join(it.stderr.split())[:300]}")
+        for (minute, node, command), it in record.runs.items()
+        if it.status and it.stderr and minute is not None
+    ]
+    return "\n".join(f"minute {minute} {what}" for minute, what in sorted(lines, key=lambda line: line[0]))
+
+
+def show(heading, text):
+    print(f"    {heading}:", *text.splitlines(), sep="\n        ", flush=True)
+
+
+def report(options, seed, story, failures, transcripts):
+    print(f"{'FAILED' if failures else 'passed'}: the story with the seed {seed}")
+    counts, shown = Counter(), []
+    for line in failures:
+        rule = line.partition(":")[0]
+        counts[rule] += 1
+        if options.verbose or counts[rule] <= SHOWN:
+            shown.append(line)
+    show(f"{len(failures)} differences, {len(shown)} shown", "\n".join(shown))
+    show("story", story)
+    if options.verbose:
+        show("old program", transcripts[0])
+        show("new program", transcripts[1])
+    replay = ["--old", options.old, "--new", options.new, "--seed", str(seed), "--stories", "1", "--verbose"]
+    show("replay", f"python3 -m {__spec__.name} {shlex.join(replay)}")
+
+
+def compare_releases(options):
+    """Returns the number of stories that failed."""
+    if not FAKE_TIME:
+        raise PartFailed("there is no libfaketime: run tests/system/install")
+    run([*TIME_NAMESPACE, "true"])
+    old, new = program(options.old), program(options.new)
+    version = re.search(r"\d+\.\d+", run([old, "--version"]))[0]
+    seeds = range(options.seed, options.seed + options.stories)
+    failed, intended = 0, Counter()
+    with private_folder("petanotify-releases") as folder:
+        build_library(folder)
+        with ProcessPoolExecutor(os.cpu_count()) as pool:
+            results = pool.map(functools.partial(play, folder, old, new), seeds)
+            for seed, (story, found, transcripts) in zip(seeds, results):
+                reasons = [reason_for(version, line) for line in found]
+                intended.update(set(reasons) - {None})
+                failures = [line for line, reason in zip(found, reasons) if not reason]
+                failed += bool(failures)
+                if failures or options.verbose:
+                    report(options, seed, story, failures, transcripts)
+    for reason, count in intended.most_common():
+        print(f"intended, in {count} stories: {reason}")
+    return failed
+
+
+def main():
+    end_orderly_on_signals()
+    options = parse_arguments()
+    try:
+        failed = compare_releases(options)
+    except PartFailed as failure:
+        print(f"FAILED: {failure}\n0 passed, 1 failed")
+        return 1
+    print(f"{options.stories - failed} passed, {failed} failed")
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
