@@ -1,6 +1,6 @@
 """Builds a released petanotify from the repository's history, and keeps it in cargo's build folder.
 
-    python3 -m tests.system.parts.last_release [COMMIT]     prints the path of the program
+python3 -m tests.system.parts.last_release [COMMIT]     prints the path of the program
 """
 
 import fcntl
@@ -19,9 +19,15 @@ LAST_RELEASE = "107f675"
 BUILD = Path(os.environ.get("CARGO_TARGET_DIR", REPOSITORY / "target")).resolve()
 BUILD_LIMIT_S = 3600
 
-# As in a release build. They also give the library another hash than that of the working tree, so
-# that neither replaces the other in the build folder.
-PROFILE = ("debug-assertions=false", "overflow-checks=false")
+PROFILE = (
+    # As in a release build. They also give the library another hash than that of the working tree,
+    # so that neither replaces the other in the build folder.
+    "petanotify.debug-assertions=false",
+    "petanotify.overflow-checks=false",
+    # Unoptimized, these two take half of the time of a check.
+    "ureq.opt-level=2",
+    "strsim.opt-level=2",
+)
 
 
 def built(commit=LAST_RELEASE):
@@ -50,7 +56,7 @@ def _build(commit, program):
         run(["tar", "--extract", "--touch", "--file", source / "source.tar", "--directory", source])
         (source / "examples").mkdir(exist_ok=True)
         shutil.copy(source / "src/main.rs", source / "examples/released.rs")
-        options = [f"--config=profile.dev.package.petanotify.{setting}" for setting in PROFILE]
+        options = [f"--config=profile.dev.package.{setting}" for setting in PROFILE]
         options += ["--manifest-path", source / "Cargo.toml", "--target-dir", BUILD]
         run(["cargo", "build", "--quiet", "--locked", "--example", "released", *options], limit=BUILD_LIMIT_S)
         shutil.copy(BUILD / "debug/examples/released", source / "program")

@@ -3,6 +3,7 @@
 Each difference is one line: the rule, what differs, and in brackets the circumstances.
 """
 
+import itertools
 import re
 
 from . import messages
@@ -50,25 +51,33 @@ def _news(story, old, new):
         heard = [it for it in new if since <= it.minute < fault.end and not it.is_all_clear]
         things = [thing for thing in fault.things if told[0].names(thing)]
         first = next((it for it in heard if not things or any(map(it.names, things))), None)
+        what = f"«{fault.label}»{' again' if _earlier(story, fault) else ''}"
         if not first:
-            yield told[0].minute, "untold", f"never hears of «{fault.label}»"
+            yield told[0].minute, "untold", f"never hears of {what}"
         elif first.minute > told[0].minute:
-            yield told[0].minute, "late", f"hears {first.minute - told[0].minute} min later of «{fault.label}»"
-        elif urgent := next((it for it in told if it.is_urgent), None):
-            if not any(it.is_urgent and it.minute <= urgent.minute for it in heard):
-                yield urgent.minute, "calmer", f"is not alarmed in time by «{fault.label}»"
+            yield told[0].minute, "late", f"hears {first.minute - told[0].minute} min later of {what}"
+        urgent = next((it for it in told if it.is_urgent), None)
+        if first and urgent and not any(it.is_urgent and it.minute <= urgent.minute for it in heard):
+            yield urgent.minute, "calmer", f"is not alarmed in time by {what}"
 
 
 def _is_surely_about(story, fault, message):
     if not fault.lasts(message.minute) or message.is_all_clear:
         return False
+    if any(map(message.names, fault.things + fault.hints)):
+        return True
+    # Words may change. But if nothing else is wrong, and it is no alert about delivery, it can only be this.
     others = [it for it in story.faults if it is not fault and it.begin <= message.minute < it.end + AFTERMATH]
-    return not others or any(map(message.names, fault.things + fault.hints))
+    return not others and bool(message.checks - ({"blind"} - {fault.check}))
+
+
+def _earlier(story, fault):
+    return [it for it in story.faults if it.label == fault.label and it.end <= fault.begin]
 
 
 def _known_since(story, fault, received):
     """A fault that returns before its all-clear was never gone, so the earlier messages count."""
-    earlier = [it for it in story.faults if it.label == fault.label and it.end <= fault.begin]
+    earlier = _earlier(story, fault)
     if not earlier or any(it.is_all_clear and earlier[-1].end <= it.minute < fault.end for it in received):
         return fault.begin
     return _known_since(story, earlier[-1], received)
@@ -81,10 +90,11 @@ def _all_clears(story, old, new):
         if early_new and not early_old:
             yield early_new.minute, "false all-clear", f"hears «{early_new.title}» during «{fault.label}»"
     end = max(story.minutes)
-    if (left := _open_alerts(new)) and not _open_alerts(old):
+    if len(left := _open_alerts(new)) > len(_open_alerts(old)):
         yield end, "no all-clear", f"is left with the open alerts {sorted(left)}"
     elif old and new and old[-1].is_all_clear and new[-1].minute < (over := _last_end(story, old[-1].minute)):
-        if any(_is_surely_about(story, fault, new[-1]) for fault in story.faults if fault.end == over):
+        faults = [fault for fault in story.faults if fault.end == over]
+        if any(_is_surely_about(story, fault, new[-1]) for fault in faults):
             yield end, "no all-clear", f"hears nothing after «{new[-1].title}»"
 
 
@@ -96,7 +106,7 @@ def _early_all_clear(story, fault, received):
     """Returns the message that ends the fault's check after the fault was reported, and while it lasts."""
     told = next((it for it in received if _is_surely_about(story, fault, it)), None)
     later = [it for it in received if told and told.minute < it.minute < fault.end]
-    return next((it for it in later if it.is_all_clear and fault.check in it.cleared), None)
+    return next((it for it in later if it.is_all_clear and fault.check in it.checks), None)
 
 
 def _open_alerts(received):
@@ -124,7 +134,7 @@ def _repeats(received):
     def content(message):
         return message.title, *(message.fields.get(name) for name in ("kind", "check", "dedup_key", "event_action"))
 
-    return [later for earlier, later in zip(received, received[1:]) if content(earlier) == content(later)]
+    return [later for earlier, later in itertools.pairwise(received) if content(earlier) == content(later)]
 
 
 def _documents(_story, old, new):
@@ -199,7 +209,8 @@ def _lost(old, new):
     return sorted(
         f"{path} ({kind or 'null'})"
         for path, kind in before - after
-        if (kind and path in filled) or (path not in paths and path.rpartition(".")[0] in objects and path[-1] not in "*]")
+        if (kind and path in filled)
+        or (path not in paths and path.rpartition(".")[0] in objects and path[-1] not in "*]")
     )
 
 

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from tests.system.parts.outage import Cause
 
 from . import health
-from .world import CLASSES, GATEWAY_NODES, ISCSI_DISKS, NODES, OSDS, POOLS, osds_of
+from .world import CLASSES, GATEWAY_NODES, ISCSI_DISKS, NODES, OSDS, OSDS_WITH_SMART, POOLS, osds_of
 
 # In minutes, on both sides of the delays in petanotify(1).
 SHORT = (1, 2, 4, 8)
@@ -106,7 +106,7 @@ def quota_fills(chance):
 
 
 def disk_wears_out(chance):
-    osd = chance.choice(OSDS)
+    osd = chance.choice(OSDS_WITH_SMART)
     label = f"SMART fails for osd.{osd}"
     return Fault(label, "health", lambda world, _: world.failing_disks.add(osd), DAYS, things=(f"osd.{osd}",))
 
@@ -144,9 +144,9 @@ def recipient_is_unreachable(chance):
 
 def ceph_reports(row, daemon):
     """Returns the health check of this row, about the daemon with this number."""
-    summary = row.summary(daemon)
+    summary, whose = row.summary(daemon), f" of daemon {daemon}" if row.names_daemon else ""
     return Fault(
-        f"{row.code} ({row.severity}, {row.wished}) of daemon {daemon}: {summary}",
+        f"{row.code} ({row.severity}, {row.wished}){whose}: {summary}",
         "health",
         lambda world, begin: row.apply(world, daemon, begin),
         # Only what can wait has a delay of more than an hour.

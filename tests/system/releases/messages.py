@@ -12,21 +12,18 @@ from .recipients import WITNESSES
 @dataclass
 class Message:
     minute: int
+    title: str
     text: str
     # The JSON object or the form of a webhook, else empty.
     fields: dict
     is_urgent: bool
-    # The checks whose alerts it ends.
-    cleared: set
+    # The checks that it is about. Empty if no witness got the same message in that minute.
+    checks: set
     # Set if it only says that something is over.
     is_all_clear: bool
 
     def names(self, word):
         return re.search(rf"(?<![A-Za-z0-9]){re.escape(word)}(?![A-Za-z0-9])", self.text) is not None
-
-    @property
-    def title(self):
-        return self.fields.get("subject") or self.text.partition("\n")[0][:120]
 
 
 def read(deliveries):
@@ -36,26 +33,26 @@ def read(deliveries):
     for delivery in deliveries:
         if delivery.to in witnesses:
             documents[delivery.minute].append(document(delivery.body))
+    subjects = sorted({it.get("subject", "?") for some in documents.values() for it in some})
     messages = defaultdict(list)
     for delivery in deliveries:
-        messages[delivery.to].append(_read(delivery, documents[delivery.minute]))
+        messages[delivery.to].append(_read(delivery, documents[delivery.minute], subjects))
     return messages
 
 
-def _read(delivery, witnessed):
+def _read(delivery, witnessed, subjects):
     fields = document(delivery.body)
     if "urlencoded" in delivery.headers.get("content-type", ""):
         fields = dict(urllib.parse.parse_qsl(delivery.body))
     text = "\n".join(_texts(fields)) if fields else delivery.headers.get("title", "") + delivery.body
-    if "kind" in fields:
-        same = [fields]
-    else:
-        same = [it for it in witnessed if _letters(it.get("subject", "?")) in _letters(text)]
-    cleared = {it.get("check") for it in same if it.get("kind") == "cleared"}
+    letters = _letters(text)
+    title = max((it for it in subjects if _letters(it) in letters), key=len, default=" ".join(text.split())[:120])
+    same = [fields] if "kind" in fields else [it for it in witnessed if it.get("subject") == title]
     is_all_clear = bool(same) and all(it.get("kind") == "cleared" for it in same)
     if "event_action" in fields:
         is_all_clear = fields["event_action"] == "resolve"
-    return Message(delivery.minute, _plain(text), fields, _is_urgent(delivery.headers, fields), cleared, is_all_clear)
+    is_urgent, checks = _is_urgent(delivery.headers, fields), {it.get("check") for it in same}
+    return Message(delivery.minute, title, _plain(text), fields, is_urgent, checks, is_all_clear)
 
 
 def _texts(value):
@@ -75,8 +72,7 @@ def _plain(text):
     def written_out(found):
         return " ".join(f"osd.{osd}" for osd in range(int(found[1]), int(found[2]) + 1))
 
-    title, _, rest = re.sub(r"osd\.(\d+)-(\d+)", written_out, text.partition("\n-- \n")[0]).partition("\n")
-    return f"{title}\n{' '.join(rest.split())}"
+    return " ".join(re.sub(r"osd\.(\d+)-(\d+)", written_out, text.partition("\n-- \n")[0]).split())
 
 
 def _is_urgent(headers, fields):

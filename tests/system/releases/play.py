@@ -44,9 +44,6 @@ echo "no valid command found" >&2
 exit 22
 """
 
-# The commands that scripts read, at the end of each story.
-REPORTS = [("history",), ("queue", "list"), ("silence", "list"), ("config", "show"), ("check", "--dry-run")]
-
 
 @dataclass
 class Record:
@@ -199,7 +196,7 @@ def _commands(story, world):
     if world.minute in story.looks:
         commands += [(nodes[0], ("status", "--json")), (nodes[0], ("status", "--nagios"))]
     if world.minute == max(story.minutes):
-        commands += [(nodes[0], (*arguments, "--json")) for arguments in REPORTS]
+        commands += [(nodes[0], (*arguments, "--json")) for arguments in story.reports]
     return commands
 
 

@@ -16,12 +16,22 @@ from .world import NODES, OSDS, OTHER_FSID, World
 # The seeds from 0 to 23 are one round, those from 24 to 47 the next.
 ROUND = 24
 
+# The places in a round at which the stories have three nodes, Consul, and librados.
+WITH_THREE_NODES = range(0, ROUND, 6)
+WITH_CONSUL = range(0, ROUND, 2)
+WITH_LIBRARY = (2, 11)
+# Health codes are most of the work, which three nodes would triple.
+WITH_ONE_NODE = [place for place in range(ROUND) if place not in WITH_THREE_NODES]
+
 # A check in every minute would take too long. These are the minutes after a fault has begun, and
-# after it has ended, in which checks run: just after each delay in petanotify(1).
-AFTER_BEGIN = (0, 1, 2, 6, 16, 61, 361, 1441)
+# after it has ended, in which checks run.
+AFTER_BEGIN = (0, 1, 2)
 AFTER_END = (0, 4)
-# What came and went is over after an hour, and Ceph's silence hides the end for some checks.
-CALM = (65, 69)
+# Just after each delay in petanotify(1). A check runs at the last of these that a fault reaches, and
+# at some of the others.
+AFTER_DELAYS = (6, 16, 31, 61, 361, 1441)
+# What came and went is over after an hour.
+CALM = 65
 
 # The minutes until a fault returns: while it rests, after its all-clear, and after days.
 PAUSES = (2, 30, 2 * 1440, 2 * 1440)
@@ -68,6 +78,9 @@ VALUES = [
     *itertools.product(["ceph.via", "ha.mode"], ["Auto", "cli", False]),
 ]
 
+# The commands that scripts read. They run at the end of a story.
+REPORTS = [("history",), ("queue", "list"), ("silence", "list"), ("config", "show"), ("check", "--dry-run")]
+
 # Machines without OSDs, and other spellings of one that has some.
 MACHINES = ["mds1", "backup-host", f"{NODES[3]}.example.org", NODES[3].upper()]
 
@@ -94,9 +107,10 @@ class Story:
         # The minutes with a check, and those in which the status is compared, too.
         self.minutes, self.looks = {0, 1}, set()
 
-        self.nodes = NODES[: 3 if seed % 4 == 0 else 1]
-        self.has_consul = seed % 4 != 3
-        self.has_library = seed % 6 == 5
+        self.nodes = NODES[: 3 if seed % ROUND in WITH_THREE_NODES else 1]
+        self.has_consul = seed % ROUND in WITH_CONSUL
+        self.has_library = seed % ROUND in WITH_LIBRARY
+        self.reports = self._deal(REPORTS * 4)
         self.values = self._deal(VALUES)
         self.settings = {key: chance.choice(values) for key, values in SETTINGS.items() if chance.random() < 0.12}
         self.settings = {key: value for key, value in self.settings.items() if accepts({key: value}, [])}
@@ -105,35 +119,39 @@ class Story:
         further = [*self._deal(recipients.SERVICES), *([recipients.own_receiver(chance)] if seed % 3 == 1 else [])]
         self.recipients = [*recipients.EVERYBODY, *(it for it in further if accepts({}, [it]))]
 
-        episodes = [(self._health_episode, row) for row in self._deal([it for it in health.ROWS if it.is_mailed])]
-        episodes.append((self._quiet_episode, self._deal([it for it in health.ROWS if not it.is_mailed])))
-        kinds = self._deal(faults.OF_CEPH * 2)
-        if self.has_consul:
-            kinds.append(faults.OF_CONSUL[(seed - seed // 4) % len(faults.OF_CONSUL)])
-        episodes += [(self._outage_episode, kind) for kind in kinds or [faults.osds_fail]]
+        mailed = self._deal([it for it in health.ROWS if it.is_mailed], WITH_ONE_NODE)
+        quiet = self._deal([it for it in health.ROWS if not it.is_mailed], WITH_ONE_NODE)
+        kinds = self._deal(faults.OF_CEPH, WITH_ONE_NODE) + self._deal(faults.OF_CONSUL * 2, WITH_CONSUL)
+        if len(self.nodes) > 1 or self.has_library:
+            kinds.append(faults.osds_fail)
+        episodes = [(self._health_episode, row) for row in mailed] + [(self._outage_episode, it) for it in kinds]
+        episodes += [(self._quiet_episode, quiet)] if quiet else []
         chance.shuffle(episodes)
         if chance.random() < 0.3:
             self._disturb(0)
         for play, subject in episodes:
-            play(subject, max(self.minutes) + chance.choice([1, 130, 700]))
-            if self.faults:
-                self.minutes.add(max(self.minutes) + CALM[0])
-        self.minutes.add(max(self.minutes) + CALM[1] - CALM[0])
+            known = len(self.faults)
+            play(subject, max(self.minutes) + chance.choice([CALM, 130, 700]))
+            if len(self.faults) > known + 1:
+                self.minutes.add(max(self.minutes) + CALM)
+        self.minutes.add(max(self.minutes) + CALM)
         self.looks.add(max(self.minutes))
 
-    def _deal(self, cards):
-        """Returns this story's share of the cards."""
-        cards = list(cards)
-        cards += [None] * (-len(cards) % ROUND)
-        random.Random(f"{self.seed // ROUND} {len(cards)}").shuffle(cards)
-        return [card for card in cards[self.seed % ROUND :: ROUND] if card is not None]
+    def _deal(self, cards, places=range(ROUND)):
+        """Returns this story's share of the cards, which go to the stories at these places of its round."""
+        number, place = divmod(self.seed, ROUND)
+        chance = random.Random(f"{number} {len(cards)}")
+        cards, places = chance.sample(cards, len(cards)), chance.sample(places, len(places))
+        return cards[places.index(place) :: len(places)] if place in places else []
 
     def _add(self, fault, begin, length=None):
         fault = dataclasses.replace(fault, begin=begin, end=begin + (length or self._chance.choice(fault.lengths)))
         self.faults.append(fault)
-        during = [begin + after for after in AFTER_BEGIN if fault.lasts(begin + after)]
-        self.minutes.update(during, (fault.end + after for after in AFTER_END))
-        self.looks.add(during[-1])
+        during = [begin + after for after in AFTER_BEGIN + AFTER_DELAYS if fault.lasts(begin + after)]
+        some = [minute for minute in during if self._chance.random() < 0.25]
+        self.minutes.update(during[: len(AFTER_BEGIN)], some, during[-1:], (fault.end + it for it in AFTER_END))
+        if self._chance.random() < 0.5:
+            self.looks.add(during[-1])
         return fault
 
     def _health_episode(self, row, begin):
@@ -146,7 +164,7 @@ class Story:
     def _quiet_episode(self, rows, begin):
         """Health checks that should get no mail come together, to save checks."""
         for row in {row.code: row for row in rows}.values():
-            self._add(faults.ceph_reports(row, self._chance.choice(OSDS)), begin)
+            self._add(faults.ceph_reports(row, self._chance.choice(OSDS)), begin, 70)
 
     def _outage_episode(self, kind, begin):
         chance = self._chance

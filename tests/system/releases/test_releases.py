@@ -7,12 +7,14 @@ libfaketime, cc, and root or user namespaces.
 
 import argparse
 import functools
-import os
+import multiprocessing
 import re
 import shlex
+import signal
+import subprocess
 import sys
+import traceback
 from collections import Counter
-from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 
 from tests.system.parts.last_release import LAST_RELEASE, built
@@ -52,11 +54,20 @@ def play(folder, old, new, seed):
     """Returns the story as text, its differences, and what each program did."""
     with Stage(folder / str(seed), folder) as stage:
         story = Story(seed, functools.partial(stage.accepts, old))
-        records = [stage.play(it, story) for it in (old, new)]
-    found = differences(story, *records)
+        try:
+            records = [stage.play(it, story) for it in (old, new)]
+            found = differences(story, *records)
+        except (subprocess.TimeoutExpired, OSError, ValueError, KeyError):
+            return str(story), [f"error: {traceback.format_exc()}"], ["", ""]
     if not records[0].deliveries:
         found.append("stand-ins: the old program notified nobody, so nothing was compared")
     return str(story), found, [transcript(it) for it in records]
+
+
+def end_at_once_on_signals():
+    """Prepares a worker. The main process ends the workers, and removes their files."""
+    signal.signal(signal.SIGINT, signal.SIG_IGN)
+    signal.signal(signal.SIGTERM, signal.SIG_DFL)
 
 
 def transcript(record):
@@ -105,8 +116,8 @@ def compare_releases(options):
     failed, intended = 0, Counter()
     with private_folder("petanotify-releases") as folder:
         build_library(folder)
-        with ProcessPoolExecutor(os.cpu_count()) as pool:
-            results = pool.map(functools.partial(play, folder, old, new), seeds)
+        with multiprocessing.Pool(initializer=end_at_once_on_signals) as pool:
+            results = pool.imap(functools.partial(play, folder, old, new), seeds)
             for seed, (story, found, transcripts) in zip(seeds, results):
                 reasons = [reason_for(version, line) for line in found]
                 intended.update(set(reasons) - {None})

@@ -14,6 +14,8 @@ START = datetime(2026, 9, 21, 14, 0, tzinfo=UTC)
 NODES = [standins.node_name(number) for number in range(5)]
 OSDS_PER_NODE = 3
 OSDS = range(len(NODES) * OSDS_PER_NODE)
+# Few, because each disk costs a process in most checks.
+OSDS_WITH_SMART = [7, 11]
 MONITORS = ["a", "b", "c"]
 CLASSES = ["hdd", "ssd"]
 POOLS = ["vms", "files", "images"]
@@ -95,7 +97,8 @@ def ceph_answers(world):
             entry["status"] = "down"
     outage = Outage(tree, [world.cause], time_of(max(world.osds_down.values(), default=0)))
     health = _health(world, outage)
-    devices = outage.devices()
+    listed = [[f"osd.{osd}"] for osd in OSDS_WITH_SMART]
+    devices = [device for device in outage.devices() if device["daemons"] in listed]
     answers = {
         "status": _status(world, outage, health),
         "health detail": health,
