@@ -14,6 +14,7 @@ from datetime import UTC, datetime
 from tests.system.ha.nodes import LOG, Cluster
 from tests.system.parts import REPOSITORY
 from tests.system.parts.consul import PATIENT_GOSSIP
+from tests.system.parts.last_release import built
 from tests.system.parts.processes import wait_until
 
 # The successor speaks in this pass after the lock is free, at the latest.
@@ -796,7 +797,7 @@ def upgraded_from_1_0(folder, mode, seed):
 
 
 def released(commit):
-    """A released program, where there is one: none can be built here."""
+    """A release before the last one, if the environment names its program. tests/soak does so for 1.2."""
     return os.environ.get(f"PETANOTIFY_{commit}")
 
 
@@ -808,6 +809,11 @@ def upgraded_from_8b840a0(folder, mode, seed):
 def upgraded_from_651488f(folder, mode, seed):
     """The same from 1.2. Then one node goes back to it."""
     return upgraded_node_by_node(folder, mode, seed, released("651488f"), goes_back=True)
+
+
+def upgraded_from_the_last_release(folder, mode, seed):
+    """The same from the last release, which is built from the history. Then one node goes back to it."""
+    return upgraded_node_by_node(folder, mode, seed, built(), goes_back=True)
 
 
 def upgraded_node_by_node(folder, mode, seed, before, *, settings=None, pause_s=0, goes_back=False):
@@ -945,6 +951,7 @@ SCENARIOS = [
         (upgraded_from_1_0, ["consul", "petasan"]),
         (upgraded_from_8b840a0, ["consul", "petasan"] if released("8b840a0") else []),
         (upgraded_from_651488f, ["consul", "petasan"] if released("651488f") else []),
+        (upgraded_from_the_last_release, ["consul", "petasan"]),
         (beside_a_later_release, ["consul", "petasan"]),
         (speaker_is_killed, ["consul", "petasan"]),
         (leadership_moves, ["consul", "petasan"]),
