@@ -89,6 +89,8 @@ def _all_clears(story, old, new):
         early_old, early_new = (_early_all_clear(story, fault, it) for it in (old, new))
         if early_new and not early_old:
             yield early_new.minute, "false all-clear", f"hears «{early_new.title}» during «{fault.label}»"
+    if story.settings.get("notify.recovery") is False:
+        return
     end = max(story.minutes)
     if len(left := _open_alerts(new)) > len(_open_alerts(old)):
         yield end, "no all-clear", f"is left with the open alerts {sorted(left)}"
