@@ -545,9 +545,6 @@ def told_without_sharing(cluster, words):
     # Who may share nothing speaks for himself.
     cluster.ledger.two_voices = True
     cluster.begins()
-    # Let the nodes hear of each other first. Until then any node may lead, and the next leader would not know what that
-    # node has reported (petanotify-ha(7)).
-    cluster.quiet_rounds(1)
     for _ in range(4):
         cluster.goes_on()
         runs = cluster.round()
