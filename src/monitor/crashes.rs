@@ -10,13 +10,15 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::age;
+use super::codes::subjects;
 use super::health::WARNING_PAUSE;
 use super::osd_cause::OsdCause;
+use super::problem::is_default;
 use crate::facts::{Evidence, OsdId};
 
 pub(crate) const RECENT_CRASH: &str = "RECENT_CRASH";
 
-/// This many further crashes are reported even within [`WARNING_PAUSE`].
+/// This many further crashes of the same daemons are reported even within [`WARNING_PAUSE`].
 const MANY_CRASHES: u64 = 10;
 
 /// The disk of an older report may have been replaced since.
@@ -33,9 +35,38 @@ pub struct CrashCount {
     /// The OSDs whose disk error a mail has reported, until their reports are archived.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub(super) disk_errors: BTreeSet<OsdId>,
+    /// The daemons that Ceph has last listed, and the number of their crashes.
+    #[serde(skip_serializing_if = "is_default")]
+    listed: (BTreeSet<String>, u64),
+    /// The daemons whose crashes a mail has reported or quoted, until the pause ends.
+    #[serde(skip_serializing_if = "is_default")]
+    reported_daemons: BTreeSet<String>,
 }
 
 impl CrashCount {
+    /// Reads lines such as "osd.3 crashed on host node4 at 2026-12-25T18:36:59Z". Ceph lists only
+    /// the first 30 crashes.
+    pub(super) fn read_details(&mut self, lines: &[String]) {
+        let crashes = lines.iter().filter_map(|it| it.split_once(" at "));
+        let crashes = crashes.map(|(crash, _)| subjects::names(crash).join(" "));
+        let daemons: Vec<String> = crashes.filter(|it| !it.is_empty()).collect();
+        let number = daemons.len() as u64;
+        self.listed = (daemons.into_iter().collect(), number);
+    }
+
+    /// Returns whether crashes have happened that are not reported because of an earlier mail.
+    pub(crate) fn is_held_back(&self) -> bool {
+        self.reported_at.is_some() && self.unreported_since.is_some()
+    }
+
+    /// Returns whether all `count` crashes are known to be of daemons that a mail has reported.
+    fn is_repetition(&self, count: u64) -> bool {
+        let (daemons, number) = &self.listed;
+        *number == count
+            && daemons.is_subset(&self.reported_daemons)
+            && count.saturating_sub(self.reported) < MANY_CRASHES
+    }
+
     /// Returns a crash with a disk error of an OSD that runs again, unless a mail has reported one.
     /// Whoever starts the OSD at once is faster than its report.
     pub(super) fn new_disk_error(
@@ -68,7 +99,13 @@ impl CrashCount {
         now: Timestamp,
     ) -> bool {
         self.reported_at = self.reported_at.filter(|at| age(*at, now) < WARNING_PAUSE);
+        if self.reported_at.is_none() {
+            self.reported_daemons.clear();
+        }
         // Crashes expire, and administrators archive them.
+        if count == 0 {
+            self.listed = Default::default();
+        }
         if count == 0 && self.reported > 0 {
             self.disk_errors.clear();
         }
@@ -79,9 +116,9 @@ impl CrashCount {
         }
         let since = *self.unreported_since.get_or_insert(now);
         let is_explained = is_explained(since);
-        let is_due = age(since, now) >= hold
-            && (self.reported_at.is_none() || count - self.reported >= MANY_CRASHES);
+        let is_due = age(since, now) >= hold && !self.is_repetition(count);
         if is_explained || is_due {
+            self.reported_daemons.extend(self.listed.0.iter().cloned());
             (self.reported, self.reported_at) = (count, Some(now));
             self.unreported_since = None;
         }
@@ -93,12 +130,15 @@ impl CrashCount {
 mod tests {
     use super::*;
 
-    /// Returns the hours at which a mail is due. Each pass has its hour and Ceph's count.
+    /// Returns the hours at which a mail is due. Each pass has its hour and Ceph's count. All
+    /// crashes are of one daemon.
     fn mails(passes: &[(i64, u64)], is_explained: bool) -> Vec<i64> {
         let mut crashes = CrashCount::default();
         let hold = Duration::from_secs(3600);
         let due = passes.iter().filter(|(hour, count)| {
             let now = Timestamp::constant(1_800_000_000 + 3600 * hour, 0);
+            let line = "osd.3 crashed on host node4 at 2026-12-25T18:36:59Z".to_owned();
+            crashes.read_details(&(0..*count).map(|_| line.clone()).collect::<Vec<_>>());
             crashes.observe(*count, hold, |_| is_explained, now)
         });
         due.map(|(hour, _)| *hour).collect()

@@ -4,6 +4,8 @@
 //! [`codes`] says what each check means. Ceph's own severity does not: a crashed module of the
 //! manager is an error, but data that clients cannot reach is only a warning.
 
+pub(crate) mod scope;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -25,7 +27,7 @@ pub(crate) const SMART: &str = "SMART";
 /// replication jobs.
 pub(crate) const REPLICATION: &str = "REPLICATION";
 
-/// A warning that can wait is not reported again for this long, however often it comes and goes.
+/// The repetition of a warning that can wait is held back for this long, see [`scope`].
 pub(super) const WARNING_PAUSE: Duration = Duration::from_secs(7 * 24 * 3600);
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

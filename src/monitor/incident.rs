@@ -130,7 +130,7 @@ impl TopicState {
                 Some(detail) if entity.is_event() => {
                     problem.record_recurrence(detail, revision, now)
                 }
-                Some(detail) => problem.record_failure(detail, revision, now),
+                Some(detail) => problem.record_failure(entity, detail, revision, now),
                 None => problem.record_recovery((seen.is_removed)(entity), revision, now),
             }
         }

@@ -10,8 +10,9 @@ use serde::{Deserialize, Deserializer, Serialize};
 use super::age;
 use super::capacity::{UsageLevel, UsageReading};
 use super::codes::leading_number;
-use super::entity::Name;
-use super::harm::{RECOVERY_HOLD, Urgency};
+use super::entity::{Entity, Name};
+use super::harm::RECOVERY_HOLD;
+use super::health::scope::AnnouncedScope;
 use super::health::{Effect, Finding, Fullness};
 use super::iscsi;
 use super::osd_cause::OsdCause;
@@ -197,6 +198,13 @@ pub struct Problem {
     /// same. 0 if none has.
     #[serde(default, skip_serializing_if = "is_default")]
     pub renewed: u64,
+    /// Empty until the problem is announced, and after an earlier release has written the state.
+    #[serde(
+        default,
+        skip_serializing_if = "is_default",
+        deserialize_with = "deserialize_or_default"
+    )]
+    pub scope: AnnouncedScope,
     #[serde(
         default,
         skip_serializing_if = "Option::is_none",
@@ -241,6 +249,7 @@ impl Problem {
             changed: 0,
             eased: 0,
             renewed: 0,
+            scope: AnnouncedScope::default(),
             maintenance: None,
             cause: OsdCause::default(),
             acknowledged: None,
@@ -324,7 +333,13 @@ impl Problem {
         }
     }
 
-    pub(super) fn record_failure(&mut self, detail: ProblemDetail, revision: u64, now: Timestamp) {
+    pub(super) fn record_failure(
+        &mut self,
+        entity: &Entity,
+        detail: ProblemDetail,
+        revision: u64,
+        now: Timestamp,
+    ) {
         if !self.is_active() {
             self.onsets.retain(|then| age(*then, now) <= FLAP_WINDOW);
             self.onsets.push(now);
@@ -339,6 +354,7 @@ impl Problem {
             ProblemState::Resolved(_) | ProblemState::Removed(_) => {
                 (self.since, self.passes, self.renewed) = (now, 0, 0);
                 self.maintenance = None;
+                self.scope = AnnouncedScope::default();
                 if std::mem::take(&mut self.is_abandoned) {
                     (self.acknowledged, self.machine) = (None, None);
                 }
@@ -346,13 +362,15 @@ impl Problem {
             }
             ProblemState::Pending | ProblemState::Firing(_) => {}
         }
-        let urgency = |it: &ProblemDetail| -> Option<Urgency> { it.finding()?.urgency };
-        let is_more_urgent = urgency(&self.detail).is_some_and(|it| Some(it) < urgency(&detail));
-        // Report a higher urgency only once, because each retry of a failed repair raises it again.
-        if (is_more_urgent && !detail.is_symptom() && self.renewed == 0)
-            || detail.counts_more_than(&self.detail)
-        {
-            self.renew(revision);
+        if self.is_announced() {
+            if is_default(&self.scope) {
+                self.scope = AnnouncedScope::of(entity, &self.detail);
+            }
+            let has_grown = self.scope.has_grown(entity, &detail, age(self.since, now));
+            if has_grown || detail.counts_more_than(&self.detail) {
+                self.scope.include(entity, &detail);
+                self.renew(revision);
+            }
         }
         self.passes = self.passes.saturating_add(1);
         self.detail = detail;

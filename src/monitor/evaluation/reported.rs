@@ -231,6 +231,13 @@ impl Evaluation<'_> {
             problem.is_some_and(Problem::is_active)
         };
         let crashes = &mut cluster.crashes;
+        if let Some(lines) = evidence
+            .details
+            .as_ref()
+            .and_then(|it| it.get(RECENT_CRASH))
+        {
+            crashes.read_details(lines);
+        }
         let disk_error = check.and_then(|_| crashes.new_disk_error(evidence, is_down, self.now));
         let is_covered = |seen| disk_error.is_some() || is_explained(seen);
         let is_due = crashes.observe(count.unwrap_or(0), hold, is_covered, self.now);

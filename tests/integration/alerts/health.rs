@@ -3,7 +3,7 @@
 use jiff::SignedDuration;
 use serde_json::{Value, json};
 
-use crate::support::ceph::{status, status_used, status_with, tree_of};
+use crate::support::ceph::{Status, status, status_used, status_with, tree_of};
 use crate::support::cluster::Cluster;
 use crate::support::relay::{Fault, Stage};
 
@@ -413,4 +413,119 @@ fn predicted_disk_failure_is_reported_once_with_its_location() {
     assert!(cluster.subjects().is_empty());
     later();
     assert_eq!(cluster.subjects().len(), 1, "it is over");
+}
+
+/// A health check: its code, its summary and its details.
+type Check<'a> = (&'a str, &'a str, &'a [&'a str]);
+
+const LOW_A: Check<'_> = ("MON_DISK_LOW", "mon a is low on available space", &[]);
+const LOW_B: Check<'_> = ("MON_DISK_LOW", "mon b is low on available space", &[]);
+const LOW_BOTH: Check<'_> = ("MON_DISK_LOW", "mons a,b are low on available space", &[]);
+const FULL_1: Check<'_> = ("OSD_NEARFULL", "1 nearfull osd(s)", &["osd.1 is near full"]);
+const FULL_2: Check<'_> = ("OSD_NEARFULL", "1 nearfull osd(s)", &["osd.2 is near full"]);
+const FULL_ONE: Check<'_> = ("OSD_NEARFULL", "1 nearfull osd(s)", &[]);
+const FULL_TWO: Check<'_> = ("OSD_NEARFULL", "2 nearfull osd(s)", &[]);
+const DASHBOARD: Check<'_> = ("MGR_MODULE_ERROR", "Module 'dashboard' has failed", &[]);
+const CEPHADM: Check<'_> = ("MGR_MODULE_ERROR", "Module 'cephadm' has failed", &[]);
+
+fn show(cluster: &Cluster, (code, summary, details): Check<'_>) {
+    let status = match code {
+        "MGR_MODULE_ERROR" => Status::healthy().error(code, summary),
+        _ => Status::healthy().warning(code, summary),
+    };
+    cluster.ceph.capacity(status.into());
+    cluster.ceph.details(code, details);
+}
+
+/// Returns a cluster that has mailed about this check.
+fn after_mail_about(check: Check<'_>) -> Cluster {
+    let cluster = asked("error");
+    show(&cluster, check);
+    assert_eq!(cluster.subjects().len(), 1, "{check:?}");
+    cluster
+}
+
+fn mails_after(cluster: &Cluster, minutes: i64) -> usize {
+    cluster.advance_time(SignedDuration::from_mins(minutes));
+    cluster.run_minutes(2).len()
+}
+
+#[test]
+fn warning_that_returns_is_held_back_only_if_it_is_a_repetition() {
+    for (first, second, mails) in [
+        (LOW_A, LOW_A, 0),
+        (LOW_BOTH, LOW_B, 0),
+        (LOW_A, LOW_B, 1),
+        (LOW_A, LOW_BOTH, 1),
+        (FULL_1, FULL_1, 0),
+        (FULL_1, FULL_2, 1),
+        (FULL_1, FULL_ONE, 1),
+        (FULL_ONE, FULL_TWO, 1),
+        (DASHBOARD, CEPHADM, 1),
+        (DASHBOARD, DASHBOARD, 1),
+    ] {
+        let cluster = after_mail_about(first);
+        cluster.ceph.capacity(Status::healthy().into());
+        assert_eq!(cluster.run_minutes(4).len(), 1, "it is over");
+        show(&cluster, second);
+        assert_eq!(mails_after(&cluster, 2880), mails, "{first:?} {second:?}");
+        cluster.run(&["status", "--nagios"]).exits(1);
+    }
+}
+
+#[test]
+fn open_warning_is_reported_again_once_when_it_spreads() {
+    let code = "OSD_TOO_MANY_REPAIRS";
+    let one = (code, "Too many repaired reads on 1 OSDs", &[][..]);
+    let two = (code, "Too many repaired reads on 2 OSDs", &[][..]);
+    for (first, second, mails) in [
+        (LOW_A, LOW_BOTH, 1),
+        (LOW_A, LOW_B, 1),
+        (LOW_BOTH, LOW_A, 0),
+        (FULL_1, FULL_2, 1),
+        (FULL_ONE, FULL_TWO, 1),
+        // Only the details are new.
+        (FULL_ONE, FULL_1, 0),
+        (DASHBOARD, CEPHADM, 1),
+        (one, two, 1),
+    ] {
+        let cluster = after_mail_about(first);
+        cluster.run(&["ack"]).exits(0);
+        for (check, mails) in [(second, mails), (first, 0), (second, 0)] {
+            show(&cluster, check);
+            assert_eq!(mails_after(&cluster, 120), mails, "{first:?} {check:?}");
+        }
+    }
+}
+
+#[test]
+fn further_daemon_waits_as_long_as_the_first_one() {
+    let cluster = asked("error");
+    assert!(cluster.subjects().is_empty());
+    for summary in [
+        "clock skew detected on mon.b",
+        "clock skew detected on mon.b, mon.c",
+    ] {
+        show(&cluster, ("MON_CLOCK_SKEW", summary, &[]));
+        assert_eq!(mails_after(&cluster, 0), 0);
+        assert_eq!(mails_after(&cluster, 60), 1);
+    }
+}
+
+#[test]
+fn crash_is_held_back_only_if_the_same_daemon_has_crashed_before() {
+    let cluster = asked("error");
+    assert!(cluster.subjects().is_empty());
+    let mut lines = Vec::new();
+    for (daemon, mails) in [("osd.1", 1), ("osd.1", 0), ("mon.a", 1)] {
+        lines.push(format!(
+            "{daemon} crashed on host node2 at 2026-11-23T02:14:00Z"
+        ));
+        let summary = format!("{} daemons have recently crashed", lines.len());
+        let lines: Vec<&str> = lines.iter().map(String::as_str).collect();
+        show(&cluster, ("RECENT_CRASH", &summary, &lines));
+        assert_eq!(mails_after(&cluster, 180), 0);
+        assert_eq!(mails_after(&cluster, 1440), mails, "{summary}");
+        cluster.run(&["status", "--nagios"]).exits(1);
+    }
 }
