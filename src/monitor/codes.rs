@@ -37,6 +37,9 @@ pub(crate) struct Row {
     pub source: Source,
     /// Set if the check appears after most failures and restarts, and disappears within seconds.
     pub is_transient: bool,
+    /// Clients count as waiting once the check has lasted this long without a break. For checks
+    /// whose text may not say how long requests have waited.
+    pub hangs_after: Option<Duration>,
     /// Set if a spare daemon is missing, and Ceph does not say on which machine it ran.
     is_of_spare: bool,
     /// Set if something has failed, so that each return of the check is news.

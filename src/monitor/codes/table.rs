@@ -29,6 +29,9 @@ const CEPHADM_LAG: Duration = minutes(15);
 /// Every reboot of a node removes a daemon for some minutes.
 const REBOOT: Duration = minutes(15);
 
+/// A busy metadata server has slow requests for a minute or two. After this time, it hangs.
+const MDS_HANG: Duration = minutes(5);
+
 /// Stands for the numbers in the summary.
 const MONITORS_DOWN: Effect = Effect::Monitors { down: 0, all: 0 };
 
@@ -57,6 +60,7 @@ pub(super) static TABLE: &[Row] = &[
     // Damaged data and missing copies.
     mail(&["PG_DAMAGED"], Now, "step-unfound").when(Form::Says("unfound"))
         .means(Effect::Damaged).from(OsdFindings),
+    // Ceph's summary never has this state. It is added from `pgs_by_state` when the answer is read.
     mail(&["PG_DAMAGED"], Now, "step-repair-failed").when(Form::Says("failed_repair"))
         .means(Effect::Damaged).from(OsdFindings).title("health-repair-failed"),
     mail(&["PG_DAMAGED"], Today, "step-repair").when(Form::Says("inconsistent"))
@@ -91,11 +95,12 @@ pub(super) static TABLE: &[Row] = &[
         .worse(&["MDS_ALL_DOWN", "FS_WITH_FAILED_MDS"]),
     mail(&["MDS_READ_ONLY", "MDS_HEALTH_READ_ONLY"], Now, "step-fs-read-only").means(Effect::ReadOnly)
         .restricts(Restriction::FileSystemReadOnly).only_title("health-fs-read-only"),
-    // Only their details may say that requests have waited for much more than 30 s.
+    // The details of the first always say "> 30 secs", which is `mds_op_complaint_time` (Beacon.cc).
+    // Those of the second add the age of the oldest request, but Ceph may fail to give details.
     mail(&["MDS_SLOW_REQUEST"], Today, "step-mds-requests").title("health-fs-slow")
-        .restricts(Restriction::SlowRequests).explains(&[Clients, FileSystem]),
+        .restricts(Restriction::SlowRequests).hangs_after(MDS_HANG).explains(&[Clients, FileSystem]),
     mail(&["MDS_SLOW_METADATA_IO"], Today, "step-slow-osds").title("health-fs-slow")
-        .restricts(Restriction::SlowRequests).explains(&[Clients, FileSystem]),
+        .restricts(Restriction::SlowRequests).hangs_after(MDS_HANG).explains(&[Clients, FileSystem]),
     mail(&["MDS_INSUFFICIENT_STANDBY"], Today, "step-start-mds").only_title("health-no-standby")
         .of_spare().after(REBOOT).explains(&[FileSystem]),
     mail(&["MDS_UP_LESS_THAN_MAX"], No, "step-start-mds").only_title("health-few-mds")
@@ -211,6 +216,7 @@ const fn known(codes: &'static [&'static str]) -> Row {
         hidden_by: &[],
         source: Source::Monitors,
         is_transient: false,
+        hangs_after: None,
         is_of_spare: false,
         is_failure: false,
         title: None,
@@ -287,6 +293,11 @@ impl Row {
 
     const fn transient(mut self) -> Row {
         self.is_transient = true;
+        self
+    }
+
+    const fn hangs_after(mut self, time: Duration) -> Row {
+        self.hangs_after = Some(time);
         self
     }
 

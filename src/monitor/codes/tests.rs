@@ -88,7 +88,9 @@ fn describe_mail(row: &Row) -> String {
         Urgency::Today => "Today",
         Urgency::No => "Can wait",
     };
-    format!("{urgency}{when}")
+    let hangs = row.hangs_after.map(format_duration);
+    let hangs = hangs.map_or_else(String::new, |it| format!(", and now after {it}"));
+    format!("{urgency}{when}{hangs}")
 }
 
 fn describe_concerns(row: &Row) -> String {

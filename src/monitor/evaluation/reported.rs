@@ -4,7 +4,6 @@
 use super::*;
 use crate::facts::{CheckError, Disk, GatewayKind};
 use crate::monitor::codes::{Concern, Coverage, Source, leading_number};
-use crate::monitor::consequences::Restriction;
 use crate::monitor::crashes::RECENT_CRASH;
 use crate::monitor::diagnosis::FailedDaemon;
 use crate::monitor::gateways::{self, GATEWAYS, GatewayService};
@@ -257,14 +256,23 @@ impl Evaluation<'_> {
             .filter(|line| !self.is_daemon_reported(line))
             .cloned()
             .collect();
-        // Only the details say how long the requests of a file system have waited.
-        let restriction = finding.row(&entity).and_then(|row| row.restriction);
-        if restriction == Some(Restriction::SlowRequests)
-            && finding.details.iter().any(|line| codes::is_blocked(line))
-        {
+        if self.does_hang(&entity, &finding) {
             (finding.effect, finding.urgency) = (Some(Effect::Waiting), Some(Urgency::Now));
         }
         (entity, ProblemDetail::Health(finding))
+    }
+
+    /// Returns whether slow requests have waited so long that they stop their clients.
+    fn does_hang(&self, entity: &Entity, finding: &Finding) -> bool {
+        let Some(limit) = finding.row(entity).and_then(|row| row.hangs_after) else {
+            return false;
+        };
+        let known = self.cluster.problem(entity).filter(|it| !it.is_resolved());
+        finding.details.iter().any(|line| codes::is_blocked(line))
+            || known.is_some_and(|it| {
+                it.detail.effect() == Some(Effect::Waiting)
+                    || (it.is_active() && age(it.last_onset(), self.now) >= limit)
+            })
     }
 
     /// Lets one more mail say that data which was out of reach has no usable copy at all.

@@ -529,3 +529,33 @@ fn crash_is_held_back_only_if_the_same_daemon_has_crashed_before() {
         cluster.run(&["status", "--nagios"]).exits(1);
     }
 }
+
+#[test]
+fn file_system_that_stays_slow_becomes_critical_whatever_ceph_prints() {
+    let fixed = ["mds.a(mds.0): 412 slow requests are blocked > 30 secs"];
+    for check in [
+        (
+            "MDS_SLOW_REQUEST",
+            "1 MDSs report slow requests",
+            &fixed[..],
+        ),
+        (
+            "MDS_SLOW_METADATA_IO",
+            "1 MDSs report slow metadata IOs",
+            &[],
+        ),
+    ] {
+        let mut cluster = Cluster::new();
+        cluster.recipient_with("boss@example.org", "severity = \"critical\"");
+        show(&cluster, check);
+        assert!(cluster.subjects().is_empty());
+        assert!(cluster.only_mail_within(4).contains("not now, but today"));
+        assert_eq!(cluster.run_minutes(1).len(), 2, "{check:?}");
+        cluster.run(&["status", "--nagios"]).exits(2);
+        // A good minute does not end it.
+        cluster.ceph.capacity(Status::healthy().into());
+        assert!(cluster.run_minutes(1).is_empty());
+        show(&cluster, check);
+        assert!(cluster.run_minutes(6).is_empty());
+    }
+}
