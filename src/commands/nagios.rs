@@ -5,7 +5,9 @@ use std::path::Path;
 
 use anyhow::{Context as _, anyhow};
 use jiff::Timestamp;
+use rustix::fs::{StatVfsMountFlags, statvfs};
 
+use crate::pass::self_monitoring::{publish_verdict, verdict_file};
 use crate::report::verdict::{Level, Verdict, plugin_line};
 use crate::runtime::context::{Context, print};
 use crate::runtime::exit::CommandError;
@@ -23,7 +25,33 @@ pub(crate) fn read_verdict(file: &Path) -> anyhow::Result<Verdict> {
 pub(crate) fn judge_state(context: &Context) -> anyhow::Result<Verdict> {
     let state = locked_state::read_state(context).map_err(CommandError::into_cause)?;
     let file = context.store.file().display();
-    Verdict::of(&state, &context.english).ok_or_else(|| anyhow!("no check is saved in {file}"))
+    let saved = Verdict::of(&state, &context.english);
+    let saved = saved.ok_or_else(|| anyhow!("no check is saved in {file}"))?;
+    // A check that can save nothing leaves no trace in the state.
+    Ok(match published_verdict(context) {
+        Some(published) if published.is_unsaved_successor_of(&saved) => published,
+        None if is_full_or_read_only(context.store.file()) => saved.with_unsaved_state(),
+        _ => saved,
+    })
+}
+
+fn published_verdict(context: &Context) -> Option<Verdict> {
+    read_verdict(&verdict_file(context)?).ok()
+}
+
+/// Writes nothing to find out, because the monitoring agent may lack the right.
+fn is_full_or_read_only(file: &Path) -> bool {
+    statvfs(file).is_ok_and(|disk| {
+        // Some file systems report no size at all.
+        (disk.f_bavail == 0 && disk.f_blocks > 0) || disk.f_flag.contains(StatVfsMountFlags::RDONLY)
+    })
+}
+
+/// Amends the last verdict after a pass that could not even lock the state.
+pub(crate) fn publish_unusable_state(context: &Context) {
+    publish_verdict(context, || {
+        published_verdict(context).map(Verdict::with_unsaved_state)
+    });
 }
 
 /// Prints the line, and returns the exit status.

@@ -16,15 +16,19 @@ use crate::mail::summary::{describe_causes, summarize_problems};
 use crate::monitor::cluster::{CheckState, Cluster};
 use crate::monitor::entity::Entity;
 use crate::monitor::harm::Urgency;
+use crate::monitor::health::scope;
 use crate::monitor::incident::TopicState;
-use crate::monitor::problem::{Problem, Suppression};
+use crate::monitor::problem::{Problem, Suppression, is_default};
 use crate::monitor::{Category, Topic, age};
 use crate::notify::diff::ProblemRef;
-use crate::state::State;
+use crate::state::obstacle::{Obstacle, Obstacles};
+use crate::state::{LastPass, State};
 use crate::text::{format_duration, one_line, sanitize_name, truncate};
 
 /// NRPE 2 passes on 1,024 bytes, and the performance data must fit as well.
 const MAX_TEXT_CHARS: usize = 300;
+
+const ALL_IS_WELL: &str = "all is well";
 
 /// The numbers are the exit statuses of a plugin.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,6 +47,8 @@ pub(crate) struct Verdict {
     level: Level,
     text: String,
     performance: Vec<String>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    is_unsaved: bool,
 }
 
 /// Returns whether the last check is too old, or so far in the future that its age is unknown.
@@ -70,7 +76,7 @@ pub(crate) fn plugin_line(level: Level, text: &str, performance: &[String]) -> S
 impl Verdict {
     /// Returns `None` before the first check.
     pub(crate) fn of(state: &State, catalog: &Catalog) -> Option<Verdict> {
-        let checked = state.last_pass.as_ref()?.started;
+        let last_pass = state.last_pass.as_ref()?;
         let cluster = &state.cluster;
         let urgency = cluster.overall_urgency();
         let mut warnings = Vec::new();
@@ -84,16 +90,16 @@ impl Verdict {
             let answers = impact_lines(catalog, cluster).into_iter();
             warnings.extend(answers.map(|(label, answer)| format!("{label}: {answer}")));
         }
-        let mut contacts = cluster.active(Category::Other);
-        if contacts.any(|(entity, it)| matches!(entity, Entity::Contact(_)) && it.is_announced())
-            || !state.contacts.are_all_channels_up(checked)
-            || is_queue_stuck(&state.queue, checked)
-        {
-            warnings.push("alerts may not arrive, see petanotify status".to_owned());
-        }
+        let obstacles = obstacles(state, last_pass);
+        warnings.extend(describe_obstacles(&obstacles));
+        warnings.extend(describe_held_back(catalog, cluster));
         let checks = cluster.checks.iter();
         let blind = checks.filter(|(_, it)| it.state == CheckState::Unknown);
         let blind: Vec<String> = blind.map(|(name, _)| format!("{name} unknown")).collect();
+        // Earlier releases record no obstacles, and drop them from the shared state.
+        if !last_pass.complete && obstacles.is_empty() && blind.is_empty() {
+            warnings.push("the last check was incomplete, see petanotify status".to_owned());
+        }
         let level = match urgency {
             Urgency::Now => Level::Critical,
             _ if blind.len() == cluster.checks.len() => Level::Unknown,
@@ -107,18 +113,38 @@ impl Verdict {
                 if is_off {
                     "every check is turned off"
                 } else {
-                    "all is well"
+                    ALL_IS_WELL
                 }
                 .to_owned(),
             );
         }
         let name = state.name.as_ref().map(|it| sanitize_name(it) + ": ");
         Some(Verdict {
-            checked,
+            checked: last_pass.started,
             level,
             text: name.unwrap_or_default() + &without_addresses(&found.join("; ")),
             performance: performance(state),
+            is_unsaved: obstacles.contains(&Obstacle::NotSaved),
         })
+    }
+
+    /// Adds that later checks cannot save the state.
+    pub(crate) fn with_unsaved_state(mut self) -> Verdict {
+        if !std::mem::replace(&mut self.is_unsaved, true) {
+            let warning = describe_obstacles(&[Obstacle::NotSaved].into()).unwrap_or_default();
+            self.text = match self.text.strip_suffix(ALL_IS_WELL) {
+                Some(name) => format!("{name}{warning}"),
+                None => format!("{}; {warning}", self.text),
+            };
+        }
+        if self.level == Level::Ok {
+            self.level = Level::Warning;
+        }
+        self
+    }
+
+    pub(crate) fn is_unsaved_successor_of(&self, saved: &Verdict) -> bool {
+        self.is_unsaved && self.checked >= saved.checked
     }
 
     /// Returns the exit status and the line as of `now`.
@@ -141,6 +167,51 @@ impl Verdict {
             plugin_line(self.level, &self.text, &performance),
         )
     }
+}
+
+/// Returns why alerts may not arrive from the leader, or from this node if it takes over.
+fn obstacles(state: &State, last_pass: &LastPass) -> Obstacles {
+    let mut contacts = state.cluster.active(Category::Other);
+    let is_failing = contacts
+        .any(|(entity, it)| matches!(entity, Entity::Contact(_)) && it.is_announced())
+        || !state.contacts.are_all_channels_up(last_pass.started)
+        || is_queue_stuck(&state.queue, last_pass.started);
+    let mut found = &last_pass.obstacles | &state.own_obstacles;
+    found.extend(is_failing.then_some(Obstacle::Other));
+    found
+}
+
+fn describe_obstacles(obstacles: &Obstacles) -> Option<String> {
+    let advice = match obstacles.first()? {
+        Obstacle::BadSettings => ": the configuration has an error, see petanotify config check",
+        Obstacle::NoRecipient => ": there is no recipient, see petanotify config check",
+        Obstacle::NoMailServer => ": a mail server is not set up, see petanotify config check",
+        Obstacle::NotSaved => ": the state cannot be saved, see the log",
+        Obstacle::Refused | Obstacle::Other => ", see petanotify status",
+    };
+    Some(format!("alerts may not arrive{advice}"))
+}
+
+/// Returns whether a warning is back, and gets no mail because it had one lately.
+fn is_held_back(cluster: &Cluster, (entity, problem): &ProblemRef<'_>) -> bool {
+    problem.suppressed == Some(Suppression::Early)
+        && scope::has_returned(&cluster.warnings_announced, entity, problem)
+}
+
+fn describe_held_back(catalog: &Catalog, cluster: &Cluster) -> Vec<String> {
+    let mut found = Vec::new();
+    for topic in Topic::ALL.into_iter().rev() {
+        let mut held_back = problems(cluster, topic, is_withheld);
+        held_back.retain(|it| is_held_back(cluster, it));
+        if !held_back.is_empty() {
+            let causes = describe_causes(catalog, cluster, &held_back);
+            found.push(format!("again: {causes}"));
+        }
+    }
+    if cluster.crashes.is_held_back() {
+        found.push("again: daemons have crashed".to_owned());
+    }
+    found
 }
 
 fn is_withheld(problem: &Problem) -> bool {
@@ -167,7 +238,7 @@ fn remarks(catalog: &Catalog, cluster: &Cluster) -> Vec<String> {
     let mut found = Vec::new();
     for topic in Topic::ALL.into_iter().rev() {
         let mut withheld = problems(cluster, topic, is_withheld);
-        withheld.retain(|(entity, _)| !matches!(entity, Entity::Check(_)));
+        withheld.retain(|it| !matches!(it.0, Entity::Check(_)) && !is_held_back(cluster, it));
         if !withheld.is_empty() {
             let causes = describe_causes(catalog, cluster, &withheld);
             found.push(format!("silenced or new: {causes}"));

@@ -560,3 +560,113 @@ fn alerting_rules_use_only_existing_metrics() {
         assert!(strange.is_empty(), "{strange:?}");
     }
 }
+
+/// Returns nodes that share their state and publish their verdicts. The first one leads.
+fn nodes_with_verdicts() -> [Cluster; 2] {
+    let first = Consul::start();
+    first.five_nodes();
+    ["node1", "node2"].map(|name| {
+        let mut node = Cluster::with_consul(first.agent_of(name));
+        node.set("ha.mode", "\"consul\"");
+        let file = node.folder().join("verdict.json");
+        node.set("metrics.verdict_file", &format!("\"{}\"", file.display()));
+        node.check().exits(0);
+        assert_verdict(&node, 0, "all is well");
+        node
+    })
+}
+
+/// Asserts what the plugin says, both from the state and from the published verdict.
+#[track_caller]
+fn assert_verdict(node: &Cluster, code: i32, words: &str) {
+    let file = node.folder().join("verdict.json");
+    for source in [&[][..], &["--verdict", file.to_str().unwrap()]] {
+        let run = node.run(&[&["status", "--nagios"], source].concat());
+        assert!(run.stdout.contains(words), "{source:?}: {}", run.stdout);
+        run.exits(code);
+    }
+}
+
+/// Puts folders in the place of files in the state folder, so that these can't be written.
+fn block(node: &Cluster, names: &[&str]) {
+    for name in names {
+        let path = node.state_folder().join(name);
+        let _ = fs::remove_file(&path);
+        fs::create_dir(path).unwrap();
+    }
+}
+
+/// What the verdict says, and what causes that.
+type Obstacle = (&'static str, fn(&mut Cluster));
+
+const BAD_SETTING: Obstacle = ("configuration has an error", |it| {
+    it.set("smtp.timeout", "\"soon\"")
+});
+const STATE_ELSEWHERE: Obstacle = ("cannot be saved", |it| block(it, &["state.json.new"]));
+const STATE_NOWHERE: Obstacle = ("cannot be saved", |it| {
+    block(it, &["state.json.new", "state.json.second.new"])
+});
+const NO_LOCK: Obstacle = ("cannot be saved", |it| {
+    block(it, &["state.json.lock", "state.json.second.lock"])
+});
+
+#[test]
+fn verdict_of_every_node_warns_while_alerts_of_the_leader_may_not_arrive() {
+    let obstacles: [Obstacle; 6] = [
+        ("mail server is not set up", |it| it.unset_section("smtp")),
+        ("no recipient", |it| it.recipients(&[])),
+        ("may not arrive", |it| {
+            it.recipients(&["ops@example.org", "gone@example.org"]);
+            it.relay
+                .refuse("gone@example.org", "550 5.1.1 no such user");
+        }),
+        BAD_SETTING,
+        STATE_ELSEWHERE,
+        STATE_NOWHERE,
+    ];
+    for (words, cause) in obstacles {
+        let mut nodes = nodes_with_verdicts();
+        cause(&mut nodes[0]);
+        for node in &nodes {
+            node.check();
+            assert_verdict(node, 1, words);
+        }
+    }
+}
+
+#[test]
+fn verdict_of_a_follower_warns_of_its_own_faults() {
+    for (words, cause) in [BAD_SETTING, STATE_ELSEWHERE, STATE_NOWHERE, NO_LOCK] {
+        let [leader, mut follower] = nodes_with_verdicts();
+        cause(&mut follower);
+        follower.check();
+        assert_verdict(&follower, 1, words);
+        leader.check().exits(0);
+        assert_verdict(&leader, 0, "all is well");
+    }
+}
+
+#[test]
+fn verdict_is_ok_again_after_the_first_good_check() {
+    let mut nodes = nodes_with_verdicts();
+    for node in &mut nodes {
+        BAD_SETTING.1(node);
+        STATE_ELSEWHERE.1(node);
+        node.check().exits(74);
+    }
+    for node in &mut nodes {
+        node.unset("smtp.timeout");
+        fs::remove_dir(node.state_folder().join("state.json.new")).unwrap();
+        node.check().exits(0);
+        assert_verdict(node, 0, "all is well");
+    }
+}
+
+#[test]
+fn verdict_warns_while_the_configuration_cannot_be_read() {
+    let cluster = Cluster::petasan();
+    cluster.write_config(b"\xff[");
+    cluster.check().exits(78);
+    let run = cluster.run(&["status", "--nagios"]);
+    assert!(run.exits(1).stdout.contains("configuration has an error"));
+}
