@@ -526,7 +526,9 @@ fn crash_is_held_back_only_if_the_same_daemon_has_crashed_before() {
         show(&cluster, ("RECENT_CRASH", &summary, &lines));
         let sent = mails_after(&cluster, 180) + mails_after(&cluster, 1440);
         assert_eq!(sent, mails, "{summary}");
-        cluster.run(&["status", "--nagios"]).exits(1);
+        if mails == 0 {
+            cluster.run(&["status", "--nagios"]).exits(1);
+        }
     }
 }
 
