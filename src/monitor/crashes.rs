@@ -59,10 +59,12 @@ impl CrashCount {
         self.reported_at.is_some() && self.unreported_since.is_some()
     }
 
-    /// Returns whether all `count` crashes are known to be of daemons that a mail has reported.
+    /// Returns whether the `count` crashes are of daemons that a mail has reported. If Ceph has never
+    /// listed them, only their number decides. A list that lacks some may hide another daemon.
     fn is_repetition(&self, count: u64) -> bool {
         let (daemons, number) = &self.listed;
-        *number == count
+        self.reported_at.is_some()
+            && (*number == 0 || *number == count)
             && daemons.is_subset(&self.reported_daemons)
             && count.saturating_sub(self.reported) < MANY_CRASHES
     }
