@@ -15,6 +15,7 @@ pub(crate) mod identify;
 pub(crate) mod import;
 pub(crate) mod log_lines;
 pub(crate) mod observe;
+pub(crate) mod obstacles;
 pub(crate) mod probe;
 pub(crate) mod rejoin;
 pub(crate) mod routing;

@@ -7,6 +7,7 @@ mod clock;
 pub mod file;
 pub mod identity;
 mod migration;
+pub mod obstacle;
 pub mod replica;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -21,6 +22,7 @@ use self::certificates::CertificateHistory;
 pub use self::clock::Clock;
 use self::clock::ClockGap;
 use self::identity::Identity;
+use self::obstacle::Obstacles;
 use self::replica::{Leader, Replica};
 use crate::config::Destination;
 use crate::history::History;
@@ -62,6 +64,9 @@ pub struct State {
     #[serde(skip_serializing_if = "is_default")]
     pub identity: Identity,
     pub last_pass: Option<LastPass>,
+    /// What this node found in its last pass as a follower. It is not shared.
+    #[serde(skip_serializing_if = "is_default")]
+    pub own_obstacles: Obstacles,
     pub clock: Option<Clock>,
     #[serde(
         skip_serializing_if = "Option::is_none",
@@ -120,6 +125,8 @@ pub struct LastPass {
     /// Set if every check succeeded, no mail stayed in the queue, the settings are valid, and
     /// at least one mail server, webhook or command works.
     pub complete: bool,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub obstacles: Obstacles,
 }
 
 impl State {

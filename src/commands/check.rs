@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use anyhow::anyhow;
 use serde_json::{Value, json};
 
-use super::silence;
+use super::{nagios, silence};
 use crate::cli;
 use crate::config::CheckName;
 use crate::ha::election::Role;
@@ -23,7 +23,7 @@ use crate::pass::log_lines::{log_findings, log_former_recipients, log_undelivere
 use crate::pass::observe::{Mode, Observation, PendingAnswers, ask_ceph, observe};
 use crate::pass::probe::probe_channels;
 use crate::pass::time_budget::{MIN_MAIL_TIME, PASS_TIME, mail_time_budget};
-use crate::pass::{self_monitoring, weekly_report};
+use crate::pass::{obstacles, self_monitoring, weekly_report};
 use crate::report::waits;
 use crate::runtime::context::{Context, print, print_json};
 use crate::runtime::exit::{CommandError, Completion};
@@ -68,7 +68,12 @@ pub(super) fn run_pass(context: &Context, output: PassOutput) -> Result<Completi
             run_as_leader(context, locked, seen, output, begin)
         }
         Ok((locked, None)) => return run_as_follower(context, locked, output, begin),
-        Err(error) => Err(error),
+        Err(error) => {
+            if matches!(error, CommandError::State(_)) {
+                nagios::publish_unusable_state(context);
+            }
+            Err(error)
+        }
     };
     let are_all_ways_open = ended.as_ref().is_ok_and(|end| end.are_all_channels_up);
     let completion = ended.map(|end| end.completion);
@@ -150,11 +155,13 @@ fn run_as_leader(
             && !evaluation
                 .routing
                 .is_down(&locked.state.contacts, context.now),
+        obstacles: obstacles::of_leader(context, &evaluation.routing, &locked.state),
     };
+    locked.state.own_obstacles.clear();
     locked.state.last_pass = Some(last_pass.clone());
     let is_useless = should_step_down(&locked.state, context.settings.smtp.max_attempts, &counts);
     replica::record_pass_result(&mut locked.state, is_useless, context.now);
-    let saved = locked.save();
+    let saved = obstacles::save_as_leader(&mut locked);
     let LockedState {
         state,
         fallback_reason: away,
@@ -333,9 +340,10 @@ fn end_without_check(
     message: &str,
     output: PassOutput,
 ) -> Result<Completion, CommandError> {
-    locked.save()?;
+    let saved = obstacles::save_as_follower(context, &mut locked);
     let state = &locked.state;
     self_monitoring::write_verdict(context, state);
+    saved?;
     if let Some(last_pass) = &state.last_pass {
         self_monitoring::write_metrics(context, state, last_pass, &DeliveryCounts::default());
     }

@@ -18,7 +18,7 @@ use super::consequences::Consequences;
 use super::entity::{ContactKind, Entity, Name};
 use super::forecast::UsageHistory;
 use super::harm::{Harm, Urgency};
-use super::health::{self, Effect, Finding, Fullness, WARNING_PAUSE, spare_monitors};
+use super::health::{self, Effect, Finding, Fullness, scope, spare_monitors};
 use super::impact::{ClientAccess, DataRedundancy, Impact};
 use super::incident::CategoryObservation;
 use super::inquiry::Inquiry;
@@ -371,13 +371,6 @@ impl Cluster {
     }
 }
 
-/// Returns whether this is a warning that is reported once in [`WARNING_PAUSE`] at most.
-fn can_come_and_go(entity: &Entity, problem: &Problem) -> bool {
-    let is_nearly_full = matches!(&problem.detail, ProblemDetail::Full(it) if !it.is_pressing);
-    (problem.detail.is_side_issue() && !entity.is_event())
-        || (*entity == Entity::NearlyFull && is_nearly_full)
-}
-
 struct Evaluation<'a> {
     before: BTreeMap<CheckName, CheckResult>,
     cluster: &'a mut Cluster,
@@ -471,12 +464,7 @@ impl Evaluation<'_> {
             self.suppression(entity, problem)
         });
         let warnings = &mut self.cluster.warnings_announced;
-        warnings.retain(|_, at| age(*at, now) < WARNING_PAUSE);
-        for (entity, problem) in topic_state.active() {
-            if problem.changed == revision && can_come_and_go(entity, problem) {
-                warnings.insert(entity.key(), now);
-            }
-        }
+        scope::record_announced(warnings, topic_state.active(), revision, now);
         self.cluster.topics.insert(topic, topic_state);
     }
 
@@ -493,10 +481,7 @@ impl Evaluation<'_> {
             return None;
         }
         let warnings = &self.cluster.warnings_announced;
-        if self.rules.notify.flapping
-            && can_come_and_go(entity, problem)
-            && warnings.contains_key(&entity.key())
-        {
+        if self.rules.notify.flapping && scope::is_repetition(warnings, entity, problem) {
             return Some(Suppression::Early);
         }
         let hold = self.required_hold(entity, problem);

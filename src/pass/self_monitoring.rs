@@ -1,6 +1,7 @@
 //! Reports to monitoring systems how a run went, with metrics and a heartbeat. If that fails, the
 //! run still counts as successful.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use super::deliver::DeliveryCounts;
@@ -41,8 +42,7 @@ pub(crate) fn write_metrics(
     }
 }
 
-/// Writes the verdict to a file for monitoring agents, because they may not read the state.
-pub(crate) fn write_verdict(context: &Context, state: &State) {
+pub(crate) fn verdict_file(context: &Context) -> Option<PathBuf> {
     let of_service = || {
         let folder = context.environment.first_folder("RUNTIME_DIRECTORY")?;
         // A unit may check several clusters, each with a configuration of its own.
@@ -55,18 +55,20 @@ pub(crate) fn write_verdict(context: &Context, state: &State) {
             }),
         )
     };
-    let Some(path) = context
-        .settings
-        .metrics
-        .verdict_file
-        .clone()
-        .or_else(of_service)
-    else {
+    let configured = context.settings.metrics.verdict_file.clone();
+    configured.or_else(of_service)
+}
+
+/// Writes the verdict to a file for monitoring agents, because they may not read the state.
+pub(crate) fn write_verdict(context: &Context, state: &State) {
+    publish_verdict(context, || Verdict::of(state, &context.english));
+}
+
+pub(crate) fn publish_verdict(context: &Context, verdict: impl FnOnce() -> Option<Verdict>) {
+    let Some(path) = verdict_file(context) else {
         return;
     };
-    let Some(verdict) = Verdict::of(state, &context.english) else {
-        return;
-    };
+    let Some(verdict) = verdict() else { return };
     let text = serde_json::to_vec(&verdict).unwrap_or_default();
     if let Err(error) = safe_fs::replace_world_readable(&path, &text) {
         context.log.warning(format!(

@@ -104,6 +104,7 @@ pub fn pass(mut state: State, observed: Observations, now: Timestamp) -> State {
         started: now,
         duration_ms: 700,
         complete: state.queue.is_empty(),
+        obstacles: Default::default(),
     });
     check_mails(&state, &any_sender(), now);
     check_metrics(&state);

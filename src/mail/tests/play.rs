@@ -574,6 +574,7 @@ impl Play {
             started: self.now,
             duration_ms: 412,
             complete: self.unseen.is_empty(),
+            obstacles: Default::default(),
         });
         self
     }

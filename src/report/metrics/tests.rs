@@ -22,6 +22,7 @@ fn pass(complete: bool) -> LastPass {
         started: at("2026-11-23T02:54:00.125Z"),
         duration_ms: 712,
         complete,
+        obstacles: Default::default(),
     }
 }
 

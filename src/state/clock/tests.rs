@@ -137,6 +137,7 @@ fn fill(state: &mut State) {
         started: THEN,
         duration_ms: 1,
         complete: true,
+        obstacles: Default::default(),
     });
 }
 

@@ -355,6 +355,12 @@ impl Reader<'_> {
                 if let Some(raise) = mails.first_mut() {
                     raise.until += lasts;
                 }
+                if scene.scenario == Scenario::ClientsWait && !mails.is_empty() {
+                    // After five minutes, the file system counts as hanging.
+                    let from = mails[0].from + 5 * MINUTE;
+                    let hangs = Expected::new(MailKind::Updated, Topic::Outage, Vec::new(), from);
+                    mails.insert(1, hangs.until(from + MINUTE));
+                }
                 mails
             }
             Scenario::MailServerOut => {
