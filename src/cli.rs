@@ -287,7 +287,7 @@ pub struct SilenceAdd {
     /// The reason, which is shown in all mails during the silence
     #[arg(long, value_name = "TEXT", value_parser = parse_reason, value_hint = ValueHint::Other)]
     pub why: Option<String>,
-    /// Accept a node that petanotify does not know, such as one that is about to be added
+    /// Accept a node even if its name looks like a typo of a known one
     #[arg(long, requires = "nodes")]
     pub force: bool,
     #[command(flatten)]

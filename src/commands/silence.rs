@@ -1,6 +1,8 @@
 //! `petanotify silence`: stops mails about some nodes, OSDs or checks for a limited time. The
 //! silences are saved in the state, where `petanotify check` finds them.
 
+mod typo;
+
 use std::slice;
 
 use anyhow::anyhow;
@@ -44,10 +46,9 @@ pub(crate) fn add(
     let until = until.map_err(usage)?;
     let mut locked = LockedState::for_change(context)?;
     let unknown = unknown_nodes(context, &options.nodes, &locked.state.cluster);
-    if !unknown.is_empty() && !options.force {
+    if let Some(typos) = describe_typos(&unknown).filter(|_| !options.force) {
         context.log.error(format!(
-            "nothing was silenced: {}; to silence it all the same, add --force",
-            unknown.join("; ")
+            "nothing was silenced: {typos}; to silence it all the same, add --force"
         ));
         return Ok(Completion::Incomplete);
     }
@@ -67,6 +68,10 @@ pub(crate) fn add(
         .state
         .record_action(AdminAction::Silence(silence.clone()), now);
     let cluster = locked.save_change()?.cluster;
+    for node in unknown.iter().filter(|_| !options.force) {
+        let message = format!("{}; it is silenced all the same", node.message);
+        context.log.warning(message);
+    }
     warn_of_unknown_osds(context, &silence.scope, &cluster);
     if options.format.json {
         print_json(&json!({"version": 1, "silence": silence_to_json(&silence)}))?;
@@ -98,9 +103,20 @@ fn describe(context: &Context, silence: &Silence, cluster: &Cluster) -> String {
     text
 }
 
-/// Returns a message for each of `nodes` that the cluster does not have. Returns none while its
-/// machines are unknown.
-fn unknown_nodes(context: &Context, nodes: &[String], cluster: &Cluster) -> Vec<String> {
+/// A name that is none of the known machines. A file server or a new node is such a one, too.
+struct UnknownNode {
+    message: String,
+    is_typo: bool,
+}
+
+fn describe_typos(unknown: &[UnknownNode]) -> Option<String> {
+    let typos = unknown.iter().filter(|it| it.is_typo);
+    let messages: Vec<&str> = typos.map(|it| it.message.as_str()).collect();
+    (!messages.is_empty()).then(|| messages.join("; "))
+}
+
+/// Returns none while the machines of the cluster are unknown.
+fn unknown_nodes(context: &Context, nodes: &[String], cluster: &Cluster) -> Vec<UnknownNode> {
     let mut known: Vec<&str> = cluster.machines().map(|name| name.0.as_str()).collect();
     if known.is_empty() {
         return Vec::new();
@@ -112,14 +128,16 @@ fn unknown_nodes(context: &Context, nodes: &[String], cluster: &Cluster) -> Vec<
     known.extend(gateways.filter_map(|it| it.host.as_deref()));
     // Of names that are equally near, the last one is taken.
     known.sort_by(|a, b| natural_cmp(b, a));
-    let message = |node: &String| {
+    let if_unknown = |node: &String| {
         let nearest = most_similar(node, known.iter().copied(), machine_name)?;
-        let [node, nearest] = [node, nearest].map(sanitize_name);
-        Some(format!(
-            "no node is called {node}; the nearest is {nearest}"
-        ))
+        let meant = typo::intended_name(node, &known);
+        let [node, nearest] = [node, meant.unwrap_or(nearest)].map(sanitize_name);
+        Some(UnknownNode {
+            message: format!("no node is called {node}; the nearest is {nearest}"),
+            is_typo: meant.is_some(),
+        })
     };
-    nodes.iter().filter_map(message).collect()
+    nodes.iter().filter_map(if_unknown).collect()
 }
 
 /// The silence is accepted, because the OSDs may be added later.
@@ -205,11 +223,8 @@ pub(crate) fn end(
     }
     let mut idle = options.nodes.clone();
     idle.retain(|node| ended.iter().all(|it| !it.scope.names_host(node)));
-    let mistyped = unknown_nodes(context, &idle, &locked.state.cluster);
-    if !mistyped.is_empty() {
-        context
-            .log
-            .error(format!("nothing was ended: {}", mistyped.join("; ")));
+    if let Some(typos) = describe_typos(&unknown_nodes(context, &idle, &locked.state.cluster)) {
+        context.log.error(format!("nothing was ended: {typos}"));
         return Ok(Completion::Incomplete);
     }
     ended.retain(|silence| {

@@ -587,6 +587,23 @@ fn mistyped_node_is_refused_where_the_machines_are_known() {
 }
 
 #[test]
+fn reboot_script_silences_a_machine_that_is_not_known() {
+    let cluster = Cluster::new();
+    cluster.check().exits(0);
+    for node in ["mds1", "node16"] {
+        cluster
+            .run(&["silence", "add", "--for", "1h", "--node", node])
+            .exits(0)
+            .logs(&["warning: no node is called", "silenced all the same"]);
+        assert_eq!(silences(&cluster).len(), 1);
+        // The second time is like the end of a reboot that outlasted its silence.
+        for _ in 0..2 {
+            cluster.run(&["silence", "end", "--node", node]).exits(0);
+        }
+    }
+}
+
+#[test]
 fn silence_ends_for_one_node_and_goes_on_for_the_rest() {
     let cluster = Cluster::new();
     cluster.check().exits(0);
