@@ -5,6 +5,7 @@
 mod document;
 mod forgiving;
 mod misspelt;
+mod stray_marks;
 
 use std::path::Path;
 
@@ -32,7 +33,8 @@ const SHORTHANDS: [(&str, &str, &str); 2] = [
 
 pub(super) fn read(path: &Path, text: &str, raw: &mut RawSettings) {
     raw.config_file = path.to_owned();
-    let document = Document::from_toml(text).unwrap_or_else(|| forgiving::read(text));
+    let mut document = Document::from_toml(text).unwrap_or_else(|| forgiving::read(text));
+    stray_marks::remove(&mut document, raw);
     for &line in &document.invalid_lines {
         let message =
             "this is no setting and left out; write NAME = \"VALUE\", or # in front of a comment";
@@ -127,7 +129,7 @@ fn current_section(raw: &mut RawSettings, section: &'static str, line: usize) ->
 fn read_unknown(raw: &mut RawSettings, section: &Section, document: &Document) {
     let name = normalize_name(&section.name);
     let origin = Origin::File { line: section.line };
-    if section.settings.is_empty() {
+    if section.settings.iter().all(|it| it.given.is_empty()) {
         return raw.warn_at(&name, &origin, "unknown section, ignored");
     }
     let is_free = |meant: &&str| is_missing(meant, raw, document);
@@ -228,10 +230,14 @@ fn as_headers(written: &str, given: &RawValue) -> Option<(String, Vec<String>)> 
 
 /// Returns the section and the key that a setting stands for, if it is one of [`SHORTHANDS`].
 fn shorthand(setting: &Setting) -> Option<(&'static str, &'static str)> {
-    let name = normalize_name(&setting.name);
+    shorthand_of(&setting.name).filter(|_| !setting.given.is_empty())
+}
+
+fn shorthand_of(written: &str) -> Option<(&'static str, &'static str)> {
+    let name = normalize_name(written);
     let last = name.rsplit('.').next()?.trim_end_matches('s');
     let (_, section, inner) = SHORTHANDS.iter().find(|(word, ..)| *word == last)?;
-    (!setting.given.is_empty()).then_some((section, inner))
+    Some((section, inner))
 }
 
 /// Adds the index to a key of a repeated section that is written without its heading.

@@ -6,11 +6,13 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::path::PathBuf;
 
 use serde_json::Value as Json;
+use ureq::http::Uri;
+use ureq::http::uri::Authority;
 
 use super::keys::Key;
 use super::petasan::SHARE_PASSWORD;
 use super::raw::RawSettings;
-use super::value::{RawValue, ValueKind, is_host};
+use super::value::{RawValue, ValueKind, is_host, split_port, split_scheme};
 use super::{CheckName, Checks, Origin, Settings, login};
 use super::{KeyName, key};
 use crate::text::quote;
@@ -84,6 +86,19 @@ pub(super) fn likely_mistake(key: &Key, given: &RawValue, value: &Json) -> Optio
             let message = "the node exporter reads only files that end in .prom";
             (path.extension() != Some("prom".as_ref())).then(|| message.to_owned())
         }
+        "smtp.host" if split_port(split_scheme(written).1).1 == Some(0) => {
+            Some("no server has the port 0; write one from 1 to 65535".to_owned())
+        }
+        "consul.address" if !is_server_address(value.as_str()?) => Some(format!(
+            "{} has a query or an invalid port; write {}",
+            quote(written),
+            key.kind.describe_allowed()
+        )),
+        "ceph.name" if written.starts_with('-') => Some(format!(
+            "Ceph takes {} for an option; write {}",
+            quote(written),
+            key.kind.describe_allowed()
+        )),
         "smtp.hello" if !is_ehlo_name(value.as_str()?) => Some(format!(
             "mail servers may refuse {}; write {}",
             quote(written),
@@ -109,6 +124,13 @@ fn likely_mistake_in_limit(written: &str, percent: f64) -> Option<String> {
         format!(
             "{percent} means {percent} %, not {meant:.0} %; write {meant:.0}, or \"{percent}%\""
         )
+    })
+}
+
+fn is_server_address(url: &str) -> bool {
+    url.parse::<Uri>().is_ok_and(|uri| {
+        let has_no_port = uri.authority().map(Authority::as_str) == uri.host();
+        (has_no_port || uri.port_u16().is_some()) && uri.query().is_none()
     })
 }
 

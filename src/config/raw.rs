@@ -12,7 +12,8 @@ use serde_json::{Map, Value as Json, json};
 
 use super::environment::Environment;
 use super::keys::{
-    Key, OBSOLETE, REPEATED, SECTIONS, find_key, keys_of, suggest_key, synonym, without_index,
+    Key, OBSOLETE, ONCE_IGNORED, REPEATED, SECTIONS, find_key, keys_of, suggest_key, synonym,
+    without_index,
 };
 use super::locate::state_file;
 use super::value::{RawValue, ValueKind, parse_flag};
@@ -64,7 +65,7 @@ impl RawSettings {
         let is_known = self.values.contains_key(name);
         if is_known && !matches!(key.kind, ValueKind::List(_) | ValueKind::Names) {
             let message = "this key is there twice; the first one counts";
-            self.error(name, &origin, message);
+            self.report_mistake(key, name, &origin, message);
         } else {
             self.read_value(key, name, given, origin);
         }
@@ -127,7 +128,7 @@ impl RawSettings {
         }
         let mut value = key.kind.read(given).unwrap_or_else(|(what, rest)| {
             let message = format!("{what}; write {}", key.kind.describe_allowed());
-            self.error(name, &origin, &message);
+            self.report_mistake(key, name, &origin, &message);
             rest
         });
         if !value.is_null()
@@ -259,6 +260,14 @@ impl RawSettings {
         self.error(name, &origin, message);
         self.secrets.remove(name.trim_end_matches("_file"));
         self.set(name, Json::Null, origin);
+    }
+
+    fn report_mistake(&mut self, key: &Key, name: &str, origin: &Origin, message: &str) {
+        if ONCE_IGNORED.contains(&key.name) {
+            self.warn_at(name, origin, &format!("ignored: {message}"));
+        } else {
+            self.error(name, origin, message);
+        }
     }
 
     pub(super) fn error(&mut self, name: &str, origin: &Origin, message: &str) {

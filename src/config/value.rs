@@ -12,7 +12,6 @@ use lettre::Address;
 use lettre::message::Mailbox;
 use serde_json::{Value as Json, json};
 use ureq::http::Uri;
-use ureq::http::uri::Authority;
 
 use super::quiet_hours::{ParseError, QuietHours};
 use super::weekly_time::WeeklyTime;
@@ -362,11 +361,16 @@ pub(super) fn parse_time_zone(text: &str) -> Result<String, String> {
 /// Finds the language of a name, a language tag such as `zh-Hans`, or a locale such as
 /// `de_AT.UTF-8`. Refuses traditional Chinese.
 pub(super) fn parse_language(text: &str) -> Result<String, String> {
-    const LANGUAGES: [&str; 3] = ["en english", "de german deutsch", "zh chinese"];
+    const LANGUAGES: [&str; 3] = [
+        "en english en_us en_gb en_us.utf8",
+        "de german deutsch de_de de_de.utf8",
+        "zh chinese zh_cn zh_cn.utf8",
+    ];
     const TRADITIONAL: [&str; 3] = ["tw", "hk", "hant"];
     let lower = text.to_lowercase();
     let mut parts = lower.split(['_', '-', '.', '@', ' ']);
     let known = parts.next().and_then(|name| parse_word(&LANGUAGES, name));
+    let known = known.or_else(|| parse_word(&LANGUAGES, text));
     match known {
         Some("zh") if parts.any(|part| TRADITIONAL.contains(&part)) => Err(unusable_message(text)),
         Some(language) => Ok(language.to_owned()),
@@ -430,7 +434,7 @@ pub(super) fn parse_address(text: &str) -> Result<Address, String> {
 /// Checks that the text is the complete name of a Ceph user, such as `client.admin`. Ceph refuses
 /// `admin` alone.
 pub(super) fn parse_ceph_name(text: &str) -> Result<String, String> {
-    let parts = text.split_once('.').filter(|_| !text.starts_with('-'));
+    let parts = text.split_once('.');
     accept_if(
         parts.is_some_and(|(kind, id)| !kind.is_empty() && !id.is_empty()),
         text,
@@ -449,8 +453,8 @@ pub(super) fn parse_key_prefix(text: &str) -> Result<String, String> {
 /// Checks that the text is a host name or an IP address. It may have a scheme and a port, as in
 /// `smtps://mail.example.org:465`.
 pub(super) fn parse_host(text: &str) -> Result<String, String> {
-    let (name, port) = split_port(split_scheme(text).1);
-    accept_if(is_host(name) && port != Some(0), text)
+    let (name, _) = split_port(split_scheme(text).1);
+    accept_if(is_host(name), text)
 }
 
 /// Splits the URL of a mail server. The scheme is empty if the text has none.
@@ -534,12 +538,8 @@ pub(crate) fn is_loopback(host: &str) -> bool {
 /// address.
 pub(super) fn parse_consul_address(text: &str) -> Result<String, String> {
     let scheme = if text.contains("://") { "" } else { "http://" };
-    let is_usable = |uri: &Uri| {
-        let has_no_port = uri.authority().map(Authority::as_str) == uri.host();
-        (has_no_port || uri.port_u16().is_some()) && uri.query().is_none() && !text.contains('@')
-    };
     let address = parse_http_uri(&format!("{scheme}{text}"))
-        .filter(is_usable)
+        .filter(|_| !text.contains('@'))
         .ok_or_else(|| unusable_message(text))?
         .to_string();
     Ok(address.trim_end_matches('/').to_owned())
