@@ -45,6 +45,17 @@ pub(crate) trait Transport {
 
     fn send(&mut self, message: Message<'_>, until: Instant) -> DeliveryOutcome;
 
+    /// Returns whether the last message was refused for its text or its sender, so that another
+    /// recipient would probably not get it either.
+    fn has_refused_for_everybody(&self) -> bool {
+        false
+    }
+
+    /// If a chat has moved, returns the name that its webhook has with the corrected settings.
+    fn corrected_address(&self) -> Option<&Address> {
+        None
+    }
+
     /// `None` before the first TLS handshake, and if the settings decide about the certificate.
     fn verification(&self) -> Option<&Verification> {
         None

@@ -6,9 +6,11 @@
 mod answer;
 mod chats;
 pub(crate) mod custom;
+mod escaping;
 mod markup;
 mod programs;
 mod push;
+mod remedy;
 mod robots;
 #[cfg(test)]
 mod tests;
@@ -22,6 +24,7 @@ use ureq::http::Method;
 
 pub(crate) use self::answer::{Answer, Verdict};
 use self::custom::Template;
+pub(crate) use self::remedy::Remedy;
 pub(crate) use self::url::{Url, encode};
 
 /// The first service that recognizes a URL gets it.
@@ -59,7 +62,13 @@ pub(crate) const FORMATS: [&str; SERVICES.len()] = {
 pub(crate) struct Service {
     /// The name, followed by synonyms. The stored names of webhooks begin with it.
     names: &'static str,
+    /// Whether a URL looks like one of this service. Anybody's receiver may have such a path.
     recognizes: fn(&Url<'_>) -> bool,
+    /// The hosts at which such a URL is certainly this service, see [`Url::is_at`].
+    hosts: &'static [&'static str],
+    /// Set if releases up to 1.2 sent the format of Slack to such a URL. A receiver may still
+    /// expect that.
+    pub was_slack: bool,
     /// Whether `key_file` has an effect.
     pub takes_key: bool,
     /// Set if a plain URL is of no use to anybody who lacks the key.
@@ -69,6 +78,10 @@ pub(crate) struct Service {
     /// People get one request for an alert; programs may get one for each of its parts.
     requests: fn(&Alert<'_>, &Target<'_>) -> Vec<Request>,
     read: fn(&Answer<'_>) -> Verdict,
+    /// Whether an answer has a code that shows that it comes from this service.
+    has_own_code: fn(&Answer<'_>) -> bool,
+    /// Returns the change to a request that a refusal asks for.
+    remedy: fn(&Answer<'_>) -> Option<Remedy>,
     /// Set if the service recognizes a request that it has had before.
     pub drops_duplicates: bool,
     /// Set if the service opens and closes alerts, and has no use for reminders.
@@ -82,17 +95,32 @@ pub(crate) struct Service {
 const BASIC: Service = Service {
     names: "",
     recognizes: |_| false,
+    hosts: &[],
+    was_slack: false,
     takes_key: false,
     is_key_the_secret: false,
     lacks: |_| None,
     requests: |_, _| Vec::new(),
     read: answer::by_status,
+    has_own_code: |_| false,
+    remedy: |_| None,
     drops_duplicates: false,
     is_pager: false,
     is_for_people: true,
 };
 
+/// How well it is known which service is behind a URL.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Certainty {
+    /// The host or the settings name the service.
+    Known,
+    /// Only the path resembles that of the service.
+    Guessed,
+}
+
 impl Service {
+    pub(crate) const SLACK: Service = chats::SLACK;
+
     pub(crate) fn named(name: &str) -> Option<Service> {
         SERVICES.into_iter().find(|it| it.name() == name)
     }
@@ -101,6 +129,11 @@ impl Service {
     pub(crate) fn of_url(url: &Url<'_>) -> Service {
         let found = SERVICES.into_iter().find(|it| (it.recognizes)(url));
         found.unwrap_or(chats::SLACK)
+    }
+
+    /// Returns whether the host of a URL belongs to this service.
+    pub(crate) fn owns(&self, url: &Url<'_>) -> bool {
+        self.hosts.iter().any(|host| url.is_at(host))
     }
 
     pub(crate) fn name(&self) -> &'static str {
@@ -115,11 +148,27 @@ impl Service {
     }
 
     /// A service answers an administrator's own body as it answers any other.
-    pub(crate) fn read(&self, answer: &Answer<'_>, url: &Url<'_>) -> Verdict {
-        if *self == custom::CUSTOM {
-            return (Service::of_url(url).read)(answer);
+    fn answering(self, url: &Url<'_>) -> Service {
+        if self == custom::CUSTOM {
+            Service::of_url(url)
+        } else {
+            self
         }
-        (self.read)(answer)
+    }
+
+    /// A receiver that only resembles a service need not confirm a message in its words.
+    pub(crate) fn read(&self, answer: &Answer<'_>, url: &Url<'_>, certainty: Certainty) -> Verdict {
+        let service = self.answering(url);
+        let may_be_other = certainty == Certainty::Guessed && !(service.has_own_code)(answer);
+        if may_be_other && Verdict::of_status(answer.status) == Verdict::Accepted {
+            answer::by_status(answer)
+        } else {
+            (service.read)(answer)
+        }
+    }
+
+    pub(crate) fn remedy(&self, answer: &Answer<'_>, url: &Url<'_>) -> Option<Remedy> {
+        (self.answering(url).remedy)(answer)
     }
 }
 

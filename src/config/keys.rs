@@ -308,8 +308,9 @@ pub const KEYS: &[Key] = keys! {
         "A file with mode 0600 that contains the URL. systemd passes every file /etc/petanotify/webhook-* to the service. After you \
         have added one, run systemctl daemon-reload.";
     "recipient.format" e.g. "slack", Word(&FORMATS),
-        "The format of the messages. By default, it is \"custom\" if body is set or the URL has a placeholder. Otherwise, and \
-        with \"slack\", petanotify chooses it by the URL. An unknown URL gets \"slack\".";
+        "The format of the messages. By default, it is \"custom\" if body is set or the URL has a placeholder. Otherwise, \
+        petanotify chooses it by the URL, and an unknown URL gets \"slack\". If you set \"slack\", only the host of another \
+        service, such as discord.com, overrides it.";
     "recipient.key_file" e.g. "/etc/petanotify/webhook-key", File,
         "A file with mode 0600 that contains the token, the routing key or the secret for signatures, if the service needs one.";
     "recipient.headers" e.g. ["Authorization: Token {{key}}"], List(&Parsed(parse_header, "a header such as \"X-Team: storage\"")),
@@ -371,6 +372,14 @@ pub(super) const OBSOLETE: &[&str] = &[
     "notify.flapping.window",
     "smtp.connections",
     "smtp.relay.connections",
+];
+
+/// Keys whose values release 1.2 did not look at. A mistake in them is only a warning, so that a
+/// file that worked keeps its exit status.
+pub(super) const ONCE_IGNORED: [&str; 3] = [
+    "ceph.via",
+    "checks.osds.host_grace",
+    "checks.osds.return_grace",
 ];
 
 /// Wrong names that people often use for a key, each with the right name.

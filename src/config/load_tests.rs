@@ -179,6 +179,10 @@ smtp.oauth2.token_url = "http://127.0.0.2/token" => smtp.oauth2.token_url = "htt
 cluster.name = "lab\n" => cluster.name = "lab"
 cluster.name = """ / the / lab / """ => cluster.name = "the lab"
 notify.remind_every = "1h30" => notify.remind_every = "1h 30m"
+mail.language = "zhCN" => mail.language = "zh"
+checks.osds.host_grace = "1.5h" => checks.osds.host_grace = "off"
+[checks.osds] / // enabled = false => checks.osds.enabled = true
+[checks.osds;] / hold_passes* = 2 => checks.osds.hold_passes = 2
 mail.language = "de_AT" => mail.language = "de"
 mail.language = "zh-Hans" => mail.language = "zh"
 mail.language = "en_AU.UTF-8" => mail.language = "en"
@@ -214,9 +218,6 @@ heartbeat.url = "hc-ping.com/s3cret" => line 1, heartbeat.url: what stands there
 consul.address = "http://me:s3cret@consul:8500" => line 1, consul.address: what stands there cannot be used; write an address such as "http://127.0.0.1:8500"
 smtp.oauth2.token_url = "http://login.example.org" => line 1, smtp.oauth2.token_url: others could read the secret on its way to "http://login.example.org"; write an address such as "https://oauth2.googleapis.com/token"
 smtp.oauth2.secret_expires = 2028-02-30 => line 1, smtp.oauth2.secret_expires: "2028-02-30" cannot be used; write a date such as "2028-01-15"
-smtp.host = "mail:0" => line 1, smtp.host: "mail:0" cannot be used; write a host name or IP address
-consul.address = "consul:99999" => line 1, consul.address: "consul:99999" cannot be used; write an address such as "http://127.0.0.1:8500"
-consul.address = "consul:8500/?dc=1" => line 1, consul.address: "consul:8500/?dc=1" cannot be used; write an address such as "http://127.0.0.1:8500"
 mail.language = "zh_TW" => line 1, mail.language: "zh_TW" cannot be used; write one of "en", "de", "zh"
 mail.time_zone = "Shanghai" => line 1, mail.time_zone: there is a time zone "Asia/Shanghai", but "Shanghai" cannot be used; write a time zone such as "Europe/Berlin"
 [cluster] / colour = "red" => line 2, cluster.colour: unknown key, ignored; allowed here: name
@@ -228,6 +229,7 @@ mail.time_zone = "Shanghai" => line 1, mail.time_zone: there is a time zone "Asi
 [[recipient]] / address = => line 1, recipient[0]: left out, for it has no address
 [[recipient]] / address = [] / webhook = "" => line 1, recipient[0]: left out, for it has no address
 [[recipient]] / checks = "osds" => line 1, recipient[0]: left out, for it has no address
+[[recipient]] / webhook = "https://h/sendMessage" / format = "telegram" => line 2, recipient[0].webhook: Telegram needs a URL that ends with /sendMessage?chat_id=CHAT; until then nobody is notified there
 [[recipient]] / webhook = "https://events.pagerduty.com/v2/enqueue" => line 2, recipient[0].webhook: PagerDuty needs key_file, a file with the routing key; until then nobody is notified there
 
 [checks.capacity] / warn_procent = 3 => line 2, checks.capacity.warn_procent: unknown key, ignored; did you mean checks.capacity.warn_percent?
@@ -250,6 +252,20 @@ const LIKELY_MISTAKES: &str = r#"
 [checks.capacity] / warn_percent = 0 / clear_margin_percent = 0 => line 2, checks.capacity.warn_percent: with 0, any data in the cluster is above the limit
 notify.remind_every = "1M" => line 1, notify.remind_every: "1M" means minutes, not months; write "30d" for a month, or a small m for minutes
 smtp.timeout = "1M" => none
+smtp.host = "mail:0" => line 1, smtp.host: no server has the port 0; write one from 1 to 65535
+consul.address = "consul:99999" => line 1, consul.address: "consul:99999" has a query or an invalid port; write an address such as "http://127.0.0.1:8500"
+consul.address = "consul:8500/?dc=1" => line 1, consul.address: "consul:8500/?dc=1" has a query or an invalid port; write an address such as "http://127.0.0.1:8500"
+ceph.name = "-n.x" => line 1, ceph.name: Ceph takes "-n.x" for an option; write a Ceph user such as "client.petanotify"
+checks.osds.host_grace = "1.5h" => line 1, checks.osds.host_grace: ignored: "1.5h" cannot be used; write a duration such as "5m", up to 1h, or "off"
+checks.osds.return_grace = 600 => line 1, checks.osds.return_grace: ignored: "600" may mean seconds, minutes or hours; write a duration such as "5m", up to 1d, or "off"
+ceph.via = "rados" => line 1, ceph.via: ignored: "rados" cannot be used; write one of "cli", "librados", "auto"
+ceph.via = "cli" / ceph.via = "auto" => line 2, ceph.via: ignored: this key is there twice; the first one counts
+[ceph] / mail.language = "" => line 2, ceph.mail: unknown section, ignored
+[cluster} / name = "lab" => line 1, cluster}: taken for cluster
+[checks.osds] / ;enabled = false => line 2, ;enabled: taken for a comment; write # in front of a comment
+[[recipient]] / *address = "a@b.c" => line 2, *address: taken for address
+[[recipient]] / webhook = "https://h/1/messages.json" => line 2, recipient[0].webhook: Pushover needs a URL that ends with ?user=USER_KEY; until then it gets the format slack (if that is right, set format = "slack")
+[[recipient]] / webhook = "https://h/a?b={{c}}" => line 2, recipient[0].webhook: placeholders in the URL have no effect with the format slack; set format = "custom"
 [checks.capacity] / warn_percent= => line 2, checks.capacity.warn_percent: the value is missing, so the line is ignored and the default counts
 [checks.osds] / enabled = # later / hold = "1m" => line 2, checks.osds.enabled: the value is missing, so the line is ignored and the default counts
 smtp.port = "" => none
@@ -939,7 +955,16 @@ https://ntfy.sh/topic slack => ntfy
 https://ntfy.example.org/topic => ntfy
 https://ntfy.sh/topic json => json
 https://a.logic.azure.com:443/workflows/0f3e/triggers/manual/paths/invoke?api-version=1&sig=s3cret => teams
-http://10.0.0.1/workflows/0f3e/triggers/manual/paths/invoke?api-version=1&sig=s3cret slack => teams
+http://10.0.0.1/workflows/0f3e/triggers/manual/paths/invoke?api-version=1&sig=s3cret => teams
+http://10.0.0.1/workflows/0f3e/triggers/manual/paths/invoke?api-version=1&sig=s3cret slack => slack
+https://a.logic.azure.com:443/workflows/0f3e/triggers/manual/paths/invoke?sig=s3cret slack => teams
+https://Discord.com/api/webhooks/1/s3cret slack => discord
+https://notdiscord.com/api/webhooks/1/s3cret slack => slack
+https://chat/hooks/s3cret slack => slack
+https://chat/a.ntfy.b/s3cret slack => slack
+https://chat/v2/enqueue slack => slack
+https://chat/message?token=s3cret slack => slack
+https://api.telegram.org/bot1:A/sendMessage?chat_id=1 slack => telegram
 https://chat.googleapis.com/v1/spaces/A/messages?key=k slack => googlechat
 https://discord.com/api/webhooks/1/s3cret => discord
 https://chat/hooks/s3cret => mattermost

@@ -6,8 +6,10 @@ use ureq::http::{HeaderName, Method, Uri};
 use super::raw::RawSettings;
 use super::{KeyName, SECRET_SHOWN, Secret, key};
 use crate::text::fnv1a;
-use crate::webhook::custom::{CUSTOM, Template, placeholders, unknown_placeholder};
-use crate::webhook::{Service, Target, Url, encode};
+use crate::webhook::custom::{
+    CUSTOM, Template, has_known_placeholder, placeholders, unknown_placeholder,
+};
+use crate::webhook::{Certainty, Remedy, Service, Target, Url, encode};
 
 /// A header or a field of a body with one of these in its name carries a secret.
 const SECRET_NAMES: [&str; 7] = [
@@ -27,6 +29,7 @@ const MIN_SECRET_BYTES: usize = 6;
 pub struct Webhook {
     pub url: Secret,
     pub(crate) service: Service,
+    pub(crate) certainty: Certainty,
     /// A token, a routing key, or the secret for signatures.
     pub key: Option<Secret>,
     pub(crate) template: Template,
@@ -42,6 +45,25 @@ impl Webhook {
     }
 
     pub(crate) fn id(&self) -> WebhookId {
+        self.id_as(self.service)
+    }
+
+    /// Returns the name that releases up to 1.3 gave this webhook, if it is another one. They went
+    /// by the path of the URL even if the format was Slack.
+    pub(crate) fn former_id(&self) -> Option<WebhookId> {
+        let resembled = Service::of_url(&self.target().url);
+        (self.service == Service::SLACK && resembled != self.service).then(|| self.id_as(resembled))
+    }
+
+    /// Returns the name that this webhook gets once the administrator has entered the remedy.
+    pub(crate) fn id_after(&self, remedy: Remedy) -> WebhookId {
+        let mut corrected = self.clone();
+        corrected.url = Secret::new(remedy.correct(self.url.reveal()));
+        corrected.template.body = self.template.body.as_deref().map(|it| remedy.correct(it));
+        corrected.id()
+    }
+
+    fn id_as(&self, service: Service) -> WebhookId {
         // Two bodies or sets of headers for one URL may name different people.
         let Target { url, key, template } = self.target();
         let method = template.method.as_ref().map(Method::as_str);
@@ -49,7 +71,7 @@ impl Webhook {
         let headers = template.headers.iter().flat_map(|(name, it)| [&**name, it]);
         let parts: Vec<&str> = parts.into_iter().flatten().chain(headers).collect();
         let hash = fnv1a(parts.join("\n").as_bytes()) >> 32;
-        let user = format!("{}-{hash:08x}", self.service.name());
+        let user = format!("{}-{hash:08x}", service.name());
         let uri = url.0.parse::<Uri>().unwrap_or_default();
         let host = uri.host().unwrap_or_default().to_lowercase();
         let address = Address::new(&user, host);
@@ -145,28 +167,64 @@ pub(super) fn read_webhook(raw: &mut RawSettings, recipient: &str) -> Option<Web
             .text(&of(key!("recipient.method")))
             .and_then(|method| method.to_uppercase().parse().ok()),
     };
-    let service = match raw.text(&of(key!("recipient.format"))).as_deref() {
-        None if template.body.is_some() || placeholders(url.reveal()).next().is_some() => CUSTOM,
-        // Slack is the default, which people write down whatever their service is.
-        None | Some("slack") => Service::of_url(&Url(url.reveal())),
-        Some(name) => Service::named(name)?,
+    let format = raw.text(&of(key!("recipient.format")));
+    let key = raw.secret(&of(key!("recipient.key_file"))).cloned();
+    let target = Target {
+        url: Url(url.reveal()),
+        key: key.as_ref().map(Secret::reveal),
+        template: &template,
     };
+    let (mut service, certainty) = choose_service(format.as_deref(), &target)?;
+    if let Some(lack) = (service.lacks)(&target) {
+        let name = of(key!("recipient.webhook"));
+        if !service.was_slack || format.as_deref() == Some(service.name()) {
+            raw.reject(
+                &name,
+                &format!("{lack}; until then nobody is notified there"),
+            );
+            return None;
+        }
+        let message = format!(
+            "{lack}; until then it gets the format slack (if that is right, set format = \"slack\")"
+        );
+        raw.warn(&name, &message);
+        service = Service::SLACK;
+    }
     if service != CUSTOM {
         (template.body, template.method) = (None, None);
     }
     let webhook = Webhook {
-        key: raw.secret(&of(key!("recipient.key_file"))).cloned(),
         url,
         service,
+        certainty,
+        key,
         template,
     };
-    if let Some(lack) = (service.lacks)(&webhook.target()) {
-        let message = format!("{lack}; until then nobody is notified there");
-        raw.reject(&of(key!("recipient.webhook")), &message);
-        return None;
-    }
     report_mistakes(raw, recipient, &webhook);
     Some(webhook)
+}
+
+/// Returns `None` if there is no such format.
+fn choose_service(format: Option<&str>, target: &Target<'_>) -> Option<(Service, Certainty)> {
+    let Target { url, key, template } = target;
+    let resembled = Service::of_url(url);
+    let is_owned = resembled.owns(url);
+    let service = match format {
+        None if template.body.is_some() || has_known_placeholder(url.0) => CUSTOM,
+        None => resembled,
+        // Slack is the default, which people write down whatever their service is.
+        Some("slack") if is_owned => resembled,
+        Some(name) => Service::named(name)?,
+    };
+    // The format of Slack has no use for a key, so a key confirms what the path suggests.
+    let has_its_key = key.is_some() && service.takes_key;
+    let is_named = format.is_some() && service != CUSTOM;
+    let certainty = if is_owned || is_named || has_its_key {
+        Certainty::Known
+    } else {
+        Certainty::Guessed
+    };
+    Some((service, certainty))
 }
 
 /// Reports settings that have no effect on this webhook, or not the intended one.

@@ -5,8 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use jiff::Timestamp;
+use lettre::Address;
 use serde::{Deserialize, Serialize};
 
+use super::log::recipient_key;
+use super::queue::{MailId, Queue, QueuedMail};
 use crate::error::ClientError;
 use crate::monitor::age;
 use crate::monitor::entity::ContactKind;
@@ -33,6 +36,12 @@ struct Contact {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(rename = "fault")]
     failure: Option<ContactFailure>,
+    /// When a server last accepted a whole mail. For `worked`, an answer is enough.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    accepted: Option<Timestamp>,
+    /// If a chat has moved: the name that its webhook has with the corrected settings.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    moved_to: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -40,6 +49,10 @@ pub(crate) struct ContactFailure {
     pub since: Timestamp,
     pub last: Timestamp,
     pub cause: ClientError,
+    /// Set if a server answers, but refuses this mail for its text or its sender. A test sends no
+    /// text, so it can't show that this is over.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refused: Option<MailId>,
 }
 
 impl ContactFailure {
@@ -72,6 +85,7 @@ impl Contacts {
                 .iter_mut()
                 .flat_map(|fault| [&mut fault.since, &mut fault.last])
                 .chain(&mut contact.worked)
+                .chain(&mut contact.accepted)
         })
     }
 
@@ -83,8 +97,9 @@ impl Contacts {
             .filter_map(|(name, contact)| Some((name.as_str(), contact.failure.as_ref()?)))
             .filter(move |(name, fault)| {
                 let longest = match ContactKind::from_name(name) {
-                    ContactKind::Recipient => 2 * PROBE_INTERVAL,
-                    ContactKind::Channel => 2 * LOGIN_PAUSE,
+                    ContactKind::Channel if fault.refused.is_none() => 2 * LOGIN_PAUSE,
+                    // These are not tried at every check.
+                    ContactKind::Channel | ContactKind::Recipient => 2 * PROBE_INTERVAL,
                 };
                 age(fault.last, now) <= longest
             })
@@ -139,6 +154,7 @@ impl Contacts {
         let Some(Contact {
             worked,
             failure: fault,
+            ..
         }) = self.0.get(name)
         else {
             return true;
@@ -167,7 +183,77 @@ impl Contacts {
             since: before.map_or(now, |before| before.since),
             last: now,
             cause: cause.clone(),
+            refused: None,
         });
+    }
+
+    pub(crate) fn record_acceptance(&mut self, channel: &str, to: &Address, now: Timestamp) {
+        self.record_success(channel, now);
+        self.record_success(&recipient_key(to), now);
+        self.0.entry(channel.to_owned()).or_default().accepted = Some(now);
+    }
+
+    /// Records that a channel answers, but does not take a mail to this recipient.
+    pub(crate) fn record_refusal_of_recipient(
+        &mut self,
+        channel: &str,
+        to: &Address,
+        cause: &ClientError,
+        now: Timestamp,
+    ) {
+        if self.refused_mail(channel).is_none() {
+            self.record_success(channel, now);
+        }
+        self.record_failure(&recipient_key(to), cause, now);
+    }
+
+    /// Records that a server refuses a mail for its text or its sender.
+    pub(crate) fn record_refusal_for_everybody(
+        &mut self,
+        server: &str,
+        mail: &MailId,
+        cause: &ClientError,
+        now: Timestamp,
+    ) {
+        self.record_failure(server, cause, now);
+        if let Some(failure) = self.0.get_mut(server).and_then(|it| it.failure.as_mut()) {
+            failure.refused = Some(mail.clone());
+        }
+    }
+
+    /// Returns whether a server has accepted another mail while this one was waiting.
+    pub(crate) fn has_accepted_beside(&self, server: &str, mail: &QueuedMail) -> bool {
+        self.0.get(server).and_then(|it| it.accepted) >= Some(mail.deliverable_since())
+    }
+
+    fn refused_mail(&self, server: &str) -> Option<&MailId> {
+        self.failure(server)?.refused.as_ref()
+    }
+
+    /// Returns whether a mail still waits that a server has refused for its text or its sender.
+    pub(crate) fn is_refusing(&self, server: &str, queue: &Queue) -> bool {
+        self.refused_mail(server)
+            .is_some_and(|id| queue.get(id).is_some())
+    }
+
+    /// Ends the failures of the servers that refused a mail which has now left in another way.
+    pub(crate) fn forget_refusals(&mut self, mail: &MailId) {
+        for contact in self.0.values_mut() {
+            contact
+                .failure
+                .take_if(|it| it.refused.as_ref() == Some(mail));
+        }
+    }
+
+    pub(crate) fn record_move(&mut self, old: &Address, new: &Address) {
+        self.0.entry(recipient_key(old)).or_default().moved_to = Some(recipient_key(new));
+    }
+
+    /// Returns the name that a webhook had before its chat moved.
+    pub(crate) fn name_before_move(&self, new: &Address) -> Option<&str> {
+        let new = Some(recipient_key(new));
+        let (old, _) = self.0.iter().find(|(_, it)| it.moved_to == new)?;
+        Some(old)
     }
 
     pub(crate) fn retain(&mut self, names: &BTreeSet<String>) {

@@ -206,6 +206,14 @@ impl Queue {
         }
     }
 
+    /// `old` is a [`recipient_key`].
+    pub(crate) fn readdress(&mut self, old: &str, new: &Address) {
+        let recipients = self.0.iter_mut().filter_map(|mail| mail.to.as_mut());
+        for to in recipients.filter(|to| recipient_key(to.address()) == old) {
+            *to = Destination::from(new.clone());
+        }
+    }
+
     pub(super) fn take(&mut self, id: &MailId) -> Option<QueuedMail> {
         // Mails are sent in order, so this is usually the first one.
         let place = self.0.iter().position(|queued| queued.id == *id)?;

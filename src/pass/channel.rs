@@ -35,7 +35,7 @@ impl<'a> Channel<'a> {
             return Box::new(simulation.mail_server.clone());
         }
         match self {
-            Channel::Webhook(_, webhook) => Box::new(WebhookTransport { webhook }),
+            Channel::Webhook(_, webhook) => Box::new(WebhookTransport::new(webhook)),
             Channel::Server(relay) => Box::new(Session::new(history.apply(relay), log.clone())),
             Channel::Fallback(command) => Box::new(Sendmail {
                 command,

@@ -19,6 +19,7 @@ use crate::config::webhook::Webhook;
 use crate::config::{Recipient, TrustPolicy, petasan_cache};
 use crate::mail::SenderSettings;
 use crate::notify::contacts::Contacts;
+use crate::notify::log::recipient_key;
 use crate::notify::plan::{MailRules, Plan};
 use crate::notify::queue::QueuedMail;
 use crate::runtime::context::Context;
@@ -89,7 +90,25 @@ impl Routing {
             is_complete: self.is_complete,
             quiet_until: &quiet_until,
         };
+        self.follow_renamed_webhooks(state);
         state.plan_mails(&rules, context.now)
+    }
+
+    /// Lets a webhook keep what it got under another name, so that no open alert is repeated.
+    fn follow_renamed_webhooks(&self, state: &mut State) {
+        let is_in_use = |name: &String| self.webhooks().any(|(to, _)| recipient_key(to) == *name);
+        for (to, webhook) in self.webhooks() {
+            let of_release = webhook.former_id().map(|id| recipient_key(id.address()));
+            let of_chat = state.contacts.name_before_move(to).map(str::to_owned);
+            for old in of_release
+                .into_iter()
+                .chain(of_chat)
+                .filter(|it| !is_in_use(it))
+            {
+                state.queue.readdress(&old, to);
+                state.notified.rename(&old, &recipient_key(to));
+            }
+        }
     }
 
     /// Logs a message if no mail can be sent, or if one of the configured ways to send it can't be

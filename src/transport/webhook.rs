@@ -11,12 +11,12 @@ use ureq::http::header::{DATE, RETRY_AFTER};
 use ureq::http::{Request, Response, StatusCode};
 
 use crate::clients::http::{self, HttpError, HttpErrorKind};
-use crate::config::webhook::Webhook;
+use crate::config::webhook::{Webhook, WebhookId};
 use crate::error::ClientError;
 use crate::notify::outcome::DeliveryOutcome;
 use crate::notify::queue::MailKind;
 use crate::transport::{Message, Transport};
-use crate::webhook::{self, Answer, Verdict};
+use crate::webhook::{self, Alert, Answer, Certainty, Service, Verdict};
 
 /// The time limit for the first attempt to post a message. Each later attempt may take this much
 /// longer than the one before. The limit is short, because other messages wait meanwhile, and
@@ -30,20 +30,110 @@ const MAX_RETRY_AFTER: Duration = Duration::from_secs(3600);
 /// A longer answer to a message that was taken is not logged.
 const MAX_CONFIRMATION_BYTES: usize = 120;
 
+/// With these, a receiver says that it does not understand a request, rather than its sender.
+const NOT_UNDERSTOOD: [u16; 5] = [400, 404, 405, 415, 422];
+
 pub(crate) struct WebhookTransport<'a> {
-    pub webhook: &'a Webhook,
+    webhook: &'a Webhook,
+    corrected_id: Option<WebhookId>,
 }
 
-impl WebhookTransport<'_> {
-    fn post(&self, request: &webhook::Request, time: Duration) -> DeliveryOutcome {
-        let mut head = Request::builder().method(&request.method).uri(&request.url);
-        for (name, value) in &request.headers {
-            head = head.header(name, value);
+fn exchange(request: &webhook::Request, until: Instant) -> Result<Response<String>, HttpError> {
+    let mut head = Request::builder().method(&request.method).uri(&request.url);
+    for (name, value) in &request.headers {
+        head = head.header(name, value);
+    }
+    let time = until.saturating_duration_since(Instant::now());
+    http::send_request(head, &request.body, time)
+}
+
+fn to_answer(response: &Response<String>) -> Answer<'_> {
+    Answer::new(response.status().as_u16(), response.body().trim())
+}
+
+impl<'a> WebhookTransport<'a> {
+    pub(crate) fn new(webhook: &'a Webhook) -> Self {
+        WebhookTransport {
+            webhook,
+            corrected_id: None,
         }
-        let HttpError { fault, error } = match http::send_request(head, &request.body, time) {
-            Ok(answer) => return self.classify_response(&answer),
-            Err(failure) => failure,
+    }
+
+    /// Sends a request, and at most one more if the refusal shows what would be accepted.
+    fn post(
+        &mut self,
+        request: &webhook::Request,
+        alert: &Alert<'_>,
+        until: Instant,
+    ) -> DeliveryOutcome {
+        let response = match exchange(request, until) {
+            Ok(response) => response,
+            Err(error) => return self.classify_error(error),
         };
+        let outcome = self.classify_response(&response);
+        self.post_with_remedy(&response, request, alert, until)
+            .or_else(|| self.post_as_slack(&response, alert, until))
+            .unwrap_or(outcome)
+    }
+
+    fn post_once(&self, request: &webhook::Request, until: Instant) -> DeliveryOutcome {
+        match exchange(request, until) {
+            Ok(response) => self.classify_response(&response),
+            Err(error) => self.classify_error(error),
+        }
+    }
+
+    /// Returns `None` if the answer names no remedy.
+    fn post_with_remedy(
+        &mut self,
+        refusal: &Response<String>,
+        request: &webhook::Request,
+        alert: &Alert<'_>,
+        until: Instant,
+    ) -> Option<DeliveryOutcome> {
+        let webhook = self.webhook;
+        let url = webhook.target().url;
+        let remedy = webhook.service.remedy(&to_answer(refusal), &url);
+        let remedy = remedy.filter(|_| !refusal.status().is_success())?;
+        let mut outcome = self.post_once(&remedy.apply(request, alert)?, until);
+        if let Some(advice) = remedy.advice() {
+            self.corrected_id = Some(webhook.id_after(remedy));
+            match &mut outcome {
+                DeliveryOutcome::Sent(answer) => *answer += &format!("; {advice}"),
+                DeliveryOutcome::Deferred(cause)
+                | DeliveryOutcome::Refused(cause)
+                | DeliveryOutcome::Unconfirmed(cause)
+                | DeliveryOutcome::TransportDown(cause) => cause.advice = Some(advice),
+            }
+        }
+        Some(outcome)
+    }
+
+    /// Tries the format of Slack if the receiver does not understand that of the service which it
+    /// resembles. Returns `None` unless the message may have arrived that way.
+    fn post_as_slack(
+        &self,
+        refusal: &Response<String>,
+        alert: &Alert<'_>,
+        until: Instant,
+    ) -> Option<DeliveryOutcome> {
+        let webhook = self.webhook;
+        let may_be_slack = webhook.certainty == Certainty::Guessed && webhook.service.was_slack;
+        if !may_be_slack || !NOT_UNDERSTOOD.contains(&refusal.status().as_u16()) {
+            return None;
+        }
+        let request = Service::SLACK.requests(alert, &webhook.target()).pop()?;
+        match self.post_once(&request, until) {
+            DeliveryOutcome::Sent(answer) => Some(DeliveryOutcome::Sent(format!(
+                "{answer}; it refused the format {}: set format = \"slack\"",
+                webhook.service.name()
+            ))),
+            unconfirmed @ DeliveryOutcome::Unconfirmed(_) => Some(unconfirmed),
+            _ => None,
+        }
+    }
+
+    fn classify_error(&self, HttpError { fault, error }: HttpError) -> DeliveryOutcome {
         let cause = self.with_redacted_url(error);
         match fault {
             HttpErrorKind::Redirected => DeliveryOutcome::Refused(cause),
@@ -59,11 +149,11 @@ impl WebhookTransport<'_> {
 
     fn classify_response(&self, response: &Response<String>) -> DeliveryOutcome {
         let status = response.status();
-        let answer = Answer::new(status.as_u16(), response.body().trim());
-        let verdict = self
-            .webhook
-            .service
-            .read(&answer, &self.webhook.target().url);
+        let answer = to_answer(response);
+        let Webhook {
+            service, certainty, ..
+        } = self.webhook;
+        let verdict = service.read(&answer, &self.webhook.target().url, *certainty);
         let mut message = status.to_string();
         // Some services confirm a message by repeating it.
         let is_echo = verdict == Verdict::Accepted && answer.text.len() > MAX_CONFIRMATION_BYTES;
@@ -86,7 +176,7 @@ impl WebhookTransport<'_> {
             }),
             Verdict::Refused => DeliveryOutcome::Refused(error(Some(of_settings))),
             Verdict::Unconfirmed => {
-                let service = self.webhook.service.name();
+                let service = service.name();
                 let doubt =
                     format!("{service} confirms a message in other words; is the URL right?");
                 DeliveryOutcome::Unconfirmed(error(Some(&doubt)))
@@ -146,7 +236,7 @@ impl Transport for WebhookTransport<'_> {
         // A signature needs the time of sending.
         let alert = webhook_message.to_alert(Timestamp::now());
         for request in service.requests(&alert, &self.webhook.target()) {
-            outcome = self.post(&request, until.saturating_duration_since(Instant::now()));
+            outcome = self.post(&request, &alert, until);
             if !matches!(outcome, DeliveryOutcome::Sent(_)) {
                 // The next attempt repeats all requests. Each names its alert, so the receiver can
                 // recognize a duplicate.
@@ -154,5 +244,9 @@ impl Transport for WebhookTransport<'_> {
             }
         }
         outcome
+    }
+
+    fn corrected_address(&self) -> Option<&Address> {
+        self.corrected_id.as_ref().map(WebhookId::address)
     }
 }

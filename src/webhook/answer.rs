@@ -4,6 +4,17 @@ use std::time::Duration;
 
 use serde_json::Value;
 
+/// These distinguish a web page from a confirmation in XML.
+const PAGE_TAGS: [&str; 7] = [
+    "<!doctype html",
+    "<html",
+    "<head>",
+    "<body",
+    "<form",
+    "<meta ",
+    "<script",
+];
+
 pub(crate) struct Answer<'a> {
     pub status: u16,
     pub text: &'a str,
@@ -84,5 +95,7 @@ pub(super) fn if_confirmed(answer: &Answer<'_>, is_confirmed: bool) -> Verdict {
 /// Like [`by_status`], for a service that never answers with a web page. A login page in front of
 /// it does.
 pub(super) fn unless_web_page(answer: &Answer<'_>) -> Verdict {
-    if_confirmed(answer, !answer.text.starts_with('<'))
+    let text = answer.text.to_lowercase();
+    let is_page = text.starts_with('<') && PAGE_TAGS.iter().any(|tag| text.contains(tag));
+    if_confirmed(answer, !is_page)
 }

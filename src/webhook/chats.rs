@@ -6,7 +6,7 @@ use ureq::http::Method;
 
 use super::answer::{if_confirmed, unless_web_page};
 use super::markup::{Limit, escape_html, without_markup};
-use super::{Alert, BASIC, Mood, Request, Service, Target, Verdict};
+use super::{Alert, BASIC, Mood, Remedy, Request, Service, Target, Verdict};
 use crate::text::{fnv1a, truncate};
 
 const SUBJECT_CHARS: usize = 250;
@@ -16,16 +16,21 @@ const SUBJECT_CHARS: usize = 250;
 pub(super) const SLACK: Service = Service {
     names: "slack",
     requests: |alert, target| {
-        let text = markdown(alert, "*", 4000, escape_html);
+        let text = slack_text(alert);
         vec![Request::json(target.url, &json!({"text": text}))]
     },
     ..BASIC
 };
 
+pub(super) fn slack_text(alert: &Alert<'_>) -> String {
+    markdown(alert, "*", 4000, escape_html)
+}
+
 /// Rocket.Chat accepts this format, too, with up to 5,000 characters.
 pub(super) const MATTERMOST: Service = Service {
     names: "mattermost rocket.chat rocketchat",
     recognizes: |url| url.has("/hooks/"),
+    hosts: &["cloud.mattermost.com", "rocket.chat"],
     requests: |alert, target| {
         let text = markdown(alert, "**", 4000, str::to_owned);
         vec![Request::json(target.url, &json!({"text": text}))]
@@ -38,6 +43,7 @@ pub(super) const MATTERMOST: Service = Service {
 pub(super) const GOOGLE_CHAT: Service = Service {
     names: "googlechat google",
     recognizes: |url| url.has("/v1/spaces/"),
+    hosts: &["chat.googleapis.com"],
     requests: |alert, target| {
         let text = markdown(alert, "*", 4000, str::to_owned);
         vec![Request::json(target.url, &json!({"text": text}))]
@@ -53,6 +59,7 @@ pub(super) const DISCORD: Service = Service {
         let versions = (6..100).map(|version| format!("/api/v{version}/webhooks/"));
         url.has("/api/webhooks/") || versions.into_iter().any(|it| url.has(&it))
     },
+    hosts: &["discord.com", "discordapp.com"],
     requests: |alert, target| {
         let text = markdown(alert, "**", 2000, str::to_owned);
         // Discord reads `text` if the URL ends with /slack, and `content` otherwise.
@@ -65,6 +72,13 @@ pub(super) const DISCORD: Service = Service {
         // Discord blocks machines that keep posting to a deleted webhook.
         404 => Verdict::Refused,
         _ => unless_web_page(answer).after_seconds(answer.json["retry_after"].as_f64()),
+    },
+    // In a forum channel, each message begins a thread, which needs a name.
+    remedy: |answer| {
+        (answer.json["code"] == 220_001).then_some(Remedy::NeedsTitle {
+            field: "thread_name",
+            chars: 100,
+        })
     },
     ..BASIC
 };
@@ -87,6 +101,14 @@ pub(super) const TEAMS: Service = Service {
         ];
         marks.into_iter().any(|mark| url.has(mark))
     },
+    hosts: &[
+        "webhook.office.com",
+        "outlook.office.com",
+        "logic.azure.com",
+        "logic.azure.cn",
+        "logic.azure.us",
+        "api.powerplatform.com",
+    ],
     requests: teams_card,
     read: unless_web_page,
     ..BASIC
@@ -129,6 +151,8 @@ pub(super) const TELEGRAM: Service = Service {
                     .iter()
                     .any(|it| url.ends_with(it)))
     },
+    hosts: &["api.telegram.org"],
+    was_slack: true,
     lacks: |target| {
         let lack = "Telegram needs a URL that ends with /sendMessage?chat_id=CHAT";
         let url = target.url;
@@ -140,6 +164,13 @@ pub(super) const TELEGRAM: Service = Service {
         Some(400..=404) => Verdict::Refused,
         _ => if_confirmed(answer, answer.json["ok"] == true)
             .after_seconds(answer.json["parameters"]["retry_after"].as_f64()),
+    },
+    // A group gets a new id when it becomes a supergroup (Bot API, ResponseParameters).
+    remedy: |answer| {
+        Some(Remedy::Moved {
+            parameter: "chat_id",
+            id: answer.json["parameters"]["migrate_to_chat_id"].as_i64()?,
+        })
     },
     ..BASIC
 };
@@ -171,6 +202,8 @@ fn telegram_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
 pub(super) const MATRIX: Service = Service {
     names: "matrix",
     recognizes: |url| url.has("/_matrix/client/"),
+    hosts: &["matrix.org"],
+    was_slack: true,
     takes_key: true,
     is_key_the_secret: true,
     lacks: |target| {

@@ -1,18 +1,13 @@
 //! Headers and a body that the administrator has written, with placeholders such as `{{subject}}`.
 
 use jiff::Timestamp;
-use serde_json::{Value, json};
+use serde_json::Value;
 use ureq::http::Method;
 
-use super::markup::Limit;
-use super::url::encode;
+use super::escaping::{Escaping, is_markup};
 use super::{Alert, BASIC, Priority, Request, Service, Target};
-use crate::text::one_line;
 
 const DEFAULT_BODY: &str = "{{subject}}\n\n{{text}}";
-
-/// Web servers accept 8 kB in a URL or a header by default, and escaping may triple a text.
-const MAX_HEAD_VALUE: usize = 2500;
 
 type Lookup = for<'a> fn(&Alert<'a>, Option<&'a str>) -> &'a str;
 
@@ -47,30 +42,6 @@ pub(crate) struct Template {
     pub method: Option<Method>,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Escaping {
-    Json,
-    Form,
-    Url,
-    Header,
-    Plain,
-}
-
-impl Escaping {
-    fn apply(self, value: &str) -> String {
-        match self {
-            Escaping::Json => {
-                let quoted = json!(value).to_string();
-                quoted[1..quoted.len() - 1].to_owned()
-            }
-            Escaping::Form => encode(value),
-            Escaping::Url => encode(&Limit::Bytes(MAX_HEAD_VALUE).cut(value)),
-            Escaping::Header => one_line(&Limit::Bytes(MAX_HEAD_VALUE).cut(value)),
-            Escaping::Plain => value.to_owned(),
-        }
-    }
-}
-
 /// Returns the text before the first placeholder, its name, and the text behind it.
 fn next_placeholder(text: &str) -> Option<(&str, &str, &str)> {
     text.match_indices('{').find_map(|(start, _)| {
@@ -91,6 +62,10 @@ pub(crate) fn placeholders(mut text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
+pub(crate) fn has_known_placeholder(text: &str) -> bool {
+    placeholders(text).any(|name| PLACEHOLDERS.iter().any(|(known, _)| *known == name))
+}
+
 /// Returns an error message if the text has a placeholder that does not exist.
 pub(crate) fn unknown_placeholder(text: &str) -> Option<String> {
     let known = PLACEHOLDERS.map(|(name, _)| name);
@@ -102,15 +77,29 @@ pub(crate) fn unknown_placeholder(text: &str) -> Option<String> {
 }
 
 /// Placeholders within the values stay as they are.
-fn fill(mut text: &str, escaping: Escaping, alert: &Alert<'_>, key: Option<&str>) -> String {
+fn fill(template: &str, escaping: Escaping, alert: &Alert<'_>, key: Option<&str>) -> String {
+    let mut text = template;
     let mut filled = String::new();
     while let Some((before, name, rest)) = next_placeholder(text) {
         let lookup = PLACEHOLDERS.iter().find(|(known, _)| *known == name);
         filled += before;
-        filled += &escaping.apply(lookup.map_or("", |(_, value)| value(alert, key)));
+        let value = lookup.map_or("", |(_, value)| value(alert, key));
+        let start = template.len() - text.len() + before.len();
+        filled += &escaping.apply(&template[..start], value, rest);
         text = rest;
     }
     filled + text
+}
+
+fn markup_type(body: &str) -> &'static str {
+    let body = body.to_lowercase();
+    let is_page = body.starts_with("<!doctype html") || body.starts_with("<html");
+    // An XML document has no text behind its last tag.
+    if is_page || !body.ends_with('>') {
+        "text/html; charset=utf-8"
+    } else {
+        "application/xml"
+    }
 }
 
 impl Template {
@@ -131,6 +120,7 @@ impl Template {
             None if first.starts_with('[') && first.contains(['{', '"']) && body.ends_with(']') => {
                 "application/json"
             }
+            None if first.starts_with('<') && is_markup(body) => markup_type(body),
             None if first.contains('=') && !first.contains(char::is_whitespace) => {
                 "application/x-www-form-urlencoded"
             }
@@ -139,11 +129,7 @@ impl Template {
     }
 
     fn escaping(&self) -> Escaping {
-        match self.content_type().to_lowercase() {
-            kind if kind.contains("json") => Escaping::Json,
-            kind if kind.contains("urlencoded") => Escaping::Form,
-            _ => Escaping::Plain,
-        }
+        Escaping::of_content_type(self.content_type())
     }
 
     fn request(&self, alert: &Alert<'_>, target: &Target<'_>) -> Request {

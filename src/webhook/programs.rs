@@ -21,6 +21,7 @@ pub(super) const JSON: Service = Service {
 pub(super) const PAGERDUTY: Service = Service {
     names: "pagerduty",
     recognizes: |url| url.has("/v2/enqueue"),
+    hosts: &["pagerduty.com"],
     takes_key: true,
     is_key_the_secret: true,
     is_for_people: false,

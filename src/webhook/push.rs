@@ -5,6 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::json;
 
 use super::answer::{if_confirmed, unless_web_page};
+use super::chats::slack_text;
 use super::markup::Limit;
 use super::{Alert, BASIC, Mood, Priority, Request, Service, Target, Verdict};
 use crate::text::truncate;
@@ -12,6 +13,7 @@ use crate::text::truncate;
 pub(super) const NTFY: Service = Service {
     names: "ntfy",
     recognizes: |url| url.has(".ntfy."),
+    hosts: &["ntfy.*"],
     takes_key: true,
     is_key_the_secret: true,
     requests: ntfy_message,
@@ -51,6 +53,7 @@ pub(super) const GOTIFY: Service = Service {
     recognizes: |url| {
         url.ends_with("/message") && (url.parameter("token").is_some() || url.has("gotify"))
     },
+    was_slack: true,
     takes_key: true,
     is_key_the_secret: true,
     requests: gotify_message,
@@ -70,6 +73,8 @@ fn gotify_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
         "title": alert.subject,
         // With MySQL, a message has at most 65,535 bytes.
         "message": Limit::Bytes(60_000).cut(alert.flowing_text),
+        // Gotify ignores this. Other receivers with such a URL may read the format of Slack.
+        "text": slack_text(alert),
         "priority": priority,
         "extras": {"client::display": {"contentType": "text/plain"}},
     });
@@ -84,6 +89,8 @@ fn gotify_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
 pub(super) const PUSHOVER: Service = Service {
     names: "pushover",
     recognizes: |url| url.ends_with("/1/messages.json"),
+    hosts: &["api.pushover.net"],
+    was_slack: true,
     takes_key: true,
     lacks: |target| {
         if target.url.parameter("user").is_none() {

@@ -15,6 +15,8 @@ use super::{Alert, Answer, BASIC, Request, Service, Target, Verdict};
 pub(super) const WECOM: Service = Service {
     names: "wecom wechatwork weixin",
     recognizes: |url| url.has("/cgi-bin/webhook/send"),
+    hosts: &["qyapi.weixin.qq.com"],
+    was_slack: true,
     takes_key: true,
     requests: |alert, target| {
         let url = match target.key {
@@ -25,6 +27,7 @@ pub(super) const WECOM: Service = Service {
     },
     // The system is busy; too many calls; too many calls at once.
     read: |answer| by_code(answer, &answer.json["errcode"], &[-1, 45_009, 45_033]),
+    has_own_code: has_errcode,
     ..BASIC
 };
 
@@ -32,6 +35,8 @@ pub(super) const WECOM: Service = Service {
 pub(super) const DINGTALK: Service = Service {
     names: "dingtalk dingding",
     recognizes: |url| url.has("/robot/send"),
+    hosts: &["dingtalk.com", "dingtalk.io"],
+    was_slack: true,
     takes_key: true,
     requests: dingtalk_message,
     read: |answer| match answer.json["errcode"].as_i64() {
@@ -40,8 +45,13 @@ pub(super) const DINGTALK: Service = Service {
         // The system is busy.
         _ => by_code(answer, &answer.json["errcode"], &[-1]),
     },
+    has_own_code: has_errcode,
     ..BASIC
 };
+
+fn has_errcode(answer: &Answer<'_>) -> bool {
+    answer.json["errcode"].is_i64()
+}
 
 fn dingtalk_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
     let url = target.key.map_or(target.url.to_string(), |secret| {
@@ -61,6 +71,8 @@ fn dingtalk_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
 pub(super) const FEISHU: Service = Service {
     names: "feishu lark",
     recognizes: |url| url.has("/open-apis/bot/"),
+    hosts: &["feishu.cn", "larksuite.com", "larkoffice.com"],
+    was_slack: true,
     takes_key: true,
     requests: feishu_message,
     read: |answer| {
@@ -72,11 +84,20 @@ pub(super) const FEISHU: Service = Service {
         {
             return LATER;
         }
-        let code = json.get("code").unwrap_or(&json["StatusCode"]);
-        by_code(answer, code, &[11_232, 230_020])
+        by_code(answer, feishu_code(answer), &FEISHU_BUSY)
     },
+    // Other receivers put 1 or an HTTP status into a field of this name.
+    has_own_code: |answer| feishu_code(answer).as_i64() >= Some(1000),
     ..BASIC
 };
+
+/// Rate limits and internal errors.
+const FEISHU_BUSY: [i64; 6] = [11_232, 11_233, 11_247, 19_006, 230_020, 99_991_400];
+
+fn feishu_code<'a>(answer: &'a Answer<'_>) -> &'a Value {
+    let json = &answer.json;
+    json.get("code").unwrap_or(&json["StatusCode"])
+}
 
 fn feishu_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
     // A request has at most 20 KB.

@@ -144,6 +144,10 @@ fn answer_is_read_as_the_service_means_it() {
         ("dingtalk", 502, "<html>", LATER),
         ("feishu", 200, r#"{"StatusCode":0}"#, Accepted),
         ("feishu", 400, r#"{"code":11232}"#, LATER),
+        ("feishu", 200, r#"{"code":11233}"#, LATER),
+        ("feishu", 200, r#"{"code":11247}"#, LATER),
+        ("feishu", 200, r#"{"code":19006}"#, LATER),
+        ("mattermost", 200, r#"<?xml version="1.0"?><ok/>"#, Accepted),
         (
             "feishu",
             200,
@@ -160,6 +164,7 @@ fn answer_is_read_as_the_service_means_it() {
         let read = Service::named(service).unwrap().read(
             &Answer::new(status, text),
             &Url("https://h/open-apis/bot/v2/hook/1"),
+            Certainty::Known,
         );
         assert_eq!(read, verdict, "{service} {status} {text}");
     }
@@ -355,4 +360,95 @@ fn mistakes_in_a_body_are_found_before_it_is_sent() {
         ..Template::default()
     };
     assert!(template.json_error().unwrap().contains("no JSON"));
+}
+
+#[test]
+fn receiver_that_resembles_a_service_may_confirm_in_any_words() {
+    let url = Url("https://h/open-apis/bot/v2/hook/1");
+    let read =
+        |service: Service, text| service.read(&Answer::new(200, text), &url, Certainty::Guessed);
+    for service in SERVICES {
+        for text in [
+            "",
+            "ok",
+            "<html>thanks</html>",
+            r#"{"code":200}"#,
+            r#"{"status":0}"#,
+        ] {
+            assert_eq!(read(service, text), Verdict::Accepted, "{service:?} {text}");
+        }
+        assert_eq!(read(service, r#"{"ok":false}"#), Verdict::Refused);
+    }
+    assert_eq!(read(custom::CUSTOM, r#"{"code":11233}"#), LATER);
+}
+
+#[test]
+fn new_id_of_a_chat_replaces_the_old_one_wherever_that_is() {
+    let moved = Remedy::Moved {
+        parameter: "chat_id",
+        id: -1002,
+    };
+    for (old, new) in [
+        ("/send?chat_id=-4&a=-4", "/send?chat_id=-1002&a=-4"),
+        ("t=chat_id&chat_id=%2D4", "t=chat_id&chat_id=-1002"),
+        (r#"{"chat_id": "-4"}"#, r#"{"chat_id": "-1002"}"#),
+        (r#"{"chat_id":-4}"#, r#"{"chat_id":-1002}"#),
+        ("chat_id=@name", "chat_id=@name"),
+    ] {
+        assert_eq!(moved.correct(old), new);
+    }
+}
+
+#[test]
+fn text_stays_text_in_xml_and_html() {
+    let alert = Alert {
+        subject: "<a> & 'b\"",
+        ..with_text("x]]>--\u{1b} y")
+    };
+    let subject = "&lt;a&gt; &amp; &#39;b&quot;";
+    // The header, the template, and the body. SUBJECT stands for the escaped subject.
+    for (header, written, expected) in [
+        ("application/xml", "<m>{{subject}}</m>", "<m>SUBJECT</m>"),
+        ("Text/HTML; charset=utf-8", "{{subject}}", "SUBJECT"),
+        (
+            "application/soap+xml; action=json",
+            "{{subject}}",
+            "SUBJECT",
+        ),
+        ("text/xml", "<m>{{text}}</m>", "<m>x]]&gt;--\u{fffd} y</m>"),
+        (
+            "text/html",
+            "<p title={{text}}>",
+            "<p title=x]]&gt;--\u{fffd}&#32;y>",
+        ),
+        (
+            "text/xml",
+            "<!--{{text}}-->",
+            "<!--x]]&gt;&#45;&#45;\u{fffd}&#32;y-->",
+        ),
+        (
+            "text/xml",
+            "<m><![CDATA[{{text}}]]>{{subject}}</m>",
+            "<m><![CDATA[x]]]]><![CDATA[>--\u{fffd} y]]>SUBJECT</m>",
+        ),
+        ("text/plain", "<m>{{subject}}</m>", "<m><a> & 'b\"</m>"),
+        ("", "<m>{{subject}}</m>", "<m>SUBJECT</m>"),
+        ("", "<b>{{cluster}}</b> {{subject}}", "<b>prod</b> SUBJECT"),
+        ("", "<!here> {{subject}}", "<!here> <a> & 'b\""),
+        (
+            "",
+            r#"{"plain":"{{subject}}","html":"<i class=\"a\">{{kind}}</i> {{subject}}"}"#,
+            r#"{"plain":"<a> & 'b\"","html":"<i class=\"a\">raised</i> SUBJECT"}"#,
+        ),
+        ("", "a={{key}}&b=<b>{{key}}</b>", "a=%3C&b=<b>%26lt%3B</b>"),
+    ] {
+        let headers = (!header.is_empty()).then(|| ("content-type".to_owned(), header.to_owned()));
+        let template = Template {
+            headers: headers.into_iter().collect(),
+            body: Some(written.to_owned()),
+            method: None,
+        };
+        let sent = request_with(&template, "custom", "https://h/", Some("<"), &alert);
+        assert_eq!(sent.body, expected.replace("SUBJECT", subject));
+    }
 }

@@ -30,13 +30,29 @@ impl<'a> Url<'a> {
         query.split('&').filter_map(|pair| pair.split_once('='))
     }
 
-    /// Returns whether the host and the path contain `mark`. The host begins with a dot.
-    pub(super) fn has(self, mark: &str) -> bool {
+    fn host_and_path(self) -> (&'a str, &'a str) {
         let (_, rest) = self.without_query().split_once("://").unwrap_or_default();
         let (authority, _) = rest.split_once('/').unwrap_or((rest, ""));
         let host = authority.rsplit('@').next().unwrap_or_default();
         let name = host.rsplit_once(':').map_or(host, |(name, _)| name);
-        format!(".{name}{}", &rest[authority.len()..]).contains(mark)
+        (name, &rest[authority.len()..])
+    }
+
+    /// Returns whether the host and the path contain `mark`. The host begins with a dot.
+    pub(super) fn has(self, mark: &str) -> bool {
+        let (host, path) = self.host_and_path();
+        format!(".{host}{path}").contains(mark)
+    }
+
+    /// Returns whether the host is `domain` or below it. `ntfy.*` stands for that name in any
+    /// domain.
+    pub(super) fn is_at(self, domain: &str) -> bool {
+        let (host, _) = self.host_and_path();
+        let host = format!(".{}", host.trim_end_matches('.').to_lowercase());
+        match domain.strip_suffix('*') {
+            Some(name) => host.contains(&format!(".{name}")),
+            None => host.ends_with(&format!(".{domain}")),
+        }
     }
 
     pub(super) fn ends_with(self, end: &str) -> bool {
