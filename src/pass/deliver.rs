@@ -25,7 +25,7 @@ use crate::logging::Log;
 use crate::mail::webhook_message::WebhookMessage;
 use crate::mail::{Composer, Notification, SenderSettings};
 use crate::monitor::incident::TopicState;
-use crate::notify::log::{SentMail, recipient_key};
+use crate::notify::log::SentMail;
 use crate::notify::outcome::{DeliveryOutcome, FailedAttempt};
 use crate::notify::plan::{QueueExit, recipient_name};
 use crate::notify::queue::{MailId, QueuedMail};
@@ -47,6 +47,16 @@ const MIN_CHANNEL_TIME: Duration = Duration::from_secs(5);
 pub(crate) struct DeliveryCounts {
     pub sent: Vec<MailId>,
     pub failed: usize,
+    /// Set if the process was asked to end meanwhile.
+    pub is_interrupted: bool,
+}
+
+impl DeliveryCounts {
+    /// Returns whether the pass goes on to test the servers and to send the weekly report. Failed
+    /// attempts do not prevent that, because every pass repeats them, perhaps for days.
+    pub(crate) fn is_idle(&self) -> bool {
+        self.sent.is_empty() && !self.is_interrupted
+    }
 }
 
 /// A mail server, webhook or command that this run can use.
@@ -179,6 +189,7 @@ impl Delivery<'_, '_> {
             self.send(&current, marked.remove(&mail.id), &due[place..]);
         }
         if self.is_stopping.load(Ordering::Relaxed) {
+            self.counts.is_interrupted = true;
             let message = "petanotify was asked to end, so the next check sends the rest";
             self.log.warning(message);
         }
@@ -383,7 +394,7 @@ impl Delivery<'_, '_> {
             open.until = None;
             self.took = begun.elapsed();
         }
-        self.record_contact(place, to, &outcome, due);
+        self.record_contact(place, mail, to, &outcome, due);
         outcome
     }
 
@@ -391,6 +402,7 @@ impl Delivery<'_, '_> {
     fn record_contact(
         &mut self,
         place: usize,
+        mail: &QueuedMail,
         to: &Address,
         outcome: &DeliveryOutcome,
         due: &[QueuedMail],
@@ -398,14 +410,20 @@ impl Delivery<'_, '_> {
         let open = &self.channels[place];
         let contacts = &mut self.locked.state.contacts;
         let now = self.context.now;
+        if let Some(corrected) = open.transport.corrected_address() {
+            contacts.record_move(to, corrected);
+        }
         match outcome {
-            DeliveryOutcome::Sent(_) => {
-                contacts.record_success(&open.name, now);
-                contacts.record_success(&recipient_key(to), now);
-            }
+            DeliveryOutcome::Sent(_) => contacts.record_acceptance(&open.name, to, now),
             DeliveryOutcome::Deferred(cause) | DeliveryOutcome::Refused(cause) => {
-                contacts.record_success(&open.name, now);
-                contacts.record_failure(&recipient_key(to), cause, now);
+                // A filter may be stricter for one recipient than for the others.
+                if open.transport.has_refused_for_everybody()
+                    && !contacts.has_accepted_beside(&open.name, mail)
+                {
+                    contacts.record_refusal_for_everybody(&open.name, &mail.id, cause, now);
+                } else {
+                    contacts.record_refusal_of_recipient(&open.name, to, cause, now);
+                }
             }
             DeliveryOutcome::Unconfirmed(cause) => {
                 // If a webhook or command does not confirm one message, the next one may take as
@@ -445,6 +463,7 @@ impl Delivery<'_, '_> {
                 self.context.current_time(),
             );
         }
+        state.contacts.forget_refusals(&mail.id);
         self.counts.sent.push(mail.id.clone());
         let attempt = mail.attempts.saturating_add(1);
         let id = &mail.id;

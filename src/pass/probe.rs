@@ -2,7 +2,7 @@
 //! no message. It reveals an expired secret, a changed password or a moved server before an alert
 //! is lost.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use jiff::Span;
@@ -10,7 +10,7 @@ use lettre::Address;
 
 use super::channel::Channel;
 use super::routing::Routing;
-use crate::config::{Relay, Severity};
+use crate::config::{Recipient, Relay, Severity};
 use crate::monitor::entity::{ContactKind, Name, client_secret_name, last_week_name};
 use crate::notify::contacts::Contacts;
 use crate::notify::log::recipient_key;
@@ -37,14 +37,31 @@ pub(crate) fn probe_channels(
         .iter()
         .map(|to| recipient_key(&to.address));
     state.contacts.retain(&names.chain(people).collect());
+    // The attempts to send a mail say more about its recipient than a test, which takes a full
+    // mailbox for a working one.
+    let tried = state
+        .queue
+        .iter()
+        .filter(|mail| mail.last_attempt == Some(now));
+    let tried: BTreeSet<String> = tried
+        .filter_map(|mail| mail.address().map(recipient_key))
+        .collect();
+    let is_tried = |to: &Recipient| tried.contains(&recipient_key(&to.address));
     for channel in routing.channels() {
         let name = channel.name();
+        let served = routing.recipients.iter();
+        let (busy, idle): (Vec<_>, Vec<_>) = served
+            .filter(|to| channel.serves(&to.destination()))
+            .partition(|to| is_tried(to));
+        if (idle.is_empty() && !busy.is_empty()) || state.contacts.is_refusing(&name, &state.queue)
+        {
+            continue;
+        }
         // Only mail servers can say whether they accept a recipient.
         let is_server = matches!(channel, Channel::Server(_));
-        let served: Vec<&Address> = routing
-            .recipients
+        let served: Vec<&Address> = idle
             .iter()
-            .filter(|to| is_server && to.webhook.is_none())
+            .filter(|_| is_server)
             .map(|to| &to.address)
             .collect();
         let contacts = &mut state.contacts;

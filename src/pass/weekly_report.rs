@@ -124,7 +124,11 @@ fn send_through(
         .iter()
         .filter(|to| channel.serves(&to.destination()));
     let served: Vec<&Recipient> = served.copied().collect();
-    if served.is_empty() || state.contacts.requested_pause(&name, context.now).is_some() {
+    // A server that has just hung would use up the time for the others.
+    let failure = state.contacts.failure(&name);
+    let is_down = failure.is_some_and(|it| it.last == context.now && it.refused.is_none());
+    let is_paused = state.contacts.requested_pause(&name, context.now).is_some();
+    if served.is_empty() || is_down || is_paused {
         return;
     }
     let sender = mail_sender(context, channel.sender());

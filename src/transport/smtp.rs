@@ -70,6 +70,7 @@ pub(crate) struct Session {
     pub handshake: Option<Handshake>,
     verification: Option<Verification>,
     hang_ups: u32,
+    has_refused_for_everybody: bool,
     /// Why the server is not used again in this run of petanotify. `None` as long as it can be
     /// used.
     down: Option<ClientError>,
@@ -86,6 +87,7 @@ impl Session {
             handshake: None,
             verification: None,
             hang_ups: 0,
+            has_refused_for_everybody: false,
             down: None,
         }
     }
@@ -276,6 +278,7 @@ impl Transport for Session {
     /// After a [`TransportDown`](DeliveryOutcome::TransportDown) or a missing answer, the server is
     /// not used again in this run: all later calls return `TransportDown` at once.
     fn send(&mut self, message: Message<'_>, until: Instant) -> DeliveryOutcome {
+        self.has_refused_for_everybody = false;
         if let Some(down) = &self.down {
             return DeliveryOutcome::TransportDown(down.clone());
         }
@@ -299,6 +302,7 @@ impl Transport for Session {
             }
             Err(failure) => failure,
         };
+        self.has_refused_for_everybody = !failure.is_about_recipient();
         self.hang_ups += u32::from(failure.is_hang_up());
         // Stop using a server that does not answer, or that has closed the connection twice. The
         // next mails would probably fail in the same way, and some could arrive twice. If the
@@ -311,6 +315,10 @@ impl Transport for Session {
             self.down = Some(failure.to_client_error(&self.relay));
         }
         outcome
+    }
+
+    fn has_refused_for_everybody(&self) -> bool {
+        self.has_refused_for_everybody
     }
 
     fn verification(&self) -> Option<&Verification> {

@@ -37,6 +37,8 @@ enum Condition {
     SaysNone(&'static str),
     /// The answer is about the sender, the recipient or the text of a mail.
     AboutMail,
+    /// The server has seen the text.
+    AfterText,
     NamesSender,
     NoTls,
     NoLogin,
@@ -47,8 +49,8 @@ enum Condition {
 }
 
 use Condition::{
-    AboutMail, HasLogin, HasPassword, LoginOffered, LoginWithheld, NamesSender, NoLogin, NoTls,
-    Says, SaysNone,
+    AboutMail, AfterText, HasLogin, HasPassword, LoginOffered, LoginWithheld, NamesSender, NoLogin,
+    NoTls, Says, SaysNone,
 };
 
 /// The first row whose conditions all hold gives the advice.
@@ -142,6 +144,14 @@ const REFUSALS: &[(&[Condition], &str)] = &[
         &[AboutMail, NoLogin, Says(NO_RELAYING)],
         "the server passes mail on for known senders only: allow this node there",
     ),
+    (
+        &[
+            AfterText,
+            Says("spam |junk |content |phish|virus |ube |unsolicited "),
+        ],
+        "a filter refuses the content: ask the server's administrator to accept mails from \
+         smtp.from",
+    ),
 ];
 
 impl Refusal<'_> {
@@ -158,6 +168,7 @@ impl Refusal<'_> {
             Says(phrases) => contains_any(self.message, phrases),
             SaysNone(phrases) => !contains_any(self.message, phrases),
             AboutMail => self.stage >= Stage::Mail,
+            AfterText => self.stage >= Stage::Text,
             NamesSender => self.message.contains(&relay.from.email.to_string()),
             NoTls => relay.security == Security::None,
             NoLogin => relay.login.is_none(),

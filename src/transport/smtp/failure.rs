@@ -183,6 +183,17 @@ impl SmtpError {
         matches!(self.cause, Cause::Reply(_)) && is_about_name
     }
 
+    /// Returns whether the cause lies with the recipient's address or mailbox, rather than with the
+    /// sender or the text. The stage decides, unless the answer says otherwise: Postfix refuses a
+    /// sender only at RCPT, and some servers look at the mailbox only after the text.
+    pub(super) fn is_about_recipient(&self) -> bool {
+        if self.stage == Stage::Rcpt {
+            !contains_any(&self.message, ABOUT_SENDER)
+        } else {
+            contains_any(&self.message, ABOUT_MAILBOX)
+        }
+    }
+
     /// Returns whether this failure says more about the cause than `other`. After several attempts,
     /// only the failure that says most is reported.
     ///
@@ -361,6 +372,14 @@ impl SmtpError {
 const TRANSIENT: &str = "5.2.2 |5.4.5 |5.7.28 |busy |daily |frequen|greylist|exceed|hour|is full |later |limit |mailbox full |minute|\
     per day |per second |quota|rate |ratelimit|seconds |slow|submissionquota|temporar|throttl|too fast |too many ";
 
+/// Codes (RFC 3463, sections 3.2 and 3.3) and words for a recipient's address or mailbox.
+const ABOUT_MAILBOX: &str = "5.1.1 |5.1.2 |5.1.3 |5.1.6 |5.2.1 |5.2.2 |4.2.1 |4.2.2 |mailbox full|\
+    mailbox is full|over quota|no such user|user unknown|unknown user";
+
+/// Codes and words for the sender's address, or for the machine that sends.
+const ABOUT_SENDER: &str = "5.1.7 |5.1.8 |blacklist|blocklist|blocked using|client host|\
+    helo command|sender address|sender verify|spam";
+
 /// Returns the code and the text of a reply in one line. Each line of a reply may begin with an
 /// enhanced status code such as 5.7.1 (RFC 2034), which is kept only once.
 pub(super) fn reply_text(answer: &Reply) -> String {
@@ -518,7 +537,9 @@ mod tests {
             EndOfData + 550 SPF check failed => lets only certain servers
             EndOfData - 550 5.7.515 Access denied, sending domain x does not meet the required authentication level => lets only certain
             EndOfData + 550 5.4.5 Daily user sending limit exceeded. => again within a day
-            EndOfData + 554 5.7.1 looks like spam =>";
+            EndOfData + 554 5.7.1 looks like spam => a filter refuses the content
+            EndOfData + 550 5.7.1 Message content rejected => a filter refuses the content
+            Rcpt + 550 5.7.1 listed as a source of spam =>";
         for row in table.lines().skip(1) {
             let (asked, advice) = row.split_once(" =>").unwrap();
             let [stage, who, words] = [0, 1, 2].map(|part| asked.trim().splitn(3, ' ').nth(part));
@@ -542,6 +563,23 @@ mod tests {
             let advice = advice.trim().replace("smtp.", "smtp.relay[0].");
             assert!(told.contains(&advice), "{row}: {told}");
             assert_eq!(told.is_empty(), advice.is_empty(), "{row}: {told}");
+        }
+    }
+
+    #[test]
+    fn refusal_is_about_the_recipient_or_about_everybody() {
+        for (stage, said, is_about_recipient) in [
+            (Stage::Rcpt, "550 5.1.1 <spam@example.org>: unknown", true),
+            (Stage::Rcpt, "452 4.2.2 mailbox full", true),
+            (Stage::Rcpt, "554 5.7.1 Client host blocked using x", false),
+            (Stage::Mail, "452 no space", false),
+            (Stage::Data, "554 no", false),
+            (Stage::EndOfData, "550 5.7.1 Rejected as spam", false),
+            (Stage::EndOfData, "451 4.7.1 try again later", false),
+            (Stage::EndOfData, "552 5.2.2 over quota", true),
+        ] {
+            let found = refused(stage, said).is_about_recipient();
+            assert_eq!(found, is_about_recipient, "{said}");
         }
     }
 

@@ -245,6 +245,27 @@ fn report_that_fails_is_tried_again_only_for_those_who_lack_it() {
     assert_eq!(to, ["bob@example.org"]);
 }
 
+#[test]
+fn full_mailbox_holds_up_neither_the_report_nor_the_daily_test() {
+    let mut cluster = Cluster::new();
+    cluster.recipients(&["ann@example.org", "full@example.org"]);
+    cluster.recipient_with("gone@example.org", "severity = \"critical\"");
+    schedule_report(&mut cluster);
+    cluster.check().exits(0);
+    cluster
+        .relay
+        .refuse("full@example.org", "452 4.2.2 mailbox full");
+    osd_fails(&cluster);
+    assert_eq!(cluster.pass(1).len(), 1);
+    cluster.relay.refuse("gone@example.org", "550 no such user");
+    week_passes(&cluster);
+    let run = cluster.check();
+    run.exits(1).logs(&["no alert reaches gone@example.org"]);
+    let mails = reports(cluster.relay.take_mails());
+    let to: Vec<String> = mails.iter().filter_map(|it| it.header("To")).collect();
+    assert_eq!(to, ["ann@example.org"]);
+}
+
 #[track_caller]
 fn assert_plugin(cluster: &Cluster, options: &[&str], code: i32, start: &str) -> String {
     let run = cluster.run(&[&["status", "--nagios"], options].concat());

@@ -3,12 +3,14 @@
 use std::net::{SocketAddr, TcpStream};
 use std::sync::{Arc, Mutex};
 
+use jiff::SignedDuration;
 use serde_json::Value;
 
 use super::webhook::waits;
 use crate::support::ceph::tree_of;
 use crate::support::cluster::Cluster;
 use crate::support::consul::{Request, read, respond_with};
+use crate::support::relay::{Stage, fault_reply};
 use crate::support::socket::{Closed, Socket, listen};
 
 const TOKEN: &str = "s3cretTokenInUrl";
@@ -160,6 +162,8 @@ const SERVICES: [Description; 7] = [
 struct Script {
     /// With headers.
     answer: (Answer, &'static str),
+    /// Returns another answer for some requests.
+    exception: Option<fn(&Request) -> Option<Answer>>,
     requests: Vec<Request>,
     is_closing: bool,
 }
@@ -186,6 +190,10 @@ impl Server {
         self.script.lock().unwrap().answer = (answer, headers);
     }
 
+    fn except(&self, exception: fn(&Request) -> Option<Answer>) {
+        self.script.lock().unwrap().exception = Some(exception);
+    }
+
     fn take(&self) -> Vec<Request> {
         std::mem::take(&mut self.script.lock().unwrap().requests)
     }
@@ -208,7 +216,9 @@ impl Drop for Server {
 fn serve(mut socket: Socket, script: &Mutex<Script>) -> Result<(), Closed> {
     loop {
         let request = read(&mut socket, 0)?;
-        let ((status, body), headers) = script.lock().unwrap().answer;
+        let (usual, headers) = script.lock().unwrap().answer;
+        let exception = script.lock().unwrap().exception;
+        let (status, body) = exception.and_then(|it| it(&request)).unwrap_or(usual);
         // Tests of the connection ask for the front page.
         if !request.path.ends_with('/') {
             script.lock().unwrap().requests.push(request);
@@ -520,4 +530,173 @@ fn plain_http_goes_through_a_proxy_without_a_tunnel() {
         .run(&["test-mail"])
         .exits(1)
         .logs(&["(http_proxy): ", "403", "ERR_ACCESS_DENIED"]);
+}
+
+/// Paths of an own receiver, to which release 1.2 delivered.
+const LOOKALIKES: [&str; 6] = [
+    "/api/message?token=abc",
+    "/hooks/alert",
+    "/bot/sendMessage",
+    "/1/messages.json",
+    "/robot/send",
+    "/open-apis/bot/alert",
+];
+
+#[test]
+fn format_slack_holds_for_a_path_that_resembles_a_service() {
+    for path in LOOKALIKES.into_iter().chain(["/v2/enqueue"]) {
+        let server = Server::start((200, "ok"));
+        let url = format!("http://{}{path}", server.address);
+        cluster_with(&url, "format = \"slack\"").pass(0);
+        let document = server.only_request().json();
+        let fields: Vec<&String> = document.as_object().unwrap().keys().collect();
+        assert_eq!(fields, ["text"], "{path}");
+    }
+}
+
+#[test]
+fn receiver_that_resembles_a_service_gets_each_alert_once() {
+    for path in LOOKALIKES {
+        let server = Server::start((200, "<html>thanks</html>"));
+        let cluster = cluster_with(&format!("http://{}{path}", server.address), "");
+        cluster.pass(0);
+        cluster.run_minutes(3);
+        server.only_request();
+    }
+}
+
+#[test]
+fn receiver_that_refuses_the_guessed_format_gets_that_of_slack() {
+    let server = Server::start((400, "text is no string"));
+    server.except(|request| text_at(request, "/text").map(|_| (200, "ok")));
+    let cluster = cluster_with(&format!("http://{}/robot/send", server.address), "");
+    cluster
+        .check()
+        .exits(0)
+        .logs(&["it refused the format dingtalk: set format = \"slack\""]);
+    assert_eq!(server.take().len(), 2);
+}
+
+#[test]
+fn webhook_that_release_1_3_named_by_its_path_gets_no_second_alert() {
+    let server = Server::start((200, r#"{"id":1}"#));
+    let url = format!("http://{}/message?token=abc", server.address);
+    let cluster = cluster_with(&url, "");
+    cluster.pass(0);
+    server.only_request();
+    assert!(cluster.all_state().contains("gotify-"));
+    cluster.write_config_around("", "format = \"slack\"\n");
+    cluster.pass(0);
+    assert!(server.take().is_empty());
+    cluster.ceph.healthy();
+    cluster.run_minutes(6);
+    assert!(server.only_request().json()["message"].is_null());
+}
+
+#[test]
+fn group_that_became_a_supergroup_gets_the_alert_once() {
+    let moved = r#"{"ok":false,"error_code":400,"parameters":{"migrate_to_chat_id":-1002}}"#;
+    let server = Server::start((400, moved));
+    server.except(|request| {
+        let is_new = request.query == "chat_id=-1002" && request.json()["chat_id"] == "-1002";
+        is_new.then_some((200, r#"{"ok":true}"#))
+    });
+    let url = |id| {
+        format!(
+            "http://{}/bot1:{TOKEN}/sendMessage?chat_id={id}",
+            server.address
+        )
+    };
+    let cluster = cluster_with(&url(-4), "");
+    cluster.check().exits(0).logs(&["set chat_id=-1002"]);
+    assert_eq!(server.take().len(), 2);
+    cluster.file("url", &url(-1002), 0o600);
+    cluster.run_minutes(2);
+    assert!(server.take().is_empty());
+    cluster.ceph.healthy();
+    cluster.run_minutes(6);
+    server.only_request();
+    cluster.assert_no_secret_leaks(&[TOKEN]);
+}
+
+#[test]
+fn forum_of_discord_gets_a_thread_for_the_alert() {
+    let server = Server::start((400, r#"{"code":220001}"#));
+    server.except(|request| text_at(request, "/thread_name").map(|_| (204, "")));
+    let cluster = cluster_with(&format!("http://{}/api/webhooks/1/x", server.address), "");
+    let subject = cluster.pass(0)[0].subject();
+    assert_eq!(text_at(&server.take()[1], "/thread_name"), Some(subject));
+}
+
+#[test]
+fn own_xml_body_stays_well_formed() {
+    let server = Server::start((200, "ok"));
+    let settings = "body = \"<m>{{subject}}</m>\"\nheaders = [\"Content-Type: application/xml\"]";
+    let mut cluster = cluster_with(&format!("http://{}/xml", server.address), settings);
+    cluster.set("cluster.name", "\"<a> & b\"");
+    cluster.pass(0);
+    let body = String::from_utf8(server.only_request().body).unwrap();
+    assert!(
+        without_tags(&body, &["m"])
+            .unwrap()
+            .starts_with("[<a> & b]")
+    );
+}
+
+/// Returns the texts that a chat got, in one line.
+fn chat_texts(server: &Server) -> String {
+    let requests = server.take();
+    let texts = requests.iter().filter_map(|it| text_at(it, "/text"));
+    texts.collect::<String>().replace('\n', " ")
+}
+
+#[test]
+fn server_that_refuses_every_text_is_soon_reported_in_the_chat() {
+    for reply in ["550 5.7.1 Rejected as spam", "451 4.7.1 Rejected as spam"] {
+        let server = Server::start((200, "ok"));
+        let cluster = cluster_with(&format!("http://{}/chat", server.address), "");
+        cluster.relay.fault(Stage::End, fault_reply(reply));
+        cluster
+            .check()
+            .exits(1)
+            .logs(&["a filter refuses the content"]);
+        let checked = cluster.run(&["config", "check"]).stdout;
+        assert!(checked.contains("the last alert was refused"), "{checked}");
+        server.take();
+        let after = |minutes| {
+            cluster.advance_time(SignedDuration::from_mins(minutes));
+            cluster.run_minutes(2);
+            chat_texts(&server)
+        };
+        assert_eq!(after(0), "");
+        let texts = after(15);
+        assert!(
+            texts.contains("alerts may not arrive") && texts.contains("spam"),
+            "{texts}"
+        );
+        assert_eq!(
+            after(30) + &after(30),
+            "",
+            "a test without text ends nothing"
+        );
+        cluster.relay.heal();
+        after(61);
+        cluster.check().exits(0);
+    }
+}
+
+#[test]
+fn full_mailbox_is_no_failure_of_the_server() {
+    let server = Server::start((200, "ok"));
+    let cluster = cluster_with(&format!("http://{}/chat", server.address), "");
+    let reply = fault_reply("552 5.2.2 mailbox full");
+    cluster.relay.fault(Stage::End, reply);
+    cluster.pass(1);
+    cluster.run_minutes(2);
+    server.take();
+    for (hours, is_reported) in [(1, false), (24, true)] {
+        cluster.advance_time(SignedDuration::from_hours(hours));
+        cluster.run_minutes(2);
+        assert_eq!(chat_texts(&server).contains("ops@example.org"), is_reported);
+    }
 }

@@ -57,6 +57,8 @@ const DEFERRED: &str = "Mails wait in the queue until the server accepts them. A
 
 const RENEW: &str = "Have it renewed: once it has expired, no mail leaves.";
 
+const FLUSH: &str = "Whether it takes the alert now:\n  petanotify queue flush";
+
 const TRY: &str = "Whether it accepts messages again:\n  petanotify test-mail";
 
 const SET_SERVER: &str = "Set smtp.host and smtp.from.";
@@ -98,6 +100,13 @@ pub(super) fn diagnose(context: &Context, log: &Log) -> Vec<Diagnostic> {
         let asked: Vec<_> = routing.channels().map(ask).collect();
         found.extend(asked.into_iter().flat_map(join_or_panic));
     });
+    // The tests above send no text, so they do not meet a filter.
+    let failures = contacts.channels_down(context.now);
+    let refusing = failures.filter(|(_, failure)| failure.refused.is_some());
+    found.extend(refusing.map(|(_, failure)| {
+        let message = format!("the last alert was refused: {}", failure.cause);
+        SERVER.warning(split_advice(&message), FLUSH)
+    }));
     found.extend(check_coverage(
         &routing.recipients,
         &context.settings.checks,
