@@ -21,7 +21,7 @@
 //!    which decides who gets a mail about them. The state is saved before the first mail is sent.
 //! 5. [`pass::deliver`] sends the queued mails through a [`transport`]. [`mail`] writes each mail
 //!    only at this point, so that it shows the current state.
-//! 6. If there was no mail, [`pass::weekly_report`] sends the report that is due. It is written from
+//! 6. If no mail was sent, [`pass::weekly_report`] sends the report that is due. It is written from
 //!    the [`history`], which steps 4 and 5 keep.
 //! 7. The state is saved again. [`report::metrics`] are written, and [`clients::heartbeat`] reports
 //!    that the pass was complete.

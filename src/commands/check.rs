@@ -132,9 +132,9 @@ fn run_as_leader(
     log_evaluation(context, &locked.state, &evaluation);
     let sent = send_due_mails(context, &mut locked, &evaluation, begin);
     let counts = sent.as_ref().cloned().unwrap_or_default();
-    // If there was no mail to send, test the mail servers and webhooks, so that a failure is
-    // noticed before the next alert.
-    if sent.is_ok() && counts == DeliveryCounts::default() {
+    // If no mail was sent, test the mail servers and webhooks, so that a failure is noticed before
+    // the next alert.
+    if sent.is_ok() && counts.is_idle() {
         let until = begin + PASS_TIME - MIN_MAIL_TIME;
         probe_channels(context, &mut locked.state, &evaluation.routing, until);
         weekly_report::send_if_due(context, &mut locked, &evaluation.routing, until);

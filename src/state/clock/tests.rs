@@ -26,8 +26,8 @@ const JUMP: SignedDuration = SignedDuration::from_hours(-7);
 /// [`fill`] sets those that the stories may leave empty.
 const SHIFTED: &str = "
     Ack.at AdminChange.at CheckResult.since Clock.wall ClockGap.after ClockGap.before
-    Cluster.lacks_copies_since
-    Cluster.last_evaluated Cluster.noout_since Cluster.switched_on Contact.worked
+    Cluster.lacks_copies_since Cluster.last_evaluated Cluster.noout_since Cluster.switched_on
+    Contact.accepted Contact.worked
     ContactFailure.last ContactFailure.since DroppedMail.at Incident.began IscsiState.forgotten
     IscsiState.looked LastNotified.mails LastPass.started Problem.onsets Problem.since
     ProblemState.Recovering ProblemState.Removed ProblemState.Resolved QueuedMail.held_until
@@ -119,9 +119,10 @@ fn fill(state: &mut State) {
         state.changes.push(AdminChange { id, at, action });
     }
     let fault = json!({"since": THEN, "last": THEN, "cause": {}});
-    state.contacts = from_value(json!({"relay": {"worked": THEN, "fault": fault}})).unwrap();
     let gap = json!({"before": NOW, "after": NOW - SignedDuration::from_hours(1)});
     state.clock_gap = from_value(gap).unwrap();
+    state.contacts =
+        from_value(json!({"relay": {"worked": THEN, "accepted": THEN, "fault": fault}})).unwrap();
     state.members.insert("node1".to_owned(), THEN);
     let entry = json!({
         "began": THEN, "ended": THEN, "events": [{"key": 1, "at": THEN, "what": "ended"}],
