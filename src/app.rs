@@ -8,7 +8,7 @@ pub use crate::clients::ceph::librados::run_if_helper;
 use crate::commands::nagios;
 use crate::config::environment::Environment;
 use crate::logging::{Log, Priority};
-use crate::pass::rejoin::rejoin;
+use crate::pass::rejoin::{leave, rejoin};
 use crate::report::verdict::Verdict;
 use crate::runtime::as_service::{self, Output, Privileges, Runner, Service};
 use crate::runtime::context::{Context, store_for, wall_clock};
@@ -128,17 +128,25 @@ fn dispatch(
     }
     let mut context = create_context(cli, environment, log)?;
     let mut ended = run_command(cli, &context, privileges);
-    // A pass may change its state file twice: to the one for its configuration, then to the one for
-    // its fsid.
+    // A pass may change its state file twice, for example to the one for its configuration, then to
+    // the one for its fsid.
     for _ in 0..2 {
-        let Err(CommandError::OtherCluster(file)) = ended else {
-            break;
-        };
-        if !file.exists() {
-            let reason = describe_other_state(&context, &file);
-            log.warning(format_args!("{reason}; to choose the file, set state.file"));
+        match ended {
+            Err(CommandError::OtherCluster(file)) => {
+                if !file.exists() {
+                    let reason = describe_other_state(&context, &file);
+                    log.warning(format_args!("{reason}; to choose the file, set state.file"));
+                }
+                context.use_state_of_other_cluster(file);
+            }
+            Err(CommandError::RegularCluster) => {
+                if let Some(separate) = context.use_regular_state().filter(|_| !context.is_dry_run)
+                {
+                    leave(&context, &separate);
+                }
+            }
+            _ => break,
         }
-        context.use_state_of_other_cluster(file);
         ended = run_command(cli, &context, privileges);
     }
     let completion = ended?;

@@ -29,6 +29,7 @@ pub(crate) mod weekly;
 #[cfg(test)]
 pub(crate) mod tests;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -199,19 +200,30 @@ impl<'a> Notification<'a> {
     /// Returns the keys of the alerts that this mail opens or closes in a pager such as PagerDuty.
     ///
     /// Each new failure gets its own key. Otherwise, the pager would not ring for it while an
-    /// earlier alert is open.
+    /// earlier alert is open. A key begins with the cluster's name, because incidents of two
+    /// clusters may have the same id.
     pub(crate) fn pager_keys(&self) -> Vec<String> {
         let incident = self
             .last_notified
             .thread_incident()
             .unwrap_or(&self.incident.id);
+        let key = |cluster: &str, page: &str| format!("{}/{page}", sanitize_name(cluster));
+        let LastNotified {
+            number,
+            open_alerts,
+            ..
+        } = &self.last_notified;
         if self.queued.kind != MailKind::Cleared {
-            let next = self.last_notified.number.saturating_add(1);
-            return page_keys(incident, next..=next).collect();
+            let next = number.saturating_add(1);
+            return page_keys(incident, next..=next)
+                .map(|it| key(self.name, &it))
+                .collect();
         }
-        let pages = page_keys(incident, 1..=self.last_notified.number);
-        let inherited = self.last_notified.open_alerts.inherited_page_keys();
-        pages.chain(inherited).collect()
+        let pages = page_keys(incident, 1..=*number).chain(open_alerts.inherited_page_keys());
+        let former = open_alerts.former_names.iter().map(String::as_str);
+        let names: BTreeSet<&str> = former.chain([self.name]).collect();
+        let keys = pages.flat_map(|page| names.iter().map(move |name| key(name, &page)));
+        keys.collect()
     }
 
     pub(crate) fn check_events(&self) -> Vec<CheckEvent> {

@@ -41,6 +41,9 @@ use crate::notify::open_alerts::OpenAlerts;
 use crate::notify::plan::{MailRules, Plan, Planner, QueueExit};
 use crate::notify::queue::{MailId, MailKind, Queue, QueuedMail};
 
+/// The name of the cluster if neither the configuration nor Consul contains one.
+pub(crate) const DEFAULT_CLUSTER_NAME: &str = "ceph";
+
 /// The version number that this release writes into the state file. [`parse`] also accepts the
 /// lower numbers of earlier releases.
 pub const VERSION: u64 = 6;
@@ -86,7 +89,8 @@ pub struct State {
     /// last planned the mails. The mails must then be planned again.
     #[serde(skip)]
     pub is_changed: bool,
-    /// Set while another node leads. This node then plans only the all-clears to these recipients.
+    /// Set while another node leads. This node then queues no new mail, except for the all-clears
+    /// to these recipients.
     #[serde(skip)]
     pub only_all_clears: Option<BTreeSet<(String, Topic)>>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -165,6 +169,18 @@ impl State {
         }
     }
 
+    /// Gives the cluster this name, if there is one. The keys of open pages contain the old one.
+    pub(crate) fn rename(&mut self, name: Option<String>) {
+        let Some(name) = name else { return };
+        let former = self.name.as_deref().unwrap_or(DEFAULT_CLUSTER_NAME);
+        if former != name {
+            for known in self.notified.values_mut() {
+                known.open_alerts.record_former_name(former);
+            }
+        }
+        self.name = Some(name);
+    }
+
     /// Increases [`State::serial`] before the state is saved. The new number is the current time in
     /// milliseconds, or the last number plus one if that is higher. So the newer of two files has
     /// the higher number, even if they were written independently or the clock was set back.
@@ -184,7 +200,8 @@ impl State {
         if let Some(owed) = &self.only_all_clears {
             self.queue.0.retain(|mail| {
                 let to = mail.address().map(recipient_key).unwrap_or_default();
-                mail.kind == MailKind::Cleared && owed.contains(&(to, mail.topic()))
+                before.get(&mail.id).is_some()
+                    || (mail.kind == MailKind::Cleared && owed.contains(&(to, mail.topic())))
             });
         }
         self.record_planned_fates(&before, now);
@@ -538,6 +555,16 @@ mod tests {
                 assert_eq!(state.queue, before.queue, "{what}");
                 assert_eq!(state.clock_gap, None, "{what}");
             }
+        }
+    }
+
+    #[test]
+    fn corrected_jump_brings_back_no_silence_that_ended_while_the_machine_was_off() {
+        let mut state = ten_minutes_old(Some(clock(TODAY, 500)), TODAY);
+        let start = TODAY + 180 * MINUTE;
+        for (wall, uptime) in [(start, 30), (start + DAY + 60, 90), (start + 120, 150)] {
+            state.correct_clock_jump(clock(wall, uptime));
+            assert!(state.cluster.silences[0].has_expired(at(wall)));
         }
     }
 

@@ -280,7 +280,7 @@ fn have_all_checks_run(state: &State) -> bool {
 /// Ends a pass whose answers may be about another cluster.
 fn ignore_answers(
     context: &Context,
-    locked: LockedState<'_>,
+    mut locked: LockedState<'_>,
     seen: &Observation,
     doubt: &Doubt,
     output: PassOutput,
@@ -289,7 +289,8 @@ fn ignore_answers(
     errors.iter().for_each(|error| context.log.error(error));
     let message = describe_doubt(context, &locked.state, doubt);
     context.log.warning(message);
-    end_without_check(context, locked, "nothing is mailed", output)?;
+    locked.save()?;
+    print_without_check(context, &locked.state, "nothing is mailed", output)?;
     Ok(Completion::complete_if(errors.is_empty()))
 }
 
@@ -305,13 +306,21 @@ fn run_as_follower(
     if !replica::unshared_alerts(&locked.state).is_empty() {
         send_own_all_clears(context, &mut locked, begin)?;
     }
+    let saved = obstacles::save_as_follower(context, &mut locked);
+    let state = &locked.state;
+    self_monitoring::write_verdict(context, state);
+    saved?;
+    if let Some(last_pass) = &state.last_pass {
+        self_monitoring::write_metrics(context, state, last_pass, &DeliveryCounts::default());
+    }
     let message = "another node sends the mail; what this one knows: petanotify status";
     context.log.info(message);
-    end_without_check(context, locked, message, output)
+    print_without_check(context, state, message, output)?;
+    completion(true, locked.fallback_reason.as_ref())
 }
 
-/// Checks the cluster only to end the alerts that this node sent while it led. The new leader does
-/// not know of them until the nodes can share the state again.
+/// Checks the cluster only to finish what this node began while it led. The new leader does not
+/// know of that until the nodes can share the state again.
 fn send_own_all_clears(
     context: &Context,
     locked: &mut LockedState<'_>,
@@ -333,26 +342,19 @@ fn send_own_all_clears(
     send_due_mails(context, locked, &evaluation, begin).map(drop)
 }
 
-/// Saves the state, and writes the metrics and the verdict from the last check.
-fn end_without_check(
+fn print_without_check(
     context: &Context,
-    mut locked: LockedState<'_>,
+    state: &State,
     message: &str,
     output: PassOutput,
-) -> Result<Completion, CommandError> {
-    let saved = obstacles::save_as_follower(context, &mut locked);
-    let state = &locked.state;
-    self_monitoring::write_verdict(context, state);
-    saved?;
-    if let Some(last_pass) = &state.last_pass {
-        self_monitoring::write_metrics(context, state, last_pass, &DeliveryCounts::default());
+) -> Result<(), CommandError> {
+    match output {
+        PassOutput::Json => {
+            print_json(&to_json(context, state, 0, &DeliveryCounts::default(), &[]))
+        }
+        PassOutput::Summary => print(&format!("{message}\n")),
+        PassOutput::Nothing => Ok(()),
     }
-    if output == PassOutput::Json {
-        print_json(&to_json(context, state, 0, &DeliveryCounts::default(), &[]))?;
-    } else if output == PassOutput::Summary {
-        print(&format!("{message}\n"))?;
-    }
-    completion(true, locked.fallback_reason.as_ref())
 }
 
 /// Prints which mails would be sent now (`--dry-run`). Does not lock or change the state, so that a

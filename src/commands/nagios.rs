@@ -24,6 +24,7 @@ pub(crate) fn read_verdict(file: &Path) -> anyhow::Result<Verdict> {
 
 pub(crate) fn judge_state(context: &Context) -> anyhow::Result<Verdict> {
     let state = locked_state::read_state(context).map_err(CommandError::into_cause)?;
+    locked_state::refuse_doubted_state(context, &state)?;
     let file = context.store.file().display();
     let saved = Verdict::of(&state, &context.english);
     let saved = saved.ok_or_else(|| anyhow!("no check is saved in {file}"))?;

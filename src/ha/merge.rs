@@ -59,6 +59,7 @@ pub(crate) fn merge_unshared(own: &mut State, mut other: State) {
     let of_other = std::mem::replace(&mut other.cluster.silences, silences.clone());
     own.cluster.silences = silences;
     own.history.join(other.history.clone());
+    own.rename(other.name.clone());
     other.leader.clone_from(&own.leader);
     other.identity = own.identity.clone();
     merge_diverged(own, shared_part(own), other, 0);
@@ -113,7 +114,7 @@ fn merge_diverged(own: &mut State, ours: State, theirs: State, same: u64) {
         });
         let last = later.cluster.revision;
         let joined = later.cluster.topics.entry(topic).or_default();
-        merge_topic(joined, topic_state, last);
+        merge_topic(joined, topic_state, same, last);
     }
     for mail in earlier.queue.0 {
         later.queue.merge(mail);
@@ -163,7 +164,18 @@ fn is_delivered(mail: &QueuedMail, log: &NotificationLog) -> bool {
         .is_some_and(|known| known.is_result_of(sent))
 }
 
-fn merge_topic(later: &mut TopicState, earlier: TopicState, revision: u64) {
+fn merge_topic(later: &mut TopicState, mut earlier: TopicState, same: u64, revision: u64) {
+    // The other side's mails may be the later ones, but they could not report this end.
+    let renew_unshared_ends = |one: &mut TopicState, other: &TopicState| {
+        for (entity, problem) in &mut one.problems {
+            let is_unknown = problem.changed > same && !other.problems.contains_key(entity);
+            if is_unknown && problem.is_resolved() {
+                problem.changed = revision;
+            }
+        }
+    };
+    renew_unshared_ends(later, &earlier);
+    renew_unshared_ends(&mut earlier, later);
     for (entity, mut problem) in earlier.problems {
         match later.problems.get_mut(&entity) {
             Some(known) if !known.is_resolved() => known.since = known.since.min(problem.since),

@@ -387,7 +387,7 @@ impl Entry {
         }
     }
 
-    pub(crate) fn times_mut(&mut self) -> impl Iterator<Item = &mut Timestamp> {
+    pub(super) fn times_mut(&mut self) -> impl Iterator<Item = &mut Timestamp> {
         let events = self.events.iter_mut().map(|it| &mut it.at);
         let well_since = self.progress.iter_mut().flat_map(|it| &mut it.well_since);
         (events.chain(well_since))

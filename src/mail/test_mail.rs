@@ -61,7 +61,7 @@ impl TestMail<'_> {
             urgency: Urgency::No,
             is_alarm: true,
             is_report: false,
-            pages: vec![self.id()],
+            pages: vec![format!("{}/{}", sanitize_name(self.cluster), self.id())],
             events: Vec::new(),
         }
     }

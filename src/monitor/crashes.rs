@@ -21,6 +21,9 @@ pub(crate) const RECENT_CRASH: &str = "RECENT_CRASH";
 /// This many further crashes of the same daemons are reported even within [`WARNING_PAUSE`].
 const MANY_CRASHES: u64 = 10;
 
+/// `ceph health detail` lists only this many crashes.
+const MAX_LISTED: u64 = 30;
+
 /// The disk of an older report may have been replaced since.
 const MAX_DISK_ERROR_AGE: Duration = Duration::from_secs(24 * 3600);
 
@@ -44,8 +47,7 @@ pub struct CrashCount {
 }
 
 impl CrashCount {
-    /// Reads lines such as "osd.3 crashed on host node4 at 2026-12-25T18:36:59Z". Ceph lists only
-    /// the first 30 crashes.
+    /// Reads lines such as "osd.3 crashed on host node4 at 2026-12-25T18:36:59Z".
     pub(super) fn read_details(&mut self, lines: &[String]) {
         let crashes = lines.iter().filter_map(|it| it.split_once(" at "));
         let crashes = crashes.map(|(crash, _)| subjects::names(crash).join(" "));
@@ -59,12 +61,12 @@ impl CrashCount {
         self.reported_at.is_some() && self.unreported_since.is_some()
     }
 
-    /// Returns whether the `count` crashes are of daemons that a mail has reported. If Ceph has never
-    /// listed them, only their number decides. A list that lacks some may hide another daemon.
+    /// Returns whether the `count` crashes are of daemons that a mail has reported. Of those that
+    /// Ceph never lists, only the number counts. An outdated list may hide another daemon.
     fn is_repetition(&self, count: u64) -> bool {
         let (daemons, number) = &self.listed;
         self.reported_at.is_some()
-            && (*number == 0 || *number == count)
+            && (*number == 0 || *number == count.min(MAX_LISTED))
             && daemons.is_subset(&self.reported_daemons)
             && count.saturating_sub(self.reported) < MANY_CRASHES
     }

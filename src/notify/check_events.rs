@@ -149,6 +149,7 @@ impl OpenAlerts {
         if open.checks.is_empty() {
             open.paged_by_severity.clear();
             open.inherited_pages.clear();
+            open.former_names.clear();
         }
         open
     }

@@ -28,6 +28,9 @@ pub struct OpenAlerts {
     /// The number of pages of each incident that such a node has opened.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) inherited_pages: BTreeMap<String, u32>,
+    /// What the cluster was called when pages were opened, if it was renamed since.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) former_names: BTreeSet<String>,
 }
 
 impl OpenAlerts {
@@ -36,6 +39,13 @@ impl OpenAlerts {
         self.paged_by_severity.extend(other.paged_by_severity);
         self.inherited_checks.extend(other.inherited_checks);
         self.inherited_pages.extend(other.inherited_pages);
+        self.former_names.extend(other.former_names);
+    }
+
+    pub(crate) fn record_former_name(&mut self, name: &str) {
+        if !self.checks.is_empty() {
+            self.former_names.insert(name.to_owned());
+        }
     }
 
     /// Adds the alerts of another node. Unlike [`OpenAlerts::extend`], keeps both ids of a check.

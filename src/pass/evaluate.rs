@@ -49,7 +49,7 @@ pub(crate) fn evaluate(
     let settings = &context.settings;
     let routing = Routing::from_observation(context, seen.import, cache);
     let name = settings.cluster_name.clone().or(seen.cluster_name);
-    state.name = name.or(state.name.take());
+    state.rename(name);
     let rules = EvaluationRules {
         checks: &settings.checks,
         notify: &settings.notify,

@@ -1,12 +1,14 @@
 //! Makes sure that the state is that of the cluster which has answered.
 
+use std::time::Duration;
+
 use super::observe::ask_ceph;
 use crate::history::event::{Event, EventKind};
 use crate::monitor::{Topic, age};
-use crate::report::screen::STALE_AFTER;
-use crate::runtime::context::Context;
+use crate::runtime::context::{Context, store_for};
 use crate::runtime::exit::CommandError;
 use crate::state::State;
+use crate::state::admin_changes::AdminAction;
 use crate::state::identity::{ClusterMatch, Doubt, ObservedCluster, state_file_beside};
 use crate::text::sanitize_name;
 
@@ -15,21 +17,24 @@ use crate::text::sanitize_name;
 ///
 /// # Errors
 /// The state is that of another cluster. It must not be saved, and the pass must begin again with
-/// the file that the error names.
+/// the state that the error names.
 pub(crate) fn identify(
     context: &Context,
     state: &mut State,
     fsid: Option<&str>,
 ) -> Result<Option<Doubt>, CommandError> {
+    if fsid.is_some()
+        && fsid != state.identity.fsid.as_deref()
+        && fsid == regular_fsid(context).as_deref()
+    {
+        return Err(CommandError::RegularCluster);
+    }
     let config_file = &context.config_file();
     let observed = ObservedCluster {
         fsid,
         config_file,
         is_named_otherwise: is_named_otherwise(context, state),
-        is_state_in_use: state
-            .cluster
-            .last_evaluated
-            .is_some_and(|it| age(it, context.now) <= STALE_AFTER),
+        unchecked: (state.cluster.last_evaluated).map_or(Duration::MAX, |it| age(it, context.now)),
     };
     match state.identity.compare(observed) {
         ClusterMatch::Same => {}
@@ -47,6 +52,13 @@ pub(crate) fn identify(
     Ok(None)
 }
 
+/// Returns the fsid in the regular state if this pass has a separate one.
+fn regular_fsid(context: &Context) -> Option<String> {
+    let file = context.separation.as_ref()?.regular_file.clone();
+    let regular = store_for(&context.environment, file).read(context.clock);
+    regular.ok()?.state.identity.fsid
+}
+
 /// Ends the problems and silences of the state's cluster, because the one with `fsid` replaces it.
 pub(super) fn end_old_cluster(context: &Context, state: &mut State, fsid: &str) {
     let before = sanitize_name(state.identity.fsid.as_deref().unwrap_or_default());
@@ -54,6 +66,11 @@ pub(super) fn end_old_cluster(context: &Context, state: &mut State, fsid: &str) 
         "Ceph's fsid has changed from {before} to {}, so this is a new cluster: the problems of the old one are no longer watched, and its silences end",
         sanitize_name(fsid)
     ));
+    // Other copies of the state would bring back a silence that is only deleted.
+    let keys: Vec<u64> = state.cluster.silences.iter().map(|it| it.key).collect();
+    for key in keys {
+        state.record_action(AdminAction::EndSilence { key }, context.now);
+    }
     state.cluster.forget_ceph(context.now);
     let event = Event::new(state.cluster.revision, context.now, EventKind::Reinstalled);
     for topic in Topic::ALL {
@@ -71,7 +88,7 @@ pub(crate) fn describe_doubt(context: &Context, state: &State, doubt: &Doubt) ->
             known(&state.identity.fsid)
         ),
         Doubt::Config(_) => format!(
-            "this configuration is for {}, but {file} is the state of {}, and no fsid shows whether that is the same cluster. This check changes nothing; if the next one has the same configuration, it continues this state. For a second cluster, set state.file",
+            "this configuration is for {}, but {file} is the state of {}, and no fsid shows whether that is the same cluster. This check changes nothing; if the checks with the old configuration have stopped, the next one continues this state. For a second cluster, set state.file",
             known(&context.settings.cluster_name),
             known(&state.name)
         ),

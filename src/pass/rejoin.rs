@@ -6,6 +6,7 @@ use super::identify::end_old_cluster;
 use crate::config::locate;
 use crate::ha::merge::merge_unshared;
 use crate::ha::replica;
+use crate::mail::describe_silence;
 use crate::monitor::age;
 use crate::report::screen::STALE_AFTER;
 use crate::runtime::context::Context;
@@ -14,6 +15,10 @@ use crate::runtime::locked_state::{self, LockedState};
 use crate::state::State;
 use crate::state::file::{LOCK_TIMEOUT, LockError, StateStore};
 
+/// A cluster that has gone unchecked this many times as long as it was checked was only tried out.
+/// So a pause in the checks of a real one does not cost it its state.
+const TRIAL_FACTOR: u32 = 10;
+
 /// Merges the `separate` state into the regular one of `context` and retires it, unless they are
 /// about two clusters that are both still checked. Returns whether it has.
 pub(crate) fn rejoin(context: &Context, separate: &StateStore) -> bool {
@@ -21,10 +26,28 @@ pub(crate) fn rejoin(context: &Context, separate: &StateStore) -> bool {
         return false;
     };
     // Look without a lock first, so that a second cluster never waits for a pass of the first.
-    let regular = locked_state::read_shared_state(context);
-    if !regular.is_some_and(|regular| belongs_to(context, &own.state, &regular)) {
+    let Some((regular, is_current)) = locked_state::read_shared_state(context) else {
+        return false;
+    };
+    let fsid = &own.state.identity.fsid;
+    let is_same = fsid.is_some() && *fsid == regular.identity.fsid;
+    if !(is_same || (is_current && may_replace(context, &own.state, &regular))) {
         return false;
     }
+    merge_and_log(context, separate)
+}
+
+/// Leaves the `separate` state, because the cluster of the regular one has answered.
+pub(crate) fn leave(context: &Context, separate: &StateStore) {
+    let own = separate.read(context.clock);
+    if own.is_ok_and(|it| it.state.identity.fsid.is_none()) {
+        merge_and_log(context, separate);
+    } else if let Err(error) = separate.retire() {
+        context.log.warning(format_args!("{error:#}"));
+    }
+}
+
+fn merge_and_log(context: &Context, separate: &StateStore) -> bool {
     let (from, to) = (separate.file().display(), context.store.file().display());
     let merged = merge(context, separate);
     match &merged {
@@ -38,28 +61,26 @@ pub(crate) fn rejoin(context: &Context, separate: &StateStore) -> bool {
     merged.is_ok()
 }
 
-fn belongs_to(context: &Context, own: &State, regular: &State) -> bool {
-    if own.identity.fsid.is_some() && own.identity.fsid == regular.identity.fsid {
-        return true;
-    }
-    // Only sharing is worth taking the state of another cluster, and never that of the service.
-    let is_searched = |file: &str| {
-        let file = Path::new(file);
-        locate::is_searched(file, &context.environment) && file.exists()
+/// Returns whether the passes with the `regular` state have stopped for good, while those with the
+/// `own` one went on.
+fn may_replace(context: &Context, own: &State, regular: &State) -> bool {
+    let is_of_service = |file: &str| {
+        let path = Path::new(file);
+        file.is_empty() || (locate::is_searched(path, &context.environment) && path.exists())
     };
-    let is_services = is_searched(&context.config_file());
-    let is_reserved = regular.identity.config_file().is_some_and(is_searched) && !is_services;
-    let is_free = is_services && regular.cluster.last_evaluated.is_none();
-    context.shares_state() && !is_reserved && (is_free || is_abandoned(regular, own))
-}
-
-/// Returns whether the passes with the `regular` state have stopped while the `other` ones went on.
-fn is_abandoned(regular: &State, other: &State) -> bool {
-    match (regular.cluster.last_evaluated, other.cluster.last_evaluated) {
-        (Some(last), Some(later)) if regular.identity.is_tentative() => later > last,
-        (Some(last), Some(later)) => age(last, later) > STALE_AFTER,
-        (None, _) | (_, None) => false,
+    let is_service = is_of_service(&context.config_file());
+    let is_reserved = !is_service && regular.identity.config_file().is_some_and(is_of_service);
+    // Only sharing is worth taking the state of another cluster.
+    if is_reserved || !context.shares_state() {
+        return false;
     }
+    let Some(last) = regular.cluster.last_evaluated else {
+        return is_service;
+    };
+    let unchecked = age(last, own.cluster.last_evaluated.unwrap_or(last));
+    let checked = regular.history.since.map(|first| age(first, last));
+    checked.is_some_and(|checked| unchecked > checked * TRIAL_FACTOR)
+        || (is_service && unchecked > STALE_AFTER)
 }
 
 fn merge(context: &Context, separate: &StateStore) -> anyhow::Result<()> {
@@ -75,6 +96,13 @@ fn merge(context: &Context, separate: &StateStore) -> anyhow::Result<()> {
         end_old_cluster(context, state, seen);
     }
     state.identity.record(fsid, &context.config_file());
+    let silences = state.cluster.silences.iter();
+    for silence in silences.filter(|it| !it.has_expired(context.now)) {
+        let text = describe_silence(&context.english, silence, &context.zone);
+        context.log.warning(format_args!(
+            "a silence of the regular state applies again: {text}"
+        ));
+    }
     merge_unshared(state, own);
     state.replica.is_ahead = context.shares_state();
     locked.save().map_err(CommandError::into_cause)?;

@@ -22,13 +22,10 @@ use crate::mail::MailSource;
 use crate::simulator::SimulatedCluster;
 use crate::state::file::{LoadedState, StateStore};
 use crate::state::identity::state_file_beside;
-use crate::state::{Clock, State};
+use crate::state::{Clock, DEFAULT_CLUSTER_NAME, State};
 use crate::terminal::Style;
 use crate::text::escape_unsafe_json;
 use crate::transport::simulated::SimulatedServer;
-
-/// The name of the cluster if neither the configuration nor Consul contains one.
-pub(crate) const DEFAULT_CLUSTER_NAME: &str = "ceph";
 
 /// The default address of a Consul agent.
 const CONSUL: (Ipv4Addr, u16) = (Ipv4Addr::LOCALHOST, 8500);
@@ -71,6 +68,7 @@ pub(crate) struct Separation {
     pub regular_file: PathBuf,
     /// Set if the regular state would be shared with other nodes.
     pub would_share: bool,
+    ha_mode: HaMode,
 }
 
 /// Takes the place of Ceph, Consul, the mail servers and the clock.
@@ -211,10 +209,19 @@ impl Context {
         let separation = Separation {
             regular_file: self.store.file().to_owned(),
             would_share: self.shares_state(),
+            ha_mode: self.settings.ha.mode,
         };
         self.separation.get_or_insert(separation);
         self.store = store_for(&self.environment, file);
         self.settings.ha.mode = HaMode::Off;
+    }
+
+    /// Undoes [`Context::use_state_of_other_cluster`], and returns the store that it has left.
+    pub(crate) fn use_regular_state(&mut self) -> Option<StateStore> {
+        let separation = self.separation.take()?;
+        self.settings.ha.mode = separation.ha_mode;
+        let regular = store_for(&self.environment, separation.regular_file);
+        Some(std::mem::replace(&mut self.store, regular))
     }
 
     /// Returns where to send the heartbeat. The URL that systemd passes to all commands of the unit

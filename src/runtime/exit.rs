@@ -44,6 +44,8 @@ pub(crate) enum CommandError {
     Output(anyhow::Error),
     /// The state is that of another cluster. This one must use the file instead.
     OtherCluster(PathBuf),
+    /// The state is a separate one, but the cluster of the regular state has answered.
+    RegularCluster,
 }
 
 impl CommandError {
@@ -52,7 +54,10 @@ impl CommandError {
     pub(crate) fn log_and_exit_code(self, log: &Log) -> u8 {
         let code = match self {
             CommandError::Usage(_) => 2,
-            CommandError::State(_) | CommandError::Output(_) | CommandError::OtherCluster(_) => 74,
+            CommandError::State(_)
+            | CommandError::Output(_)
+            | CommandError::OtherCluster(_)
+            | CommandError::RegularCluster => 74,
             CommandError::Locked(_) => 75,
             CommandError::Config(_) => MISCONFIGURED,
         };
@@ -67,7 +72,7 @@ impl CommandError {
             | CommandError::State(cause)
             | CommandError::Locked(cause)
             | CommandError::Output(cause) => cause,
-            CommandError::OtherCluster(_) => {
+            CommandError::OtherCluster(_) | CommandError::RegularCluster => {
                 anyhow!(
                     "the state is that of another cluster; give each its own with state.file or --state"
                 )

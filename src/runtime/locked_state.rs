@@ -11,6 +11,7 @@ use anyhow::anyhow;
 
 pub(crate) use self::regular::is_service_state_inaccessible;
 use crate::ha::consul::ConsulStore;
+use crate::ha::election::ConsulAccess;
 use crate::ha::replica::{self, SharedStore as _};
 use crate::runtime::context::Context;
 use crate::runtime::exit::CommandError;
@@ -70,16 +71,31 @@ pub(crate) fn read_state(context: &Context) -> Result<State, CommandError> {
     for problem in loaded.problems {
         context.log.warning(problem);
     }
+    if !context.is_dry_run
+        && let Err(doubt) = refuse_doubted_state(context, &loaded.state)
+    {
+        context.log.warning(doubt);
+    }
     Ok(loaded.state)
 }
 
-/// Reads the state without a lock, with what other nodes have shared since it was saved.
-pub(crate) fn read_shared_state(context: &Context) -> Option<State> {
+/// Reads the state without a lock, with what other nodes have shared since it was saved. Also
+/// returns whether that is current, which it may not be without a quorum.
+pub(crate) fn read_shared_state(context: &Context) -> Option<(State, bool)> {
     let mut state = context.store.read(context.clock).ok()?.state;
-    if let Some(Ok(shared)) = shared_store(context).map(|nodes| nodes.read(true)) {
-        replica::merge_if_newer(&mut state, shared);
-    }
-    Some(state)
+    let access = shared_store(context).map(|nodes| replica::pull(&nodes, &mut state));
+    Some((state, matches!(access, None | Some(ConsulAccess::Quorum))))
+}
+
+/// Returns an error if the last pass with this configuration has left open whether `state` is that
+/// of its cluster.
+pub(crate) fn refuse_doubted_state(context: &Context, state: &State) -> anyhow::Result<()> {
+    anyhow::ensure!(
+        !state.identity.doubts(&context.config_file()),
+        "{} may be the state of another cluster, because Ceph has not answered this configuration yet; for a second cluster, set state.file",
+        context.store.file().display()
+    );
+    Ok(())
 }
 
 /// Returns an error if there is a state that this user may not read. `closed` is its path.
@@ -114,6 +130,7 @@ impl<'a> LockedState<'a> {
             .store
             .read(context.clock)
             .map_err(CommandError::State)?;
+        refuse_doubted_state(context, &read.state).map_err(CommandError::State)?;
         if context.shares_state() {
             let _ = context.consul_with_timeout(COMMAND_CONSUL_TIMEOUT);
         }

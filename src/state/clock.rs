@@ -28,8 +28,12 @@ pub struct Clock {
 /// minutes, and petanotify does not need more precise times.
 const MAX_DRIFT: SignedDuration = SignedDuration::from_mins(5);
 
-/// If the time of day has gone back, a longer difference of uptimes is that of two machines.
+/// After the clock was set back, the uptime counts only if it has grown by at most this much. More
+/// suggests that the state comes from another machine.
 const MAX_PAUSE: SignedDuration = SignedDuration::from_hours(1);
+
+/// A shorter restart replaces no [`ClockGap`], because that may still turn out to be a wrong clock.
+const LONGEST_REBOOT: SignedDuration = SignedDuration::from_hours(1);
 
 impl Clock {
     /// Returns what the time of day would be `now` if nobody had changed the clock. Returns `None`
@@ -121,13 +125,6 @@ impl ClockJump {
         self.shift_past(&mut state.replica.upgraded);
         self.shift_past(state.contacts.times_mut());
         self.shift_past(state.history.times_mut());
-        if let Some(gap) = &mut state.clock_gap {
-            self.shift_planned([&mut gap.before, &mut gap.after]);
-            self.shift_past(gap.incidents.iter_mut().flat_map(Entry::times_mut));
-            for silence in &mut gap.silences {
-                self.shift_silence(silence);
-            }
-        }
     }
 
     fn shift_cluster(self, cluster: &mut Cluster) {
@@ -240,9 +237,10 @@ impl State {
         if steady.is_none() || jump.by.abs() > MAX_DRIFT {
             jump.shift_state(self);
         }
-        // An ordinary reboot must not replace a gap that may still turn out to be a wrong clock.
-        let shortest = self.clock_gap.as_ref().map_or(MAX_DRIFT, |_| MAX_PAUSE);
-        if !is_correction && step.abs() > shortest && restart.is_some() {
+        let is_reboot = restart.is_some() && self.clock_gap.is_some();
+        let shortest = if is_reboot { LONGEST_REBOOT } else { MAX_DRIFT };
+        // A jump within one boot ends the gap, because a jump back would now undo that jump.
+        if !is_correction && step.abs() > shortest {
             self.clock_gap = restart;
         }
         self.keep_what_gap_expires(now.wall);

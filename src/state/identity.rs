@@ -1,13 +1,18 @@
 //! Which cluster a state is about, so that the alerts of two clusters are never mixed.
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use crate::monitor::problem::is_default;
-
 /// How many other clusters are remembered.
 const MAX_OTHERS: usize = 8;
+
+/// After this time without a pass, the timer has missed one.
+const ONE_PASS: Duration = Duration::from_secs(90);
+
+/// After this time without a pass, a cluster is no longer checked in turn with another.
+const TURN: Duration = Duration::from_secs(180);
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -15,10 +20,8 @@ pub struct Identity {
     /// The id that Ceph gives a cluster when it is installed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) fsid: Option<String>,
-    /// Set while only one pass has seen `fsid`. That pass may have been a trial.
-    #[serde(skip_serializing_if = "is_default")]
-    is_tentative: bool,
-    /// Clusters that have answered between two answers of this one, and so exist beside it.
+    /// The fsids and configurations of passes between two passes about this cluster. Their clusters
+    /// exist beside this one.
     #[serde(rename = "former", skip_serializing_if = "Vec::is_empty")]
     others: Vec<String>,
     /// The configuration with which this node watches the cluster; empty if it has no file. It is
@@ -48,8 +51,8 @@ pub(crate) struct ObservedCluster<'a> {
     pub config_file: &'a str,
     /// Set if the configuration gives the cluster another name than the state has.
     pub is_named_otherwise: bool,
-    /// Set if the cluster of the state was checked only minutes ago.
-    pub is_state_in_use: bool,
+    /// The time since the cluster of the state was last checked.
+    pub unchecked: Duration,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -72,10 +75,6 @@ impl Identity {
         self.config_file.as_deref()
     }
 
-    pub(crate) fn is_tentative(&self) -> bool {
-        self.is_tentative
-    }
-
     /// Only two different fsids prove that a pass needs another state. Anything less counts if two
     /// passes in a row show it, because then the passes about the state's cluster have stopped.
     pub(crate) fn compare(&self, observed: ObservedCluster<'_>) -> ClusterMatch {
@@ -87,21 +86,31 @@ impl Identity {
                 ClusterMatch::Doubtful(doubt)
             }
         };
+        let takes_turns = |mark: &str| observed.unchecked <= TURN && self.is_other(mark);
+        let config = observed.config_file;
         match self.fsid.as_deref().zip(observed.fsid) {
             Some((known, seen)) if known == seen => ClusterMatch::Same,
-            Some(_) if !is_same_config => ClusterMatch::Other(observed.config_file.to_owned()),
-            Some((_, seen))
-                if observed.is_state_in_use && self.others.iter().any(|it| it == seen) =>
-            {
-                ClusterMatch::Other(seen.to_owned())
-            }
+            Some(_) if !is_same_config => ClusterMatch::Other(config.to_owned()),
+            Some((_, seen)) if takes_turns(seen) => ClusterMatch::Other(seen.to_owned()),
             Some((_, seen)) => if_repeated(Doubt::Fsid(seen.to_owned()), ClusterMatch::Reinstalled),
-            None if !is_same_config && observed.is_named_otherwise => {
-                let doubt = Doubt::Config(observed.config_file.to_owned());
-                if_repeated(doubt, ClusterMatch::Same)
+            None if is_same_config || !observed.is_named_otherwise => ClusterMatch::Same,
+            None if takes_turns(config) => ClusterMatch::Other(config.to_owned()),
+            // An administrator may try a configuration several times between two regular passes.
+            None if observed.unchecked < ONE_PASS => {
+                ClusterMatch::Doubtful(Doubt::Config(config.to_owned()))
             }
-            None => ClusterMatch::Same,
+            None => if_repeated(Doubt::Config(config.to_owned()), ClusterMatch::Same),
         }
+    }
+
+    fn is_other(&self, mark: &str) -> bool {
+        self.others.iter().any(|it| it == mark)
+    }
+
+    /// Returns whether a pass with this configuration may have been about another cluster.
+    pub(crate) fn doubts(&self, config_file: &str) -> bool {
+        let is_last = matches!(&self.doubt, Some(Doubt::Config(it)) if it == config_file);
+        is_last || self.is_other(config_file)
     }
 
     pub(crate) fn record_doubt(&mut self, doubt: Doubt) {
@@ -111,26 +120,27 @@ impl Identity {
     /// Makes the observed cluster that of this state. Without Ceph's answer, another configuration
     /// may still turn out to be that of another cluster.
     pub(crate) fn record(&mut self, fsid: Option<&str>, config_file: &str) {
-        if fsid.is_some() || self.config_file.is_none() {
-            self.config_file = Some(config_file.to_owned());
-        }
-        if let Some(Doubt::Fsid(other)) = self.doubt.take() {
-            self.others.retain(|it| *it != other);
+        let other = match self.doubt.take() {
+            Some(Doubt::Fsid(other)) => fsid.map(|_| other),
+            Some(Doubt::Config(other)) => Some(other),
+            None => None,
+        };
+        if let Some(other) = other.filter(|it| !self.is_other(it)) {
             self.others.insert(0, other);
             self.others.truncate(MAX_OTHERS);
         }
-        self.is_tentative = self.fsid.is_none() && fsid.is_some();
-        if let Some(seen) = fsid {
-            self.others.retain(|it| it != seen);
-            self.fsid = Some(seen.to_owned());
+        self.others
+            .retain(|it| it != config_file && Some(it.as_str()) != fsid);
+        if fsid.is_some() || self.config_file.is_none() {
+            self.config_file = Some(config_file.to_owned());
         }
+        self.fsid = fsid.map(str::to_owned).or(self.fsid.take());
     }
 
     /// Takes what the nodes share, unless a release that does not know it has dropped it.
     pub(crate) fn adopt(&mut self, shared: Identity) {
         if shared.fsid.is_some() {
             (self.fsid, self.others) = (shared.fsid, shared.others);
-            self.is_tentative = shared.is_tentative;
         }
     }
 }

@@ -38,8 +38,7 @@ pub(super) const PAGERDUTY: Service = Service {
     ..BASIC
 };
 
-/// PagerDuty notifies people only once of all events with the same `dedup_key`. The key contains
-/// the cluster's name, because incidents of two clusters may have the same id.
+/// PagerDuty notifies people only once of all events with the same `dedup_key`.
 fn pagerduty_event(alert: &Alert<'_>, target: &Target<'_>, page: &str) -> Request {
     let is_solved = alert.priority == Priority::Solved;
     let severity = match alert.mood() {
@@ -50,7 +49,7 @@ fn pagerduty_event(alert: &Alert<'_>, target: &Target<'_>, page: &str) -> Reques
     let event = json!({
         "routing_key": target.key,
         "event_action": if is_solved { "resolve" } else { "trigger" },
-        "dedup_key": format!("{}/{page}", alert.cluster),
+        "dedup_key": page,
         "client": "petanotify",
         "payload": {
             "summary": alert.subject,

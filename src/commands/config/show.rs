@@ -6,8 +6,9 @@ use crate::cli::OutputFormat;
 use crate::clients::ceph;
 use crate::config::{self, Origin, ShownSetting, Via, petasan};
 use crate::pass::import::{self, CacheUse};
-use crate::runtime::context::{Context, DEFAULT_CLUSTER_NAME, print, print_json};
+use crate::runtime::context::{Context, print, print_json};
 use crate::runtime::exit::{CommandError, Completion};
+use crate::state::DEFAULT_CLUSTER_NAME;
 use crate::text::{display_width, quote};
 
 /// Prints all settings, but masks secrets. Settings that come from PetaSAN are read from Consul.

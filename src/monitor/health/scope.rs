@@ -1,7 +1,7 @@
 //! Tells a repetition of a warning from news. Only a repetition is held back: the same warning about
 //! the same daemons or disks, no more numerous and no more severe.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use jiff::Timestamp;
@@ -26,6 +26,8 @@ const MAX_MEASURES: usize = 100;
 enum Measure {
     /// Is 1 while the warning is about this daemon, host or pool.
     Name(String),
+    /// The number of names.
+    Names,
     /// The number of parts of this kind, such as OSDs.
     Parts(&'static str),
     /// Another number, such as that of placement groups. 0 if the summary has none.
@@ -40,6 +42,7 @@ impl Measure {
     fn key(&self) -> &str {
         match self {
             Measure::Name(name) => name,
+            Measure::Names => "names",
             Measure::Parts(kind) => kind,
             Measure::Figure => "figure",
             Measure::Error => "error",
@@ -83,11 +86,12 @@ impl Scope {
     fn read(summaries: &[String], details: &[String]) -> Scope {
         let lines = summaries.iter().chain(details);
         let names = lines.flat_map(|it| subjects::names(it)).take(MAX_MEASURES);
+        let names: BTreeSet<String> = names.collect();
         let counts = summaries.iter().filter_map(|it| subjects::count(it));
         let counts = counts.map(|(it, part)| (part.map_or(Measure::Figure, Measure::Parts), it));
-        let measures = [(Measure::Figure, 0)]
+        let measures = [(Measure::Figure, 0), (Measure::Names, names.len() as u64)]
             .into_iter()
-            .chain(names.map(|name| (Measure::Name(name), 1)))
+            .chain(names.into_iter().map(|name| (Measure::Name(name), 1)))
             .chain(counts);
         Scope {
             measures: measures.collect(),
@@ -233,7 +237,7 @@ impl AnnouncedScope {
             self.0.clear();
         }
         let mut measures = Scope::of(entity, detail).measures;
-        measures.remove(&Measure::Figure);
+        measures.retain(|it, _| !matches!(it, Measure::Figure | Measure::Names));
         for (measure, value) in measures {
             let mark = self.0.entry(measure.key().to_owned()).or_default();
             if value > mark.announced {
@@ -260,7 +264,7 @@ impl AnnouncedScope {
         let mut has_grown = false;
         for (measure, value) in &scope.measures {
             let is_only_learnt = match measure {
-                Measure::Figure => continue,
+                Measure::Figure | Measure::Names => continue,
                 Measure::Name(_) if scope.is_sample && !self.0.contains_key(measure.key()) => {
                     continue;
                 }
@@ -284,7 +288,7 @@ impl AnnouncedScope {
     }
 }
 
-/// Returns how long growth must last. A further daemon waits as long as the first one had to.
+/// Returns how long growth must last. A further daemon waits for the delay of its code, if any.
 fn hold(measure: &Measure, entity: &Entity, detail: &ProblemDetail) -> Duration {
     let mailed = detail.finding().and_then(|it| Some(it.row(entity)?.mailed));
     match (measure, detail.effect(), mailed) {

@@ -23,7 +23,7 @@ const NOW: Timestamp = Timestamp::constant(2_000_000_000, 0);
 const JUMP: SignedDuration = SignedDuration::from_hours(-7);
 
 /// The fields with times in all types that the state stores. [`ClockJump`] shifts each of them, and
-/// [`fill`] sets those that the stories may leave empty.
+/// [`fill`] sets those that the stories may leave empty. Only a [`ClockGap`] ends with the jump.
 const SHIFTED: &str = "
     Ack.at AdminChange.at CheckResult.since Clock.wall ClockGap.after ClockGap.before
     Cluster.lacks_copies_since Cluster.last_evaluated Cluster.noout_since Cluster.switched_on
@@ -119,10 +119,8 @@ fn fill(state: &mut State) {
         state.changes.push(AdminChange { id, at, action });
     }
     let fault = json!({"since": THEN, "last": THEN, "cause": {}});
-    let gap = json!({"before": NOW, "after": NOW - SignedDuration::from_hours(1)});
-    state.clock_gap = from_value(gap).unwrap();
-    state.contacts =
-        from_value(json!({"relay": {"worked": THEN, "accepted": THEN, "fault": fault}})).unwrap();
+    let contact = json!({"worked": THEN, "accepted": THEN, "fault": fault});
+    state.contacts = from_value(json!({"relay": contact})).unwrap();
     state.members.insert("node1".to_owned(), THEN);
     let entry = json!({
         "began": THEN, "ended": THEN, "events": [{"key": 1, "at": THEN, "what": "ended"}],

@@ -474,6 +474,30 @@ fn warning_that_returns_is_held_back_only_if_it_is_a_repetition() {
 }
 
 #[test]
+fn warning_about_two_daemons_at_once_is_news_after_one_about_each() {
+    let cluster = after_mail_about(LOW_A);
+    for check in [LOW_B, LOW_BOTH] {
+        cluster.ceph.capacity(Status::healthy().into());
+        assert_eq!(cluster.run_minutes(4).len(), 1, "it is over");
+        show(&cluster, check);
+        assert_eq!(mails_after(&cluster, 1440), 1, "{check:?}");
+    }
+}
+
+#[test]
+fn crash_loop_is_held_back_beyond_what_ceph_lists() {
+    let cluster = asked("error");
+    assert!(cluster.subjects().is_empty());
+    let lines = ["osd.1 crashed on host node2 at 2026-11-23T02:14:00Z"; 30];
+    for (count, mails) in [(31, 1), (32, 0), (41, 1)] {
+        let summary = format!("{count} daemons have recently crashed");
+        show(&cluster, ("RECENT_CRASH", &summary, &lines));
+        let sent = mails_after(&cluster, 180) + mails_after(&cluster, 1440);
+        assert_eq!(sent, mails, "{summary}");
+    }
+}
+
+#[test]
 fn open_warning_is_reported_again_once_when_it_spreads() {
     let code = "OSD_TOO_MANY_REPAIRS";
     let one = (code, "Too many repaired reads on 1 OSDs", &[][..]);

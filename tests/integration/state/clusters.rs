@@ -179,6 +179,7 @@ fn new_configuration_keeps_the_state_while_ceph_is_silent() {
         cluster.without_flags();
         fall_silent(&cluster);
         for _ in 0..silent_passes {
+            cluster.advance_time(SignedDuration::from_mins(1));
             check_as(&cluster, "main")
                 .exits(1)
                 .logs(&["permission denied"]);
@@ -197,15 +198,25 @@ fn new_configuration_keeps_the_state_while_ceph_is_silent() {
 fn second_cluster_that_does_not_answer_leaves_the_state_of_the_first_alone() {
     let mut cluster = Cluster::new();
     cluster.without_flags();
-    for _ in 0..3 {
+    let config = cluster.folder().join("staging.toml").display().to_string();
+    let state = cluster.state_file().display().to_string();
+    let run = |arguments: &[&str]| {
+        cluster.run(&[&["--config", &config, "--state", &state], arguments].concat())
+    };
+    for round in 0..2 {
         answer_as(&cluster, "first", &[1]);
         check_as(&cluster, "prod").exits(0);
         fall_silent(&cluster);
         check_as(&cluster, "staging")
             .exits(1)
             .logs(&["set state.file"]);
+        check_as(&cluster, "staging").exits(1);
         assert_eq!(cluster.state()["name"], "prod");
+        run(&["status", "--nagios"]).exits([3, 1][round]);
+        run(&["silence", "add", "--for", "1h"]).exits([74, 0][round]);
+        assert_eq!(separate_states(&cluster).len(), round);
     }
+    assert_eq!(cluster.state()["cluster"]["silences"], json!(null));
     assert_eq!(subjects(&cluster), [DOWN]);
 }
 
@@ -283,4 +294,66 @@ fn second_cluster_sends_no_heartbeat_for_the_first() {
     cluster.set("state.file", "\"staging.json\"");
     check_as(&cluster, "staging").exits(0);
     assert_eq!(switch.requests().len(), 2);
+}
+
+#[test]
+fn pause_in_the_checks_of_the_first_cluster_does_not_cost_its_state() {
+    let mut cluster = Cluster::new();
+    answer_as(&cluster, "first", &[1]);
+    cluster.check().exits(0);
+    cluster.advance_time(SignedDuration::from_hours(24));
+    cluster.check().exits(0);
+    cluster.advance_time(SignedDuration::from_hours(1));
+    cluster.without_flags();
+    answer_as(&cluster, "second", &[]);
+    for _ in 0..3 {
+        check_as(&cluster, "staging").exits(0);
+    }
+    assert_eq!(cluster.state()["identity"]["fsid"], "first");
+    assert_eq!(subjects(&cluster), [DOWN]);
+}
+
+#[test]
+fn cluster_that_replaces_a_trial_inherits_no_silence() {
+    let mut cluster = Cluster::new();
+    answer_as(&cluster, "trial", &[]);
+    cluster.check().exits(0);
+    let silence = ["silence", "add", "--for", "2d", "--osd", "1"];
+    cluster.run(&silence).exits(0);
+    cluster.without_flags();
+    for down in [&[][..], &[], &[1]] {
+        answer_as(&cluster, "ours", down);
+        check_as(&cluster, "prod").exits(0);
+    }
+    assert_eq!(cluster.state()["identity"]["fsid"], "ours");
+    assert_eq!(subjects(&cluster), [DOWN]);
+}
+
+#[test]
+fn silence_of_ceph_does_not_prove_that_two_clusters_exist() {
+    let cluster = Cluster::new();
+    for fsid in ["old", "new", "", "new", "new"] {
+        match fsid {
+            "" => fall_silent(&cluster),
+            _ => answer_as(&cluster, fsid, &[]),
+        }
+        cluster.check();
+    }
+    assert_eq!(cluster.state()["identity"]["fsid"], "new");
+    assert_eq!(separate_states(&cluster), [""; 0]);
+}
+
+#[test]
+fn new_configuration_that_first_reaches_another_cluster_returns_at_once() {
+    let mut cluster = Cluster::new();
+    answer_as(&cluster, "ours", &[]);
+    cluster.check().exits(0);
+    cluster.run_minutes(1);
+    cluster.without_flags();
+    for (fsid, down) in [("theirs", &[][..]), ("ours", &[1])] {
+        answer_as(&cluster, fsid, down);
+        check_as(&cluster, "prod").exits(0);
+    }
+    assert_eq!(subjects(&cluster), [DOWN]);
+    assert_eq!(separate_states(&cluster), [""; 0]);
 }

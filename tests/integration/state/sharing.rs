@@ -366,3 +366,38 @@ fn token_that_may_not_write_is_named_by_config_check_and_blames_no_server() {
     );
     assert_eq!(node.run_minutes(7), [""; 0]);
 }
+
+#[test]
+fn former_leader_still_sends_what_it_has_queued() {
+    let mut all: [Cluster; 2] = nodes();
+    for node in &mut all {
+        node.recipients(&["ops@example.org", "busy@example.org"]);
+        node.check().exits(0);
+    }
+    let [one, two] = &all;
+    one.check().exits(0);
+    one.consul.lose_leader();
+    two.relay.refuse("busy@example.org", "451 try again later");
+    play(&[one, two], &[], 2);
+    play(&[two], &[3], 4);
+    play(&[one, two], &[], 2);
+    two.relay.heal();
+    play(&[one, two], &[], 6);
+    let mails = two.relay.take_mails();
+    let is_owed = |it: &Mail| it.to == ["busy@example.org"] && it.text().contains("osd.3");
+    assert!(mails.iter().any(is_owed));
+}
+
+#[test]
+fn page_is_resolved_after_the_cluster_was_renamed() {
+    let mut all: [Cluster; 1] = nodes();
+    let receiver = Consul::start();
+    add_webhooks(&mut all, &receiver);
+    let [mut node] = all;
+    node.check().exits(0);
+    play(&[&node], &[3], 1);
+    assert_eq!(open_alerts(&receiver).len(), 2);
+    node.set("cluster.name", "\"main\"");
+    play(&[&node], &[], 5);
+    assert_eq!(open_alerts(&receiver), BTreeSet::new());
+}

@@ -181,21 +181,27 @@ def _heartbeats(old, new):
 
 
 def _fields(old, new):
-    """JSON fields and metrics are still there."""
+    """JSON fields and metrics are still there. Some exist only with an alert or a queued mail."""
     documents = {}
     for _, command, *runs in _common_runs(old, new):
         if command.endswith("--json") and all(run.stdout for run in runs):
-            documents.setdefault(command.partition(" --")[0], []).append([document(run.stdout) for run in runs])
+            before, after = (document(run.stdout) for run in runs)
+            if len(before.get("alerts", [])) == len(after.get("alerts", [])):
+                documents.setdefault(command.partition(" --")[0], []).append([before, after])
     for command, pairs in documents.items():
         for path in _lost(*zip(*pairs)):
             yield None, f"field: {command} --json no longer has {path}"
-    for metric in sorted(_metrics(old) - _metrics(new)):
+    pages = [it for it in zip(old.metrics, new.metrics) if len({"queue_length 0" in page for page in it}) == 1]
+    before, after = ([it[side] for it in pages] for side in (0, 1))
+    if old.metrics and not new.metrics:
+        before = old.metrics
+    for metric in sorted(_metrics(before) - _metrics(after)):
         yield None, f"field: the metrics no longer have {metric}"
 
 
-def _metrics(record):
+def _metrics(pages):
     """Returns the name of each metric, alone and with the name of each label."""
-    samples = re.findall(r"^(\w+)(\{.*\})? ", "".join(record.metrics), re.MULTILINE)
+    samples = re.findall(r"^(\w+)(\{.*\})? ", "".join(pages), re.MULTILINE)
     return {f"{name} {label}".strip() for name, labels in samples for label in ["", *re.findall(r'(\w+)="', labels)]}
 
 

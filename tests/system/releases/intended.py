@@ -19,8 +19,13 @@ INTENDED = [
     ),
     (
         "1.3",
-        r"(exit: .* exits with (0, not 1|[01], not 78)|heartbeat: now sent|field: own|flood: own .* not 0) .*recipient own",
+        r"(exit: .* with (0, not 1|[01], not 78)|heartbeat: now sent|(field|late): own|flood: own .* not 0) .*recipient own",
         "A receiver whose path only resembles that of a service is not treated as that service.",
+    ),
+    (
+        "1.3",
+        r"(heartbeat: .*|late: \S+ hears 1 min later .*|no all-clear: \S+ hears nothing .*) \[.*3 node.*a trial checks",
+        "After a trial, the nodes share one state again. Only the leader checks, and after a pause it first waits.",
     ),
     (
         "1.2",
