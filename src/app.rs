@@ -4,19 +4,21 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use crate::cli::{self, Cli, Command, Config, OutputFormat, Queue, Silence};
-pub use crate::clients::ceph::librados::run_if_helper;
-use crate::commands::nagios;
+use crate::commands::{self, nagios};
 use crate::config::environment::Environment;
 use crate::logging::{Log, Priority};
 use crate::pass::rejoin::{leave, rejoin};
+use crate::pass::self_monitoring::read_verdict;
 use crate::report::verdict::Verdict;
-use crate::runtime::as_service::{self, Output, Privileges, Runner, Service};
+use crate::runtime::as_service::{self, Output, Privileges, Runner, ServiceUnit};
 use crate::runtime::context::{Context, store_for, wall_clock};
 use crate::runtime::exit::{CommandError, Completion, MISCONFIGURED};
 use crate::runtime::locked_state;
 use crate::state::identity::state_file_beside;
 use crate::terminal::Style;
-use crate::{clients, commands, config};
+use crate::{clients, config};
+
+pub use crate::clients::ceph::librados::run_if_helper;
 
 /// Runs the subcommand that the user chose, such as `check`, and returns the exit status. If the
 /// subcommand fails, logs the reason.
@@ -72,7 +74,7 @@ fn create_log(cli: &Cli, environment: &Environment) -> Log {
 /// The process can't be started. The caller must then run the subcommand itself, with these
 /// permissions.
 fn run_as_service(
-    service: &Service,
+    service: &ServiceUnit,
     cli: &Cli,
     environment: &Environment,
     log: &Log,
@@ -174,7 +176,7 @@ fn find_verdict(
     log: &Log,
 ) -> anyhow::Result<Verdict> {
     if let Some(file) = &options.verdict {
-        return nagios::read_verdict(file);
+        return read_verdict(file);
     }
     let is_chosen = cli.global.config.is_some()
         || cli.global.state.is_some()
@@ -182,10 +184,10 @@ fn find_verdict(
             .iter()
             .any(|it| environment.path(it).is_some());
     if !is_chosen && locked_state::is_service_state_inaccessible() {
-        return nagios::read_verdict(Path::new(nagios::SERVICE_VERDICT));
+        return read_verdict(Path::new(nagios::SERVICE_VERDICT));
     }
     let context = create_context(cli, environment, log).map_err(CommandError::into_cause)?;
-    nagios::judge_state(&context)
+    nagios::verdict_from_state(&context)
 }
 
 /// Prints why the command line cannot be used, or the help that it asks for. For a monitoring

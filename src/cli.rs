@@ -7,9 +7,8 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgAction, ArgGroup, Args, ColorChoice, Parser, Subcommand, ValueEnum, ValueHint};
 use lettre::Address;
 
-use crate::config::duration;
-use crate::config::{CheckName, Language, parse_recipient};
-use crate::monitor::silence::{self, OsdRange};
+use crate::config::{CheckName, Language, duration, parse_recipient};
+use crate::monitor::problems::silence::{self, OsdRange};
 use crate::notify::queue::IdPrefix;
 
 /// Alerts the administrators of a PetaSAN or Ceph cluster by e-mail

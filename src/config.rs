@@ -20,6 +20,7 @@ pub mod petasan;
 pub mod petasan_cache;
 pub(crate) mod quiet_hours;
 mod raw;
+mod request_parts;
 pub(crate) mod secret;
 mod sections;
 pub mod transports;
@@ -40,20 +41,21 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use ureq::http::Uri;
 
+use self::environment::Environment;
+use self::quiet_hours::QuietHours;
+use self::raw::RawSettings;
+use self::webhook::Webhook;
+use self::weekly_time::WeeklyTime;
+
 pub use self::checks::{
     CheckName, Checks, HealthRules, HealthScope, Hold, Hosts, Limits, Severity,
 };
 pub(crate) use self::destination::Destination;
-use self::environment::Environment;
 pub(crate) use self::key_name::KeyName;
 pub(crate) use self::key_name::key;
 pub use self::language::Language;
 pub(crate) use self::login::{Credential, Login, OAuth2};
-use self::quiet_hours::QuietHours;
-use self::raw::RawSettings;
 pub(crate) use self::value::{is_loopback, parse_recipient};
-use self::webhook::Webhook;
-use self::weekly_time::WeeklyTime;
 
 /// Loads the settings from the configuration file, the files with secrets and the environment.
 ///
@@ -253,7 +255,7 @@ pub struct Consul {
     #[serde(skip)]
     pub client_certificate: Option<(PathBuf, PathBuf)>,
     pub verify: bool,
-    /// The time limit for all requests to Consul together in one run of petanotify.
+    /// The time limit for all requests to Consul together in one pass of petanotify.
     #[serde(with = "duration")]
     pub timeout: Duration,
     pub nodes_prefix: String,
@@ -495,7 +497,7 @@ pub struct Metrics {
 
 #[derive(Debug, Clone, Deserialize)]
 pub struct Heartbeat {
-    /// The URL that petanotify requests after each successful run. It is a secret, because anybody
+    /// The URL that petanotify requests after each successful pass. It is a secret, because anybody
     /// who knows it could report a success and so hide a failure. `None` turns the heartbeat off.
     #[serde(skip)]
     pub url: Option<Secret>,

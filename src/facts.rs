@@ -172,6 +172,14 @@ pub struct Health {
     pub is_current: bool,
 }
 
+impl Health {
+    /// Returns whether administrators have neither muted this health check nor set petanotify to
+    /// ignore it.
+    pub(crate) fn is_wanted(&self, code: &str, is_ignored: impl Fn(&str) -> bool) -> bool {
+        !self.muted.contains(code) && !is_ignored(code)
+    }
+}
+
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct HealthCheck {
     pub severity: HealthSeverity,
@@ -257,7 +265,7 @@ pub struct Disks {
     /// Disks that OSDs use. The key is Ceph's `devid`, which contains the model and the serial
     /// number.
     pub known: BTreeMap<String, DiskLocation>,
-    /// Disks that answered a SMART query in this run. The value is `true` if the disk expects to
+    /// Disks that answered a SMART query in this pass. The value is `true` if the disk expects to
     /// fail soon.
     pub failing: BTreeMap<String, bool>,
 }
@@ -294,7 +302,7 @@ pub struct FailedReplication {
 /// The state of PetaSAN's iSCSI disks, through which clients read and write their data.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Iscsi {
-    /// Disks that run or are just being stopped. The key is the disk's id, such as `00001`.
+    /// Disks that pass or are just being stopped. The key is the disk's id, such as `00001`.
     pub disks: BTreeMap<String, IscsiDisk>,
     /// Minutes since the iSCSI service started, for each management node. Empty if the cluster has
     /// no iSCSI disks.

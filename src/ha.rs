@@ -1,9 +1,9 @@
 //! Lets several nodes share one state, so that only one of them sends mail.
 //!
-//! One key in Consul holds the state, except for data about a single machine. Each run reads this
+//! One key in Consul holds the state, except for data about a single machine. Each pass reads this
 //! shared state first and writes it last. One node is the leader: it sends the mail for all nodes,
-//! and records each mail after sending it. The leader also increases a number in every run, to show
-//! that it is alive.
+//! and records each mail after sending it. The leader also increases a number in every pass, to
+//! show that it is alive.
 //!
 //! There is no session and no lock. A node can replace only the version of the state that it has
 //! read. If another node was faster, this one merges the newer version and tries again.

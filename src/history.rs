@@ -5,6 +5,7 @@
 
 pub(crate) mod entry;
 pub(crate) mod event;
+pub(crate) mod impact;
 pub(crate) mod report_log;
 pub(crate) mod tally;
 #[cfg(test)]
@@ -16,15 +17,15 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use self::entry::{Entry, ProblemGroup};
-use self::event::{Event, EventKind, Fate};
+use self::event::{Event, EventKind, MailOutcome};
 use self::report_log::ReportLog;
 use self::tally::Tally;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::problem::is_default;
-use crate::monitor::silence::Silence;
+use crate::monitor::problems::silence::Silence;
 use crate::monitor::{Topic, age};
 use crate::notify::diff::ProblemRef;
 use crate::notify::queue::QueuedMail;
+use crate::stored::is_default;
 
 pub(crate) const RETENTION: Duration = Duration::from_secs(90 * 24 * 3600);
 
@@ -152,12 +153,12 @@ impl History {
         &mut self,
         mail: &QueuedMail,
         subject: Option<&str>,
-        fate: Fate,
+        outcome: MailOutcome,
         now: Timestamp,
     ) {
         let mut entries = self.entries.iter_mut().rev();
         if let Some(entry) = entries.find(|it| it.topic() == mail.topic() && !it.is_silenced) {
-            entry.record_mail(mail, subject, fate, now);
+            entry.record_mail(mail, subject, outcome, now);
         }
     }
 

@@ -137,7 +137,7 @@ fn format_message(bundle: &Bundle, name: &str, arguments: &FluentArgs<'_>) -> Op
 }
 
 /// The maximum number of brackets in an administrator's file. The parser recurses into brackets,
-/// and a stack overflow would end the run. petanotify's own files have fewer than 500.
+/// and a stack overflow would end the pass. petanotify's own files have fewer than 500.
 const MAX_BRACKETS: usize = 1000;
 
 fn has_too_many_brackets(written: &str) -> bool {

@@ -7,8 +7,7 @@
 //! output, as the manual pages describe them.
 //!
 //! # The steps of a pass
-//! [`app`] sets a command up. [`commands::check`] calls these steps in order. Most of their code is
-//! in [`pass`].
+//! [`app`] sets a command up. [`pass::run`] calls the steps from the second on.
 //!
 //! 1. [`cli`] parses the command line. [`config`] merges the configuration file, the environment
 //!    and PetaSAN's settings.
@@ -33,7 +32,7 @@
 //! 2. The network and other processes: `ha`, `transport`, `clients`.
 //! 3. The core: `report`, `state`, `mail`, `i18n`, `history`, `notify`, `monitor`.
 //! 4. The base: `simulator`, `terminal`, `config`, `webhook`, `facts`, `error`, `logging`,
-//!    `safe_fs`, `address`, `text`.
+//!    `safe_fs`, `address`, `stored`, `text`.
 //!
 //! `monitor`, `notify`, `history`, `mail` and `report` only compute values. They use no files,
 //! processes, sockets, environment variables or clocks.
@@ -59,12 +58,20 @@
 //! data with the harm in that mail.
 //!
 //! # How to add something
-//! * **A kind of alert**: In [`clients`], turn the answer of Ceph or Consul into a type of
-//!   [`facts`]. In [`monitor::evaluation`], turn that into an [`Entity`](monitor::entity::Entity)
-//!   with its [`ProblemDetail`](monitor::problem::ProblemDetail). The compiler then reports each
-//!   place that must handle it. For a warning from Ceph, add only a row in [`monitor::codes`].
-//!   For a warning of our own about the whole cluster, add a field to [`facts::Health`] and an
-//!   [`Effect`](monitor::health::Effect).
+//! * **A warning from Ceph**: Add a row to the table in [`monitor::codes`], and its texts.
+//! * **A kind of alert**:
+//!   1. Ask: add the question and its parser to [`clients`], the answer's type to [`facts`], and a
+//!      field to [`Observations`](monitor::evaluation::Observations) that [`pass::observe`] fills.
+//!   2. Name: add an [`Entity`](monitor::problems::entity::Entity), and if no kind fits, a
+//!      [`ProblemDetail`](monitor::problems::problem::ProblemDetail) or an
+//!      [`Effect`](monitor::effect::Effect). The compiler then reports each rule that must decide
+//!      about it: in `entity.rs`, in its own check, `checks/hold.rs`, `checks/silenced.rs` and
+//!      `mail/wording/causes.rs`. List it in `Entity::from_key` too; a test notices if it is not.
+//!   3. Find: produce its problem in [`monitor::checks`].
+//!   4. Say: it is worded like the others with its `ProblemDetail`. For words of its own, add an
+//!      arm to `titles.rs` and `lines.rs` in [`mail::wording`], and to `mail/alert/steps.rs`. The
+//!      compiler asks for these only for a new `ProblemDetail`.
+//!   5. Describe it in petanotify(1), and add it to the faults in `tests/system/releases`.
 //! * **A text in mails**: Add it to the file of each language in `src/i18n/`. To update the mails
 //!   that the tests compare with, run `UPDATE_GOLDEN=1 cargo test --lib mail`.
 //! * **A setting**: Add it to [`config::keys`]. Then update the manual with
@@ -96,6 +103,7 @@ pub(crate) mod runtime;
 pub(crate) mod safe_fs;
 pub mod simulator;
 pub mod state;
+pub(crate) mod stored;
 pub(crate) mod terminal;
 pub(crate) mod text;
 pub(crate) mod transport;

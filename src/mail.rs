@@ -1,30 +1,20 @@
 //! Writes mails. Each mail is written only when it is sent, from the problems at that moment and
 //! from what its recipient already knows. This module touches no file, process, socket or clock.
+//! [`i18n`](crate::i18n) has all texts in the reader's language.
 //!
-//! `causes` groups the problems. From these groups, `titles` writes the subject, and `content` the
-//! contents. `text` and `html` turn the contents into plain text and HTML, and `mime` adds the
-//! headers. A webhook gets a [`webhook_message`] instead. [`i18n`](crate::i18n) has all texts in
-//! the reader's language.
+//! # Layers
+//! A module imports only modules that come later in this list. A test enforces that.
+//!
+//! 1. The kinds of mail, which arrange their contents in blocks: `alert`, `weekly`, `test_mail`.
+//! 2. What is said: `pictures`, `wording`.
+//! 3. How blocks become text, HTML, MIME and the message for a webhook: `render`.
 
-mod answers;
-pub(crate) mod causes;
-mod commands;
-mod content;
-pub(crate) mod findings;
-mod host_map;
-pub(crate) mod html;
-pub(crate) mod mime;
-mod osd_causes;
-pub(crate) mod phrases;
-pub(crate) mod selector;
-mod storage_chart;
-pub mod summary;
+pub(crate) mod alert;
+pub(crate) mod pictures;
+pub mod render;
 pub(crate) mod test_mail;
-pub(crate) mod text;
-mod titles;
-pub(crate) mod view;
-pub mod webhook_message;
 pub(crate) mod weekly;
+pub mod wording;
 
 #[cfg(test)]
 pub(crate) mod tests;
@@ -39,20 +29,19 @@ use jiff::tz::TimeZone;
 use lettre::Address;
 use lettre::message::Mailbox;
 
-pub(crate) use self::content::{
-    LineWriter, describe_maintenance, describe_silence, impact_lines, partition_active,
-};
-use self::html::Banner;
-use self::html::look::Tone;
-use self::mime::{Body, Headers};
-use self::selector::Selector as _;
-use self::view::{Block, Content};
+use self::render::blocks::{Block, Content};
+use self::render::html::look::Tone;
+use self::render::html::{self, Banner};
+use self::render::mime::{Body, Headers};
+use self::render::text;
+use self::wording::selector::Selector as _;
+use self::wording::{causes, phrases, titles};
 use crate::config::Severity;
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::{Harm, Urgency};
-use crate::monitor::incident::{Incident, TopicState};
-use crate::monitor::problem::Suppression;
+use crate::monitor::problems::incident::{Incident, TopicState};
+use crate::monitor::problems::problem::Suppression;
 use crate::monitor::{Topic, age};
 use crate::notify::check_events::CheckEvent;
 use crate::notify::decide::is_harm_unreported;
@@ -63,7 +52,7 @@ use crate::notify::queue::{MailKind, QueuedMail};
 use crate::text::{fnv1a, format_clock_time, format_time, sanitize_name};
 use crate::tr;
 
-/// Settings that are the same for all mails of one run.
+/// Settings that are the same for all mails of one pass.
 #[derive(Debug, Clone)]
 pub struct SenderSettings {
     pub from: Mailbox,
@@ -93,7 +82,7 @@ pub struct Notification<'a> {
     pub now: Timestamp,
 }
 
-/// The data that all mails of one run have in common. [`Notification::new`] adds what differs: the
+/// The data that all mails of one pass have in common. [`Notification::new`] adds what differs: the
 /// mail's entry in the queue ([`QueuedMail`]).
 #[derive(Debug, Clone, Copy)]
 pub struct MailSource<'a> {
@@ -256,8 +245,8 @@ impl<'a> Notification<'a> {
     }
 
     /// Returns a key by which [`Composer`] finds out whether the next mail has the same text as the
-    /// previous one. Keys can be compared only within one run, because the text also depends on the
-    /// state of the cluster.
+    /// previous one. Keys can be compared only within one pass, because the text also depends on
+    /// the state of the cluster.
     fn text_key(&self) -> String {
         let QueuedMail { kind, released, .. } = self.queued;
         let LastNotified {
@@ -394,10 +383,10 @@ fn render_parts(
         cluster: &sanitize_name(notification.name),
         tone: notification.tone(),
     };
-    render_view(&head, &content::build_view(notification, sender), sender)
+    render_content(&head, &alert::build_content(notification, sender), sender)
 }
 
-fn render_view(
+fn render_content(
     head: &Banner<'_>,
     view: &Content,
     sender: &SenderSettings,

@@ -1,37 +1,31 @@
 //! Decides what is wrong, from the answers of Ceph and Consul. Touches no file, process, socket or
-//! clock.
+//! clock. [`notify`](crate::notify) decides who gets a mail.
 //!
-//! An [`entity`], such as a node, can have a [`problem`]. All problems of one [`Topic`] form one
-//! [`incident`], with one thread of mails and one all-clear. [`harm`] rates how much clients and
-//! data suffer. [`notify`](crate::notify) decides who gets a mail.
+//! An [entity](problems::entity), such as a node, can have a [problem](problems::problem). All
+//! problems of one [`Topic`] form one [incident](problems::incident), with one thread of mails and
+//! one all-clear.
+//!
+//! # Layers
+//! A module imports only modules that come later in this list. A test enforces that.
+//!
+//! 1. The steps of a pass: `inquiry` and `settling` decide what else to ask, then `evaluation`
+//!    runs.
+//! 2. The rules: `checks` find problems, and `assessment` rates them.
+//! 3. What is stored: `cluster`, with its parts in `memory`, `diagnosis` and `problems`.
+//! 4. What Ceph's reports mean: `codes`, `effect`, `harm`.
 
-pub mod capacity;
+pub(crate) mod assessment;
+pub mod checks;
 pub(crate) mod cluster;
 pub(crate) mod codes;
-pub(crate) mod consequences;
-pub(crate) mod crashes;
 pub(crate) mod diagnosis;
-pub mod entity;
+pub(crate) mod effect;
 pub mod evaluation;
-pub(crate) mod forecast;
-pub(crate) mod gateways;
 pub(crate) mod harm;
-pub(crate) mod health;
-pub(crate) mod impact;
-pub mod incident;
 pub(crate) mod inquiry;
-pub(crate) mod iscsi;
-pub(crate) mod margins;
-pub(crate) mod osd_cause;
-mod pg_states;
-pub(crate) mod placement;
-pub mod problem;
-pub(crate) mod repair;
+pub(crate) mod memory;
+pub mod problems;
 pub(crate) mod settling;
-pub mod silence;
-mod silenced;
-pub(crate) mod smart;
-pub(crate) mod topology;
 
 use std::fmt;
 use std::time::Duration;

@@ -1,16 +1,15 @@
-//! The phases of a run of `petanotify check`. Each phase takes values, and returns what the next
-//! one needs.
-//!
-//! 1. [`observe`] asks Ceph and Consul.
-//! 2. [`evaluate`] updates the problems and plans the mails.
-//! 3. [`deliver`] sends the mails.
+//! A pass: one run of `petanotify check`. [`run`] lists its steps. Each takes values, and returns
+//! what the next one needs.
 //!
 //! [`routing`] determines the mail servers and recipients, and [`import`] reads those that PetaSAN
-//! configures. [`time_budget`] limits each phase.
+//! configures. [`time_budget`] limits each step.
 
 pub(crate) mod channel;
+pub(crate) mod conclude;
 pub(crate) mod deliver;
+pub(crate) mod elect;
 pub(crate) mod evaluate;
+pub(crate) mod follow;
 pub(crate) mod identify;
 pub(crate) mod import;
 pub(crate) mod log_lines;
@@ -20,6 +19,82 @@ pub(crate) mod probe;
 pub(crate) mod rejoin;
 pub(crate) mod routing;
 pub(crate) mod self_monitoring;
-mod settle;
+pub(crate) mod settle;
 pub(crate) mod time_budget;
 pub(crate) mod weekly_report;
+
+use std::time::Instant;
+
+use self::conclude::{conclude, ignore_answers, send_heartbeat};
+use self::deliver::{DeliveryCounts, send_due_mails};
+use self::elect::load_and_elect;
+use self::evaluate::{Alert, evaluate, log_evaluation};
+use self::follow::follow;
+use self::identify::identify;
+use self::import::CacheUse;
+use self::observe::{Mode, observe};
+use self::probe::probe_channels;
+use self::time_budget::{MIN_MAIL_TIME, PASS_TIME};
+use crate::runtime::context::Context;
+use crate::runtime::exit::{CommandError, Completion};
+use crate::state::State;
+
+/// Checks the cluster once, and sends the mails that are due.
+pub(crate) fn run(context: &Context, show: Show<'_>) -> Result<Completion, CommandError> {
+    let begin = Instant::now();
+    let (mut locked, ceph) = match load_and_elect(context) {
+        Ok((locked, Some(ceph))) => (locked, ceph),
+        Ok((locked, None)) => return follow(context, locked, begin, show),
+        Err(error) => return send_heartbeat(context, Err(error), begin),
+    };
+    let seen = observe(context, ceph, &locked.state.cluster, Mode::Real, begin);
+    locked.state.has_library_hung = seen.has_library_hung;
+    if let Some(doubt) = identify(context, &mut locked.state, seen.fsid.as_deref())? {
+        return ignore_answers(context, locked, &seen, &doubt, show);
+    }
+    let evaluation = evaluate(context, &mut locked.state, seen, CacheUse::Write);
+    log_evaluation(context, &locked.state, &evaluation);
+    let routing = &evaluation.routing;
+    let sent = send_due_mails(context, &mut locked, routing, begin);
+    if sent.as_ref().is_ok_and(DeliveryCounts::is_idle) {
+        // Test the mail servers and webhooks, so that a failure is noticed before the next alert.
+        let until = begin + PASS_TIME - MIN_MAIL_TIME;
+        probe_channels(context, &mut locked.state, routing, until);
+        weekly_report::send_if_due(context, &mut locked, routing, until);
+    }
+    let ended = conclude(context, locked, &evaluation, sent, begin, show);
+    send_heartbeat(context, ended, begin)
+}
+
+/// Gets the summary before the heartbeat is sent, so that its failure counts as that of the pass.
+pub(crate) type Show<'a> = &'a dyn Fn(&Summary<'_>) -> Result<(), CommandError>;
+
+/// What a pass has found and done.
+pub(crate) struct Summary<'a> {
+    pub state: &'a State,
+    pub alerts: &'a [Alert],
+    /// The number of mails.
+    pub sent: usize,
+    pub duration_ms: u64,
+    /// Why this node has not checked the cluster.
+    pub skipped: Option<&'static str>,
+}
+
+impl<'a> Summary<'a> {
+    pub(crate) fn of(state: &'a State) -> Self {
+        Summary {
+            state,
+            alerts: &[],
+            sent: 0,
+            duration_ms: 0,
+            skipped: None,
+        }
+    }
+
+    fn skipped(state: &'a State, reason: &'static str) -> Self {
+        Summary {
+            skipped: Some(reason),
+            ..Summary::of(state)
+        }
+    }
+}

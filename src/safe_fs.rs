@@ -150,7 +150,7 @@ pub(crate) fn replace_without_sync(
 }
 
 /// Replaces a file atomically, and lets everybody read it (mode 0644, whatever the umask is). Does
-/// not sync the file, because the next run writes it again. After a power failure, the file may be
+/// not sync the file, because the next pass writes it again. After a power failure, the file may be
 /// old or empty.
 pub(crate) fn replace_world_readable(file: &Path, content: &[u8]) -> anyhow::Result<()> {
     let place = PinnedPath::resolve(file)?;

@@ -93,11 +93,11 @@ impl Osd {
 #[derive(Debug, Clone, Copy)]
 pub struct Failure {
     pub at: Timestamp,
-    pub cause: Cause,
+    pub cause: FailureCause,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Cause {
+pub enum FailureCause {
     /// The OSD has crashed with an I/O error, and has left a crash report.
     DiskError,
     /// The OSD has stopped answering, as when its machine loses power.
@@ -146,7 +146,7 @@ impl SimulatedCluster {
     }
 
     /// Lets an OSD fail now, unless it is already down.
-    pub fn stop_osd(&mut self, id: OsdId, cause: Cause) {
+    pub fn stop_osd(&mut self, id: OsdId, cause: FailureCause) {
         if let Some(osd) = self.osds.get_mut(&id) {
             osd.failure.get_or_insert(Failure {
                 at: self.now,
@@ -165,7 +165,7 @@ impl SimulatedCluster {
     pub(crate) fn power_off(&mut self, machine: usize) {
         self.machines[machine].presence = Presence::Down(Absence::Failed);
         for id in self.osds_on(Some(machine)) {
-            self.stop_osd(id, Cause::Silence);
+            self.stop_osd(id, FailureCause::Silence);
         }
     }
 

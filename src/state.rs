@@ -1,4 +1,4 @@
-//! What petanotify remembers from one run to the next. The state is a JSON file, which
+//! What petanotify remembers from one pass to the next. The state is a JSON file, which
 //! administrators may read and edit, see [file](mod@file).
 
 pub(crate) mod admin_changes;
@@ -19,20 +19,18 @@ use serde::{Deserialize, Serialize};
 
 use self::admin_changes::AdminChange;
 use self::certificates::CertificateHistory;
-pub use self::clock::Clock;
 use self::clock::ClockGap;
 use self::identity::Identity;
 use self::obstacle::Obstacles;
 use self::replica::{Leader, Replica};
 use crate::config::Destination;
 use crate::history::History;
-use crate::history::event::Fate;
+use crate::history::event::MailOutcome;
 use crate::monitor::Topic;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::entity::{Entity, Name};
 use crate::monitor::harm::Harm;
-use crate::monitor::incident::TopicState;
-use crate::monitor::problem::{deserialize_or_default, is_default};
+use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::incident::TopicState;
 use crate::notify::contacts::Contacts;
 use crate::notify::diff::ProblemDiff;
 use crate::notify::extent::Extent;
@@ -40,6 +38,9 @@ use crate::notify::log::{NotificationLog, SentMail, StoredLog, recipient_key};
 use crate::notify::open_alerts::OpenAlerts;
 use crate::notify::plan::{MailRules, Plan, Planner, QueueExit};
 use crate::notify::queue::{MailId, MailKind, Queue, QueuedMail};
+use crate::stored::{deserialize_or_default, is_default};
+
+pub use self::clock::Clock;
 
 /// The name of the cluster if neither the configuration nor Consul contains one.
 pub(crate) const DEFAULT_CLUSTER_NAME: &str = "ceph";
@@ -102,7 +103,7 @@ pub struct State {
     #[serde(skip_serializing_if = "is_default")]
     pub replica: Replica,
     /// A hash of the settings for mail servers and the fallback command, as they were in the last
-    /// run, see
+    /// pass, see
     /// [`MailTransports::fingerprint`](crate::config::transports::MailTransports::fingerprint). If
     /// the settings have changed, all queued mails are tried again at once.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -204,25 +205,27 @@ impl State {
                     || (mail.kind == MailKind::Cleared && owed.contains(&(to, mail.topic())))
             });
         }
-        self.record_planned_fates(&before, now);
+        self.record_planned_mails(&before, now);
         plan
     }
 
     /// Records in the history which mails have begun to wait, and which are no longer needed.
-    fn record_planned_fates(&mut self, before: &Queue, now: Timestamp) {
+    fn record_planned_mails(&mut self, before: &Queue, now: Timestamp) {
         let mut earlier: HashMap<&MailId, &QueuedMail> =
             before.iter().map(|mail| (&mail.id, mail)).collect();
         for mail in &self.queue {
             let known = earlier.remove(&mail.id);
             if mail.held_until.is_some() && known.is_none_or(|it| it.held_until.is_none()) {
-                self.history.record_mail(mail, None, Fate::Held, now);
+                self.history.record_mail(mail, None, MailOutcome::Held, now);
             } else if mail.to.is_none() && known.is_none() {
-                self.history.record_mail(mail, None, Fate::Unaddressed, now);
+                self.history
+                    .record_mail(mail, None, MailOutcome::Unaddressed, now);
             }
         }
         let gone = before.iter().filter(|it| earlier.contains_key(&it.id));
         for mail in gone.filter(|it| it.to.is_some()) {
-            self.history.record_mail(mail, None, Fate::Withdrawn, now);
+            self.history
+                .record_mail(mail, None, MailOutcome::Withdrawn, now);
         }
     }
 
@@ -405,8 +408,9 @@ mod tests {
     use crate::facts::{DownOsd, OsdId, OsdTree};
     use crate::mail::tests::stories::STORIES;
     use crate::monitor::Topic;
-    use crate::monitor::evaluation::{self, Observations};
-    use crate::monitor::silence::{Silence, SilenceScope};
+    use crate::monitor::checks;
+    use crate::monitor::evaluation::Observations;
+    use crate::monitor::problems::silence::{Silence, SilenceScope};
     use crate::notify::diff::Subscription;
     use crate::notify::log::LastNotified;
     use crate::notify::queue::MailKind;
@@ -627,14 +631,14 @@ mod tests {
             .map(Recipient::with_all_checks)
             .collect();
         let mut state = State::default();
-        // In the first run all OSDs are up, because an OSD that was never up is not reported.
+        // In the first pass all OSDs are up, because an OSD that was never up is not reported.
         for (minute, many) in [0, 3000].into_iter().enumerate() {
             let now = at(TODAY + MINUTE * i64::try_from(minute).unwrap());
             let observed = Observations {
                 osds: Some(Ok(tree(many))),
                 ..Observations::default()
             };
-            let rules = evaluation::EvaluationRules {
+            let rules = checks::EvaluationRules {
                 checks: &checks,
                 notify: &notify,
                 nodes_prefix: "",

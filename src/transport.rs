@@ -11,7 +11,7 @@ use std::time::Instant;
 use lettre::Address;
 
 use crate::error::ClientError;
-use crate::mail::webhook_message::WebhookMessage;
+use crate::mail::render::webhook_message::WebhookMessage;
 use crate::notify::outcome::DeliveryOutcome;
 use crate::state::certificates::Verification;
 

@@ -22,8 +22,9 @@ use jiff::Timestamp;
 use serde_json::Value;
 use ureq::http::Method;
 
-pub(crate) use self::answer::{Answer, Verdict};
 use self::custom::Template;
+
+pub(crate) use self::answer::{Acceptance, Answer};
 pub(crate) use self::remedy::Remedy;
 pub(crate) use self::url::{Url, encode};
 
@@ -77,7 +78,7 @@ pub(crate) struct Service {
     pub lacks: fn(&Target<'_>) -> Option<&'static str>,
     /// People get one request for an alert; programs may get one for each of its parts.
     requests: fn(&Alert<'_>, &Target<'_>) -> Vec<Request>,
-    read: fn(&Answer<'_>) -> Verdict,
+    read: fn(&Answer<'_>) -> Acceptance,
     /// Whether an answer has a code that shows that it comes from this service.
     has_own_code: fn(&Answer<'_>) -> bool,
     /// Returns the change to a request that a refusal asks for.
@@ -157,10 +158,15 @@ impl Service {
     }
 
     /// A receiver that only resembles a service need not confirm a message in its words.
-    pub(crate) fn read(&self, answer: &Answer<'_>, url: &Url<'_>, certainty: Certainty) -> Verdict {
+    pub(crate) fn read(
+        &self,
+        answer: &Answer<'_>,
+        url: &Url<'_>,
+        certainty: Certainty,
+    ) -> Acceptance {
         let service = self.answering(url);
         let may_be_other = certainty == Certainty::Guessed && !(service.has_own_code)(answer);
-        if may_be_other && Verdict::of_status(answer.status) == Verdict::Accepted {
+        if may_be_other && Acceptance::of_status(answer.status) == Acceptance::Accepted {
             answer::by_status(answer)
         } else {
             (service.read)(answer)

@@ -6,13 +6,13 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, bail};
 use rustls::CertificateError::{
-    BadSignature, ExpiredContext, NotValidForNameContext, NotValidYetContext, UnknownIssuer,
+    self, BadSignature, ExpiredContext, NotValidForNameContext, NotValidYetContext, UnknownIssuer,
     UnsupportedSignatureAlgorithmContext,
 };
 use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, UnixTime};
-use rustls::{AlertDescription, CertificateError, Error, InvalidMessage, OtherError};
+use rustls::{AlertDescription, Error, InvalidMessage, OtherError};
 use ureq::tls::{Certificate, RootCerts};
 
 use crate::config::admin_file;
@@ -22,7 +22,7 @@ use crate::text::count;
 ///
 /// Since 0.23.48, rustls recommends aws-lc-rs instead of ring, because ring has no post-quantum key
 /// exchange. But aws-lc-rs takes a minute of processor time more to build, and makes the program
-/// 0.7 MB larger and the first handshake of each run tens of milliseconds slower.
+/// 0.7 MB larger and the first handshake of each pass tens of milliseconds slower.
 #[allow(
     deprecated,
     reason = "only newer releases of rustls than the locked one warn"

@@ -3,6 +3,7 @@
 
 pub(crate) mod iscsi;
 mod nodes;
+pub(crate) mod replication;
 mod request;
 mod sharing;
 #[cfg(test)]
@@ -12,9 +13,11 @@ mod tls;
 use std::net::{IpAddr, SocketAddr};
 
 use anyhow::anyhow;
+use request::{Answer, Connection, Respondent, forbidden_error};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
+use sharing::{AGENT_POLICY, EVENT_POLICY, SESSION_POLICY};
 use ureq::http::{Method, StatusCode};
 
 use crate::clients::http::percent_encode;
@@ -23,15 +26,14 @@ use crate::facts::kv::KvEntry;
 use crate::facts::{Absence, Membership, Presence};
 use crate::logging::Log;
 use crate::simulator::SimulatedCluster;
+
 pub use nodes::{Members, membership};
-use request::{Answer, Connection, Respondent, forbidden_error};
-use sharing::{AGENT_POLICY, EVENT_POLICY, SESSION_POLICY};
 
 /// The rule that our access token needs to see the cluster's nodes. Without the rule, Consul leaves
 /// the nodes out of its answers.
 const NODE_POLICY: &str = r#"node_prefix "" { policy = "read" }"#;
 
-/// A client for the Consul agent on this node, for one run of petanotify. `consul.timeout` limits
+/// A client for the Consul agent on this node, for one pass of petanotify. `consul.timeout` limits
 /// the total time of all requests. If the agent or the servers behind it do not answer, later
 /// requests to them fail at once.
 #[derive(Debug)]

@@ -6,10 +6,10 @@ use serde_json::{Value, json};
 
 use crate::cli;
 use crate::commands::confirm;
-use crate::mail::summary::summarize_check;
+use crate::mail::wording::summary::summarize_check;
 use crate::monitor::Category;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::incident::{Ack, Incident};
+use crate::monitor::problems::incident::{Ack, Incident};
 use crate::runtime::context::{Context, print, print_json};
 use crate::runtime::exit::{CommandError, Completion};
 use crate::runtime::locked_state::{self, LockedState};

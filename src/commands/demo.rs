@@ -17,19 +17,18 @@ use jiff::Timestamp;
 
 use self::mailbox::ReceivedMail;
 use self::night::{Action, Narration, SCENES, Scene};
-use super::{check, history, status};
+use super::{history, status};
 use crate::cli::{self, OutputFormat};
-use crate::config;
 use crate::config::environment::Environment;
 use crate::i18n::Catalog;
 use crate::logging::Log;
 use crate::pass::deliver::watch_signals;
 use crate::runtime::context::{Context, Simulation, print};
 use crate::runtime::exit::{CommandError, Completion};
-use crate::safe_fs;
 use crate::state::file::StateStore;
 use crate::terminal::Style;
 use crate::transport::simulated::SimulatedServer;
+use crate::{config, pass, safe_fs};
 
 /// The narration, `status` and `history` are wrapped at this width, unless the terminal is
 /// narrower.
@@ -138,7 +137,7 @@ impl<'a> Demo<'a> {
             }
         }
         self.context.simulate(self.simulation.clone());
-        check::run_pass(&self.context, check::PassOutput::Nothing)?;
+        pass::run(&self.context, &|_| Ok(()))?;
         while let Ok(mail) = self.mailbox.try_recv() {
             self.show_mail(&mail)?;
         }

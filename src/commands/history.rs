@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::cli;
 use crate::history::RETENTION;
 use crate::history::entry::Entry;
-use crate::history::event::{Event, EventKind, Fate};
+use crate::history::event::{Event, EventKind, MailOutcome};
 use crate::report::timeline::Timeline;
 use crate::runtime::context::{Context, print, print_json};
 use crate::runtime::exit::{CommandError, Completion};
@@ -85,19 +85,19 @@ fn event_to_json(event: &Event) -> Value {
             subject,
             to,
             more,
-            fate,
+            outcome,
         } => {
-            let (fate, through, error) = match fate {
-                Fate::Accepted(through) => ("accepted", Some(through), None),
-                Fate::Failed(error) => ("failed", None, Some(error)),
-                Fate::Held => ("held", None, None),
-                Fate::Unaddressed => ("no_recipient", None, None),
-                Fate::Dropped => ("dropped", None, None),
-                Fate::Withdrawn => ("withdrawn", None, None),
+            let (outcome, through, error) = match outcome {
+                MailOutcome::Accepted(through) => ("accepted", Some(through), None),
+                MailOutcome::Failed(error) => ("failed", None, Some(error)),
+                MailOutcome::Held => ("held", None, None),
+                MailOutcome::Unaddressed => ("no_recipient", None, None),
+                MailOutcome::Dropped => ("dropped", None, None),
+                MailOutcome::Withdrawn => ("withdrawn", None, None),
             };
             json!({
                 "event": "mail", "subject": subject, "to": to, "further_recipients": more,
-                "fate": fate, "through": through, "error": error,
+                "fate": outcome, "through": through, "error": error,
             })
         }
         EventKind::Silenced {

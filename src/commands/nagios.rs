@@ -3,26 +3,20 @@
 
 use std::path::Path;
 
-use anyhow::{Context as _, anyhow};
+use anyhow::anyhow;
 use jiff::Timestamp;
 use rustix::fs::{StatVfsMountFlags, statvfs};
 
-use crate::pass::self_monitoring::{publish_verdict, verdict_file};
+use crate::pass::self_monitoring::published_verdict;
 use crate::report::verdict::{Level, Verdict, plugin_line};
 use crate::runtime::context::{Context, print};
 use crate::runtime::exit::CommandError;
 use crate::runtime::locked_state;
-use crate::safe_fs;
 
 /// Where the service leaves its verdict for users who may not read the state.
 pub(crate) const SERVICE_VERDICT: &str = "/run/petanotify/verdict.json";
 
-pub(crate) fn read_verdict(file: &Path) -> anyhow::Result<Verdict> {
-    let failure = || format!("cannot read the verdict in {}", file.display());
-    serde_json::from_slice(&safe_fs::read(file).with_context(failure)?).with_context(failure)
-}
-
-pub(crate) fn judge_state(context: &Context) -> anyhow::Result<Verdict> {
+pub(crate) fn verdict_from_state(context: &Context) -> anyhow::Result<Verdict> {
     let state = locked_state::read_state(context).map_err(CommandError::into_cause)?;
     locked_state::refuse_doubted_state(context, &state)?;
     let file = context.store.file().display();
@@ -36,23 +30,12 @@ pub(crate) fn judge_state(context: &Context) -> anyhow::Result<Verdict> {
     })
 }
 
-fn published_verdict(context: &Context) -> Option<Verdict> {
-    read_verdict(&verdict_file(context)?).ok()
-}
-
 /// Writes nothing to find out, because the monitoring agent may lack the right.
 fn is_full_or_read_only(file: &Path) -> bool {
     statvfs(file).is_ok_and(|disk| {
         // Some file systems report no size at all.
         (disk.f_bavail == 0 && disk.f_blocks > 0) || disk.f_flag.contains(StatVfsMountFlags::RDONLY)
     })
-}
-
-/// Amends the last verdict after a pass that could not even lock the state.
-pub(crate) fn publish_unusable_state(context: &Context) {
-    publish_verdict(context, || {
-        published_verdict(context).map(Verdict::with_unsaved_state)
-    });
 }
 
 /// Prints the line, and returns the exit status.

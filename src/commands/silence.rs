@@ -11,9 +11,9 @@ use serde_json::{Value, json};
 
 use crate::cli;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::entity::Name;
-use crate::monitor::gateways::GatewayService;
-use crate::monitor::silence::{self, MAX_SILENCES, OsdRange, Silence, SilenceScope};
+use crate::monitor::memory::gateways::GatewayService;
+use crate::monitor::problems::entity::Name;
+use crate::monitor::problems::silence::{self, MAX_SILENCES, OsdRange, Silence, SilenceScope};
 use crate::monitor::{Category, age};
 use crate::runtime::context::{Context, print, print_json};
 use crate::runtime::exit::{CommandError, Completion};

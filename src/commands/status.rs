@@ -5,10 +5,10 @@ use serde_json::{Value, json};
 use super::silence;
 use crate::cli::OutputFormat;
 use crate::commands::config::check::service::is_timer_off;
-use crate::mail::summary::summarize_check;
+use crate::mail::wording::summary::summarize_check;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::entity::Entity;
-use crate::monitor::problem::Problem;
+use crate::monitor::problems::entity::Entity;
+use crate::monitor::problems::problem::Problem;
 use crate::monitor::{Category, age};
 use crate::pass::routing::Routing;
 use crate::report::screen::{self, STALE_AFTER, ScreenView};
@@ -33,7 +33,7 @@ pub(crate) fn status(context: &Context, format: OutputFormat) -> Result<Completi
         now: context.now,
         file: context.store.file().to_owned(),
         is_timer_off: is_late && is_timer_off(&context.log),
-        is_calm: !context.settings.notify.flapping,
+        ignores_flapping: !context.settings.notify.flapping,
         unshared: context.reason_for_not_sharing(&state),
     };
     let plan = Routing::from_cache(context).plan_mails(context, &mut state.clone());

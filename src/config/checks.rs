@@ -150,7 +150,7 @@ pub struct HealthRules {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hold {
-    /// A problem is reported when this number of consecutive runs has found it. The minimum is 1.
+    /// A problem is reported when this number of consecutive passes has found it. The minimum is 1.
     #[serde(rename = "hold_passes")]
     pub passes: u32,
     /// A problem is reported only when it has also lasted this long. `None` means that only

@@ -3,14 +3,14 @@
 //! These declarations are used by the parser, by `config show`, for the example file and for the
 //! manual petanotify.toml(5).
 
+use ValueKind::*;
 use jiff::civil::Date;
 use strsim::normalized_damerau_levenshtein;
 
+use super::request_parts::parse_header;
 use super::value::{self, ValueKind};
-use super::webhook::parse_header;
 use crate::text::wrap;
 use crate::webhook::FORMATS;
-use ValueKind::*;
 
 #[derive(Debug)]
 pub struct Key {
@@ -355,7 +355,7 @@ const DAY: &str = "1d";
 const WEEK: &str = "7d";
 const YEAR: &str = "365d";
 
-// The number of runs in a day and in a year. A timer starts petanotify every minute.
+// The number of passes in a day and in a year. A timer starts petanotify every minute.
 const PASSES_PER_DAY: i64 = 1440;
 const PASSES_PER_YEAR: i64 = 365 * PASSES_PER_DAY;
 

@@ -1,7 +1,7 @@
 //! Reads the mail server and the recipients from PetaSAN's settings. petanotify uses them if the
 //! configuration file names no mail server or no recipients.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::HashSet;
 
 use lettre::Address;
 use serde::{Deserialize, Serialize, Serializer};
@@ -9,9 +9,7 @@ use serde_json::{Map, Value, json};
 
 use super::raw::RawSettings;
 use super::value::{is_host, normalize_address, parse_address, split_port};
-use super::{KeyName, key};
-use super::{Origin, Recipient, Secret, Security, Settings, ShownSetting};
-use crate::facts::FailedReplication;
+use super::{KeyName, Origin, Recipient, Secret, Security, Settings, ShownSetting, key};
 use crate::facts::kv::KvEntry;
 use crate::text::{one_line, quote};
 
@@ -24,41 +22,7 @@ pub(crate) const CLUSTER_KEY: &str = "PetaSAN/Cluster_info";
 /// The lock of PetaSAN's leader. The node whose Consul session holds this key is the leader.
 pub(crate) const LEADER_KEY: &str = "PetaSAN/Services/ClusterLeader";
 
-/// The folder in Consul that contains one key for each replication job that has failed.
-///
-/// petanotify deletes a key after it has reported the failure. If the key stayed, the next failure
-/// of the job could go unnoticed: PetaSAN may write the same value again, which Consul does not
-/// count as a change.
-pub(crate) const FAILED_JOBS_PREFIX: &str = "PetaSAN/Replication/Failed_Jobs/";
-
 pub(super) const SHARE_PASSWORD: &KeyName = key!("smtp.share_petasan_password");
-
-pub(crate) fn last_segment(key: &str) -> &str {
-    key.rsplit('/').next().unwrap_or(key)
-}
-
-/// Returns the failed replication jobs by number. `keys` are the keys below [`FAILED_JOBS_PREFIX`].
-/// A key with an invalid value also counts as a failed job.
-pub(crate) fn failed_jobs(keys: &[KvEntry]) -> BTreeMap<String, FailedReplication> {
-    keys.iter()
-        .filter(|key| !key.key.ends_with('/'))
-        .map(|key| {
-            let number = last_segment(&key.key).to_owned();
-            let job: Value = serde_json::from_slice(&key.value).unwrap_or_default();
-            let field = |name: &str| job[name].as_str().map(one_line).unwrap_or_default();
-            let ends = ["node_name", "destination_cluster_name"].map(field);
-            let failed = FailedReplication {
-                name: match field("job_name") {
-                    name if name.is_empty() => number.clone(),
-                    name => format!("{name} ({number})"),
-                },
-                source_and_target: ends.join(" to "),
-                modify_index: key.modify_index,
-            };
-            (number, failed)
-        })
-        .collect()
-}
 
 /// The mail server and the recipients from PetaSAN's settings.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -16,8 +16,8 @@ use super::keys::{
     without_index,
 };
 use super::locate::state_file;
+use super::request_parts::{redact_body, redact_header};
 use super::value::{RawValue, ValueKind, parse_flag};
-use super::webhook::{redact_body, redact_header};
 use super::{KeyName, Origin, SECRET_SHOWN, Secret, ShownSetting, key, lint};
 use crate::text::one_line;
 

@@ -4,11 +4,10 @@ use std::time::Duration;
 use lettre::message::Mailbox;
 use serde_json::json;
 
-use super::key;
 use super::petasan::{self, Import};
 use super::raw::RawSettings;
 use super::value::parse_mailbox;
-use super::{Credential, Origin, Relay, Security, Settings, TrustPolicy, login};
+use super::{Credential, Origin, Relay, Security, Settings, TrustPolicy, key, login};
 use crate::address;
 use crate::text::fnv1a;
 
@@ -44,7 +43,7 @@ impl MailTransports {
     }
 
     /// Returns a hash that changes if a mail server, the fallback command or a password changes.
-    /// The state file contains the hash of the last run. If the new hash differs, petanotify tries
+    /// The state file contains the hash of the last pass. If the new hash differs, petanotify tries
     /// at once to send all waiting mails. The hash has only 16 bits, so it reveals almost nothing
     /// about the password.
     pub(crate) fn fingerprint(&self) -> u16 {

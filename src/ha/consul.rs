@@ -60,7 +60,7 @@ impl ConsulStore {
     }
 
     /// Returns the answer, or an empty value after an error. The error is only logged, because the
-    /// run can continue without the answer.
+    /// pass can continue without the answer.
     fn or_default<T: Default>(&self, answer: anyhow::Result<T>) -> T {
         answer.unwrap_or_else(|error| {
             self.log.info(format_args!("{error:#}"));

@@ -1,4 +1,4 @@
-//! Decides which node sends the mail in a run. Uses no clock, file or network.
+//! Decides which node sends the mail in a pass. Uses no clock, file or network.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -9,11 +9,11 @@ use crate::monitor::age;
 use crate::state::replica::{Leader, Replica};
 use crate::text::natural_cmp;
 
-/// While a node can't share the state, it sends a Consul event in every run, to show that it is
-/// alive. If the last event of a node arrived this many runs ago, the node counts as dead.
+/// While a node can't share the state, it sends a Consul event in every pass, to show that it is
+/// alive. If the last event of a node arrived this many passes ago, the node counts as dead.
 const PRESENCE_WINDOW: u32 = 2;
 
-/// If the Consul agent on this node has not answered for this many runs, the node sends the mail
+/// If the Consul agent on this node has not answered for this many passes, the node sends the mail
 /// itself. Perhaps the agents on all nodes have failed, and no other node sends it.
 const NO_PRESENCE_WINDOW: u32 = 10;
 
@@ -39,7 +39,7 @@ pub enum ConsulAccess {
     AgentDown,
 }
 
-/// What a node knows when it decides whether to send mail in this run, see
+/// What a node knows when it decides whether to send mail in this pass, see
 /// [`role`](NodeView::role).
 #[derive(Debug, Clone)]
 pub(crate) struct NodeView<'a> {
@@ -58,12 +58,12 @@ pub(crate) struct NodeView<'a> {
     pub now: Timestamp,
 }
 
-/// What a node does in a run.
+/// What a node does in a pass.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Role {
     /// This node checks the cluster and sends the mail for all nodes.
     Leader,
-    /// This node takes the lead, but sends no mail before the next run. Until then, the previous
+    /// This node takes the lead, but sends no mail before the next pass. Until then, the previous
     /// leader can finish its mail and share what it has reported.
     Wait,
     /// Another node sends the mail. `None` if its name is unknown.
@@ -102,11 +102,11 @@ impl NodeView<'_> {
         }
         match self.access {
             ConsulAccess::Quorum => self.role_with_quorum(),
-            // In the first run in which the state can't be shared, send no mail yet. The other
+            // In the first pass in which the state can't be shared, send no mail yet. The other
             // nodes now send Consul events to show that they are alive, and these arrive by the
-            // next run.
+            // next pass.
             ConsulAccess::Gossip | ConsulAccess::NewerStateFormat
-                if self.replica.unshared_runs == 0 =>
+                if self.replica.unshared_passes == 0 =>
             {
                 Role::Follow(None)
             }
@@ -119,7 +119,7 @@ impl NodeView<'_> {
             // The Consul agent on this node is down. At first, rely on another node to send the
             // mail. After `NO_PRESENCE_WINDOW` runs, the agents on all nodes may be down, so this
             // node sends it.
-            ConsulAccess::AgentDown if self.replica.unshared_runs < NO_PRESENCE_WINDOW => {
+            ConsulAccess::AgentDown if self.replica.unshared_passes < NO_PRESENCE_WINDOW => {
                 Role::Follow(None)
             }
             ConsulAccess::AgentDown => Role::Leader,
@@ -165,7 +165,7 @@ impl NodeView<'_> {
         }
     }
 
-    /// Returns whether the leader no longer runs petanotify. In every run, a leader increases a
+    /// Returns whether the leader no longer runs petanotify. In every pass, a leader increases a
     /// number in the shared state. While it does so, it counts as alive, even if Consul reports its
     /// node as dead.
     fn is_gone(&self, leader: &Leader) -> bool {
@@ -176,16 +176,16 @@ impl NodeView<'_> {
     }
 
     /// Returns whether this node could not reach the shared state for much longer than the time
-    /// between two runs. Other nodes may have sent mail meanwhile. So this node must not send any
+    /// between two passes. Other nodes may have sent mail meanwhile. So this node must not send any
     /// before it knows what they have reported.
     fn was_away(&self) -> bool {
         let Replica {
-            last_quorum: met,
-            interval: pace,
+            last_quorum,
+            interval,
             ..
         } = *self.replica;
-        let longest = Duration::from_secs(pace.max(60) * 5 / 2);
-        pace > 0 && met.is_some_and(|then| age(then, self.now) > longest)
+        let longest = Duration::from_secs(interval.max(60) * 5 / 2);
+        interval > 0 && last_quorum.is_some_and(|then| age(then, self.now) > longest)
     }
 
     /// Returns the node that sends the mail while the state can't be shared. Of this node and those
@@ -447,7 +447,7 @@ mod tests {
             ),
         ] {
             let replica = Replica {
-                unshared_runs: alone,
+                unshared_passes: alone,
                 heard: calls.into_iter().collect(),
                 ..Replica::default()
             };
@@ -474,7 +474,7 @@ mod tests {
                 live_nodes: &living.iter().map(|name| (*name).to_owned()).collect(),
                 petasan_leader: None,
                 replica: &Replica {
-                    unshared_runs: 1,
+                    unshared_passes: 1,
                     heard: [heard("node2", 7)].into(),
                     ..Replica::default()
                 },
@@ -492,7 +492,7 @@ mod tests {
         );
         assert_eq!(done, Role::Follow(None), "its own agent is dead");
         let deaf = Replica {
-            unshared_runs: 10,
+            unshared_passes: 10,
             ..Replica::default()
         };
         let of_deaf = role(ConsulAccess::AgentDown, led_by("node2"), &[], None, &deaf);
@@ -558,7 +558,7 @@ mod tests {
         ] {
             let replica = Replica {
                 stale_beats: still,
-                unshared_runs: alone,
+                unshared_passes: alone,
                 heard: call.into_iter().collect(),
                 ..Replica::default()
             };

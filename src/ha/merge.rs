@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 
-use crate::monitor::incident::TopicState;
-use crate::monitor::silence::add_silence;
+use crate::monitor::problems::incident::TopicState;
+use crate::monitor::problems::silence::add_silence;
 use crate::notify::log::{LastNotified, NotificationLog, recipient_key};
 use crate::notify::queue::QueuedMail;
 use crate::state::State;
@@ -38,7 +38,7 @@ pub(crate) fn merge(own: &mut State, theirs: State) {
     let our_news = own.cluster.revision;
     let their_news = theirs.cluster.revision;
     let ours = shared_part(own);
-    // If neither copy has a new revision, use the copy from the later run.
+    // If neither copy has a new revision, use the copy from the later pass.
     let is_theirs_later = theirs.cluster.last_evaluated > ours.cluster.last_evaluated;
     if their_news == same && !(our_news == same && is_theirs_later) {
         own.leader = theirs.leader;
@@ -181,7 +181,7 @@ fn merge_topic(later: &mut TopicState, mut earlier: TopicState, same: u64, revis
             Some(known) if !known.is_resolved() => known.since = known.since.min(problem.since),
             Some(_) => {}
             None => {
-                // The later run did not find this problem, so it is over. Record that, so that
+                // The later pass did not find this problem, so it is over. Record that, so that
                 // recipients are notified.
                 if !problem.is_resolved() && !entity.is_polled_rarely() {
                     problem.resolve(problem.last_onset(), revision);
@@ -203,7 +203,7 @@ mod tests {
     use super::*;
     use crate::mail::tests::play::Play;
     use crate::monitor::Topic;
-    use crate::monitor::problem::Problem;
+    use crate::monitor::problems::problem::Problem;
     use crate::notify::plan::QueueExit;
     use crate::state::admin_changes::AdminAction;
     use crate::state::parse;

@@ -154,7 +154,7 @@ mod tests {
     use super::*;
     use crate::facts::OsdId;
     use crate::monitor::Topic;
-    use crate::monitor::entity::Entity;
+    use crate::monitor::problems::entity::Entity;
 
     /// Returns the keys that petanotify 0.1 wrote into Consul in a recorded cluster. The keys
     /// `leader` and `yield` are missing. Tests add them if needed.
@@ -198,7 +198,7 @@ mod tests {
         let yielded = entry("lab/yield", "node1", false);
         let held = entry("lab/leader", "node2", true);
         let free = entry("lab/leader", "node2", false);
-        for (more, petasans, upgraded, minutes, speaker) in [
+        for (more, petasans, upgraded, minutes, sender) in [
             (None, "node1", "node3", 29, Some("node1")),
             (None, "node1", "node3", 31, None),
             (None, "node1", "node1", 0, None),
@@ -213,7 +213,7 @@ mod tests {
             let members = [(upgraded.to_owned(), signed)].into();
             let now = signed + jiff::SignedDuration::from_mins(minutes);
             let found = left.leader(&members, Some(petasans), now);
-            assert_eq!(found.as_deref(), speaker, "{left:?}");
+            assert_eq!(found.as_deref(), sender, "{left:?}");
         }
     }
 }

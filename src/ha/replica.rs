@@ -1,4 +1,4 @@
-//! Reads, merges and writes the shared state during a run.
+//! Reads, merges and writes the shared state during a pass.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -17,14 +17,14 @@ use crate::state::replica::{Leader, Replica};
 /// the state in the meantime.
 const ATTEMPTS: u32 = 8;
 
-/// After this many consecutive runs in which the leader could neither check the cluster nor send
+/// After this many consecutive passes in which the leader could neither check the cluster nor send
 /// mail, another node may take over.
-const MAX_FAILED_RUNS: u32 = 3;
+const MAX_FAILED_PASSES: u32 = 3;
 
-/// If two runs of this node are less than this apart, the leader may not have run in between,
+/// If two passes of this node are less than this apart, the leader may not have run in between,
 /// because it runs only once a minute. So if the leader has done nothing meanwhile, that does not
 /// mean that it is dead.
-const MIN_RUN_GAP: Duration = Duration::from_secs(30);
+const MIN_PASS_GAP: Duration = Duration::from_secs(30);
 
 /// If no node with petanotify 0.1 has written anything for this long, assume that all nodes are
 /// upgraded.
@@ -109,11 +109,12 @@ pub(crate) fn merge_if_newer(state: &mut State, found: Option<(State, u64)>) {
     }
 }
 
-/// Returns whether this node was the leader in the last run and could share the results of that
-/// run.
+/// Returns whether this node was the leader in the last pass and could share the results of that
+/// pass.
 pub(crate) fn was_leader(state: &State) -> bool {
     let leader = state.leader.as_ref();
-    state.replica.unshared_runs == 0 && leader.is_some_and(|leader| leader.node == state.replica.me)
+    state.replica.unshared_passes == 0
+        && leader.is_some_and(|leader| leader.node == state.replica.me)
 }
 
 /// Returns the recipients to whom this node has reported a problem that the other nodes cannot
@@ -121,7 +122,7 @@ pub(crate) fn was_leader(state: &State) -> bool {
 pub(crate) fn unshared_alerts(state: &State) -> BTreeSet<(String, Topic)> {
     let replica = &state.replica;
     // In the first pass without a quorum, no node leads yet.
-    if !replica.is_ahead || replica.unshared_runs <= 1 {
+    if !replica.is_ahead || replica.unshared_passes <= 1 {
         return BTreeSet::new();
     }
     let of_topic = |topic| {
@@ -133,7 +134,7 @@ pub(crate) fn unshared_alerts(state: &State) -> BTreeSet<(String, Topic)> {
     Topic::ALL.into_iter().flat_map(of_topic).collect()
 }
 
-/// Starts a run: reads the shared state, and decides which node sends the mail.
+/// Starts a pass: reads the shared state, and decides which node sends the mail.
 pub fn elect(store: &impl SharedStore, state: &mut State, now: Timestamp) -> Role {
     if let Some(me) = store.own_name() {
         state.replica.me = me;
@@ -147,11 +148,11 @@ pub fn elect(store: &impl SharedStore, state: &mut State, now: Timestamp) -> Rol
     }
     let mut access = pull(store, state);
     if access == ConsulAccess::Quorum
-        && let Some(speaker) = follow_legacy_leader(store, state, now)
+        && let Some(sender) = follow_legacy_leader(store, state, now)
     {
         refresh_membership(state, &me, now);
         state.replica.claim = None;
-        return Role::Follow(Some(speaker));
+        return Role::Follow(Some(sender));
     }
     let leader = state.leader.clone().unwrap_or_default();
     let is_mine = leader.node == me;
@@ -176,7 +177,7 @@ pub fn elect(store: &impl SharedStore, state: &mut State, now: Timestamp) -> Rol
         return Role::Follow(state.leader.as_ref().map(|other| other.node.clone()));
     }
     match role {
-        // This run checks the cluster, so it must share its results afterwards.
+        // This pass checks the cluster, so it must share its results afterwards.
         Role::Leader => state.replica.is_ahead = true,
         Role::Wait | Role::Follow(_) => state.replica.claim = None,
     }
@@ -188,9 +189,9 @@ fn record_consul_access(replica: &mut Replica, access: ConsulAccess, now: Timest
         replica.interval = replica
             .last_quorum
             .map_or(0, |then| age(then, now).as_secs());
-        replica.unshared_runs = 0;
+        replica.unshared_passes = 0;
     } else {
-        replica.unshared_runs = replica.unshared_runs.saturating_add(1);
+        replica.unshared_passes = replica.unshared_passes.saturating_add(1);
     }
     if matches!(
         access,
@@ -219,11 +220,10 @@ pub(crate) fn legacy_leader(
     now: Timestamp,
 ) -> Option<String> {
     state.replica.upgraded?;
-    let speaker =
-        store
-            .legacy_keys()
-            .leader(&state.members, store.petasan_leader().as_deref(), now);
-    speaker.filter(|speaker| *speaker != state.replica.me)
+    let sender = store
+        .legacy_keys()
+        .leader(&state.members, store.petasan_leader().as_deref(), now);
+    sender.filter(|sender| *sender != state.replica.me)
 }
 
 /// Merges the state that nodes with petanotify 0.1 share. If one of these nodes sends the mail,
@@ -234,14 +234,14 @@ fn follow_legacy_leader(
     now: Timestamp,
 ) -> Option<String> {
     // `upgraded` is `None` if no node runs petanotify 0.1 any more. Then there is nothing to do.
-    // But it is also `None` before this node has reached Consul for the first time (`met`). In this
+    // But it is also `None` before this node has reached Consul for the first time. In this
     // case, look for such nodes.
     if state.replica.last_quorum.is_some() {
         state.replica.upgraded?;
     }
     let left = store.legacy_keys();
     // `last` is the time at which a node with petanotify 0.1 last wrote to Consul. If Consul has
-    // not answered, `left` is empty, so keep the time that the last run found.
+    // not answered, `left` is empty, so keep the time that the last pass found.
     let last = left.last_written(&state.members).or(state.replica.upgraded);
     state.replica.upgraded = last.filter(|last| age(*last, now) <= UPGRADE_WINDOW);
     state.replica.upgraded?;
@@ -267,8 +267,8 @@ fn follow_legacy_leader(
     {
         store.write_legacy_sign_of_life(sign, &format!("{me} {now}"));
     }
-    let speaker = left.leader(&state.members, petasan_leader.as_deref(), now);
-    speaker.filter(|speaker| speaker != me)
+    let sender = left.leader(&state.members, petasan_leader.as_deref(), now);
+    sender.filter(|sender| sender != me)
 }
 
 /// Records in the shared state that this node runs petanotify. Renews an existing record only once
@@ -282,7 +282,7 @@ fn refresh_membership(state: &mut State, me: &str, now: Timestamp) {
 }
 
 /// Asks Consul which nodes are alive and which one leads PetaSAN. Returns what this node does in
-/// this run.
+/// this pass.
 fn choose_role(
     store: &impl SharedStore,
     state: &mut State,
@@ -297,7 +297,7 @@ fn choose_role(
     // take it for dead unless they get its events.
     let may_be_known = knows_others || replica.last_quorum.is_some();
     if may_be_known && matches!(reach, ConsulAccess::Gossip | ConsulAccess::NewerStateFormat) {
-        if replica.failed_runs < MAX_FAILED_RUNS {
+        if replica.failed_passes < MAX_FAILED_PASSES {
             store.send_presence(&replica.me);
         }
         record_presence(replica, store.received_presence());
@@ -312,17 +312,17 @@ fn choose_role(
             .petasan_leader()
             .filter(|_| reach == ConsulAccess::Quorum);
     }
-    // Count the runs in which the leader's `beat` stays the same, because a leader that is alive
-    // increases it in every run. Usually, only the other nodes count. But if a later release has
+    // Count the passes in which the leader's `beat` stays the same, because a leader that is alive
+    // increases it in every pass. Usually, only the other nodes count. But if a later release has
     // written the shared state, the leader can't increase its `beat`. Then the leader counts, too,
     // to notice when the other nodes assume that it is dead.
     let is_watched =
         reach == ConsulAccess::NewerStateFormat || (reach == ConsulAccess::Quorum && !is_mine);
-    // An administrator may run several checks within seconds. The leader may have had no run in
+    // An administrator may run several checks within seconds. The leader may have had no pass in
     // between, so do not count these checks.
     let is_soon = replica
         .last_quorum
-        .is_some_and(|met| age(met, now) < MIN_RUN_GAP);
+        .is_some_and(|last| age(last, now) < MIN_PASS_GAP);
     replica.stale_beats = if leader.beat == replica.beat && is_watched {
         replica.stale_beats.saturating_add(u32::from(!is_soon))
     } else {
@@ -342,21 +342,21 @@ fn choose_role(
     view.role()
 }
 
-/// Ends the run of a leader. After `MAX_FAILED_RUNS` consecutive runs in which the leader could
-/// neither check the cluster nor send mail, offers the lead to other nodes.
-pub fn record_pass_result(state: &mut State, is_useless: bool, now: Timestamp) {
+/// Ends the pass of a leader. After `MAX_FAILED_PASSES` consecutive passes in which the leader
+/// could neither check the cluster nor send mail, offers the lead to other nodes.
+pub fn record_pass_result(state: &mut State, has_failed: bool, now: Timestamp) {
     let replica = &mut state.replica;
     if replica.me.is_empty() {
         // Without a name, this node shares nothing, so it can't be the leader.
         return;
     }
-    replica.failed_runs = if is_useless {
-        replica.failed_runs.saturating_add(1)
+    replica.failed_passes = if has_failed {
+        replica.failed_passes.saturating_add(1)
     } else {
         0
     };
     if let Some((leader, _)) = &mut replica.claim {
-        let yields = replica.failed_runs >= MAX_FAILED_RUNS;
+        let yields = replica.failed_passes >= MAX_FAILED_PASSES;
         if yields && !leader.yields {
             replica.yielded = Some(now);
         }
@@ -371,7 +371,7 @@ fn merge_shared(state: &mut State, found: Option<(State, u64)>) {
         return;
     };
     if state.replica.index == index {
-        // No other node has written the shared state since the last run. Keep the local state,
+        // No other node has written the shared state since the last pass. Keep the local state,
         // because an administrator may have edited its file.
         return;
     }
@@ -432,8 +432,8 @@ fn write(store: &impl SharedStore, state: &mut State) {
         }
         let Ok(found) = store.read(false) else {
             // Another node has replaced the shared state, and this node can't read the new one. So
-            // send no more mail in this run. If the index is 0, [`elect`] has already found a state
-            // that a later release wrote, and decided whether to send mail.
+            // send no more mail in this pass. If the index is 0, [`elect`] has already found a
+            // state that a later release wrote, and decided whether to send mail.
             state.replica.is_overtaken |= state.replica.index > 0;
             return;
         };
@@ -441,7 +441,7 @@ fn write(store: &impl SharedStore, state: &mut State) {
             .as_ref()
             .map(|(document, _)| document.cluster.revision);
         // A new revision means that another node has found or reported something in the meantime.
-        // This node then sends no more mail in this run.
+        // This node then sends no more mail in this pass.
         state.replica.is_overtaken |= revision != Some(state.replica.revision);
         merge_shared(state, found);
         let leader = state.leader.as_ref().map(|leader| &leader.node);

@@ -6,16 +6,16 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::Describe;
-use super::event::{Event, EventKind, Fate, MAX_TEXT_CHARS};
+use super::event::{Event, EventKind, MAX_TEXT_CHARS, MailOutcome};
+use super::impact::{ClientEffect, DataEffect, PastImpact};
 use crate::monitor::cluster::Cluster;
-use crate::monitor::entity::Entity;
 use crate::monitor::harm::{Harm, Urgency};
-use crate::monitor::impact::{ClientAccess, DataRedundancy};
-use crate::monitor::incident::Incident;
-use crate::monitor::problem::{Suppression, is_default};
+use crate::monitor::problems::incident::Incident;
+use crate::monitor::problems::problem::Suppression;
 use crate::monitor::{Topic, age};
 use crate::notify::diff::ProblemRef;
 use crate::notify::queue::QueuedMail;
+use crate::stored::is_default;
 use crate::text::{short_hash, truncate};
 
 /// A longer timeline keeps its first [`KEPT_FIRST_EVENTS`] and its last events.
@@ -35,7 +35,7 @@ pub(crate) struct Entry {
     /// What was wrong at the worst moment, in the language of the mails.
     pub cause: String,
     #[serde(skip_serializing_if = "is_default")]
-    pub worst: Effect,
+    pub worst: PastImpact,
     #[serde(skip_serializing_if = "is_default")]
     pub affected_seconds: u64,
     /// Set if no mail was due, because a silence covered all problems.
@@ -71,97 +71,13 @@ struct Progress {
     well_since: Option<Timestamp>,
 }
 
-/// What an incident meant for clients and data.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct Effect {
-    #[serde(skip_serializing_if = "is_default")]
-    pub clients: ClientEffect,
-    #[serde(skip_serializing_if = "is_default")]
-    pub data: DataEffect,
-}
-
-/// From least to worst.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum ClientEffect {
-    #[default]
-    None,
-    Unknown,
-    Waiting,
-    ReadOnly,
-    Unreachable,
-}
-
-/// From least to worst.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum DataEffect {
-    #[default]
-    None,
-    CopiesMissing,
-    Damaged,
-}
-
-impl Effect {
-    fn of(cluster: &Cluster, topic: Topic) -> Effect {
-        if topic == Topic::Capacity {
-            let is_full = cluster.is_active(&Entity::Full);
-            return Effect {
-                clients: if is_full {
-                    ClientEffect::ReadOnly
-                } else {
-                    ClientEffect::None
-                },
-                data: DataEffect::None,
-            };
-        }
-        let Some(mut impact) = cluster.overall_impact() else {
-            let (clients, data) = (ClientEffect::Unknown, DataEffect::None);
-            return Effect { clients, data };
-        };
-        // Mails still report a harm for some minutes after it has ended. Do not count these
-        // minutes.
-        if let Some(seen) = cluster.impact
-            && impact.clients == cluster.ceph_client_access()
-        {
-            impact.clients = seen.clients;
-        }
-        let is_blind = matches!(
-            impact.clients,
-            ClientAccess::Unknown | ClientAccess::NoMonitor
-        );
-        let clients = match impact.harm().min(cluster.recent_harm.harm) {
-            Harm::Waiting => ClientEffect::Waiting,
-            Harm::ReadOnly => ClientEffect::ReadOnly,
-            Harm::Unreachable => ClientEffect::Unreachable,
-            _ if is_blind => ClientEffect::Unknown,
-            _ => ClientEffect::None,
-        };
-        let data = match impact.data {
-            DataRedundancy::Complete | DataRedundancy::Unknown => DataEffect::None,
-            DataRedundancy::Damaged => DataEffect::Damaged,
-            _ => DataEffect::CopiesMissing,
-        };
-        Effect { clients, data }
-    }
-
-    pub(crate) fn is_unknown(self) -> bool {
-        self.clients == ClientEffect::Unknown
-    }
-
-    pub(crate) fn harms_clients(self) -> bool {
-        self.clients >= ClientEffect::Waiting
-    }
-}
-
 /// The problems of one pass that belong to one entry.
 pub(super) struct ProblemGroup<'a> {
     topic: Topic,
     /// `None` for problems that a silence covers.
     pub incident: Option<&'a Incident>,
     problems: Vec<ProblemRef<'a>>,
-    effect: Effect,
+    effect: PastImpact,
 }
 
 impl<'a> ProblemGroup<'a> {
@@ -178,7 +94,7 @@ impl<'a> ProblemGroup<'a> {
         let groups = announced.into_iter().chain([(None, silenced.collect())]);
         let is_any_announced = topic_state.announced().next().is_some();
         let group = |(incident, problems): (Option<&'a Incident>, Vec<ProblemRef<'a>>)| {
-            let mut effect = Effect::of(cluster, topic);
+            let mut effect = PastImpact::of(cluster, topic);
             if problems.iter().all(|(_, it)| it.detail.is_side_issue()) {
                 effect.data = DataEffect::None;
             }
@@ -342,16 +258,16 @@ impl Entry {
         }
     }
 
-    /// Mails of one pass with the same subject and fate share an event.
+    /// Mails of one pass with the same subject and outcome share an event.
     pub(super) fn record_mail(
         &mut self,
         mail: &QueuedMail,
         subject: Option<&str>,
-        fate: Fate,
+        outcome: MailOutcome,
         now: Timestamp,
     ) {
-        self.mails = self.mails.saturating_add(u32::from(fate.is_accepted()));
-        let event = Event::of_mail(mail, subject, fate, now);
+        self.mails = self.mails.saturating_add(u32::from(outcome.is_accepted()));
+        let event = Event::of_mail(mail, subject, outcome, now);
         let mut recent = self.events.iter_mut().rev().take_while(|it| it.at >= now);
         if !recent.any(|it| it.absorb(&event)) {
             self.record(event);
@@ -396,7 +312,7 @@ impl Entry {
     }
 }
 
-fn digest(active: &[ProblemRef<'_>], effect: Effect) -> u64 {
+fn digest(active: &[ProblemRef<'_>], effect: PastImpact) -> u64 {
     let mut bytes = vec![effect.clients as u8, effect.data as u8];
     for (entity, problem) in active {
         bytes.extend(entity.key().0.bytes());

@@ -3,13 +3,13 @@
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::entry::Effect;
+use super::impact::PastImpact;
 use crate::monitor::age;
-use crate::monitor::incident::Ack;
-use crate::monitor::problem::is_default;
-use crate::monitor::silence::Silence;
+use crate::monitor::problems::incident::Ack;
+use crate::monitor::problems::silence::Silence;
 use crate::notify::plan::recipient_name;
 use crate::notify::queue::QueuedMail;
+use crate::stored::is_default;
 use crate::text::{fnv1a, short_hash, truncate};
 
 pub(super) const MAX_TEXT_CHARS: usize = 160;
@@ -31,7 +31,7 @@ pub(crate) enum EventKind {
     /// The problems or their effect have changed. Without a text, no problem is left.
     Found {
         text: Option<String>,
-        effect: Effect,
+        effect: PastImpact,
     },
     Mail {
         subject: Option<String>,
@@ -39,7 +39,7 @@ pub(crate) enum EventKind {
         /// The number of further recipients.
         #[serde(default, skip_serializing_if = "is_default")]
         more: u32,
-        fate: Fate,
+        outcome: MailOutcome,
     },
     Silenced {
         covers: String,
@@ -63,7 +63,7 @@ pub(crate) enum EventKind {
 /// What became of a mail.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Fate {
+pub(crate) enum MailOutcome {
     /// This server, webhook or command has taken it.
     Accepted(String),
     /// It stays queued after this error.
@@ -78,13 +78,13 @@ pub(crate) enum Fate {
     Withdrawn,
 }
 
-impl Fate {
-    pub(crate) fn failed(error: &str) -> Fate {
-        Fate::Failed(truncate(error, MAX_TEXT_CHARS))
+impl MailOutcome {
+    pub(crate) fn failed(error: &str) -> MailOutcome {
+        MailOutcome::Failed(truncate(error, MAX_TEXT_CHARS))
     }
 
     pub(super) fn is_accepted(&self) -> bool {
-        matches!(self, Fate::Accepted(_))
+        matches!(self, MailOutcome::Accepted(_))
     }
 }
 
@@ -130,20 +130,20 @@ impl Event {
     pub(super) fn of_mail(
         mail: &QueuedMail,
         subject: Option<&str>,
-        fate: Fate,
+        outcome: MailOutcome,
         now: Timestamp,
     ) -> Event {
         let what = EventKind::Mail {
             subject: subject.map(str::to_owned),
             to: vec![recipient_name(mail.address())],
             more: 0,
-            fate,
+            outcome,
         };
         let origin = fnv1a(format!("{}/{}", mail.id, mail.attempts).as_bytes());
         Event::new(origin, now, what)
     }
 
-    /// Adds the recipients of `other` if both events are about the same mail with the same fate.
+    /// Adds the recipients of `other` if both events are about the same mail with the same outcome.
     /// Returns whether they are.
     pub(super) fn absorb(&mut self, other: &Event) -> bool {
         let (
@@ -151,19 +151,19 @@ impl Event {
                 subject,
                 to,
                 more,
-                fate,
+                outcome,
             },
             EventKind::Mail {
                 subject: its_subject,
                 to: further,
-                fate: its_fate,
+                outcome: its_fate,
                 ..
             },
         ) = (&mut self.what, &other.what)
         else {
             return false;
         };
-        if (&*subject, &*fate) != (its_subject, its_fate) {
+        if (&*subject, &*outcome) != (its_subject, its_fate) {
             return false;
         }
         if to.len() < MAX_RECIPIENTS {

@@ -7,13 +7,14 @@ mod tests;
 use jiff::Timestamp;
 use lettre::Address;
 
-use super::html::Banner;
-use super::html::look::Tone;
-use super::mime::{Body, Headers};
-use super::titles::{fit_subject, format_subject};
-use super::view::{Block, Content};
-use super::webhook_message::{WebhookMessage, to_plain_texts};
-use super::{SenderSettings, footer, phrases, render_view};
+use super::render::blocks::{Block, Content};
+use super::render::html::Banner;
+use super::render::html::look::Tone;
+use super::render::mime::{Body, Headers};
+use super::render::webhook_message::{WebhookMessage, to_plain_texts};
+use super::wording::phrases;
+use super::wording::titles::{fit_subject, format_subject};
+use super::{SenderSettings, footer, render_content};
 use crate::config::{CheckName, Checks, Recipient, Severity};
 use crate::monitor::harm::Urgency;
 use crate::notify::log::recipient_key;
@@ -99,7 +100,7 @@ impl TestMail<'_> {
             headline: &tr!(self.sender.catalog, "test-title"),
             tone: Tone::Neutral,
         };
-        let (plain, html) = render_view(&head, &self.view(to), self.sender);
+        let (plain, html) = render_content(&head, &self.view(to), self.sender);
         Body::new(plain, html)
     }
 

@@ -7,18 +7,18 @@ pub(crate) mod play;
 pub(crate) mod stories;
 mod weekly;
 
-use similar_asserts::SimpleDiff;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
+use similar_asserts::SimpleDiff;
+
 use self::play::{Play, sender};
 use self::stories::STORIES;
-use super::html::look::Tone;
+use super::render::html::look::Tone;
 use super::{Composer, Notification, SenderSettings, render_parts};
 use crate::config::Language;
 use crate::facts::{HealthSeverity, OsdId};
-use crate::notify::queue::MailKind;
-use crate::notify::queue::QueuedMail;
+use crate::notify::queue::{MailKind, QueuedMail};
 use crate::text::display_width;
 
 /// For these simulated failures, `tests/golden` also contains the mail in German and Chinese.

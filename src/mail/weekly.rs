@@ -8,22 +8,23 @@ use std::time::Duration;
 use jiff::Timestamp;
 use lettre::Address;
 
-use super::content::{describe_maintenance, describe_silence};
-use super::html::Banner;
-use super::html::look::Tone;
-use super::mime::{Body, Headers};
-use super::summary::{describe_causes, describe_effect};
-use super::titles::{fit_subject, format_subject, message_id_domain};
-use super::view::{Block, Content};
-use super::webhook_message::{WebhookMessage, to_plain_texts};
-use super::{MailSource, SenderSettings, footer, phrases, render_view};
+use super::render::blocks::{Block, Content};
+use super::render::html::Banner;
+use super::render::html::look::Tone;
+use super::render::mime::{Body, Headers};
+use super::render::webhook_message::{WebhookMessage, to_plain_texts};
+use super::wording::maintenance::{describe_maintenance, describe_silence};
+use super::wording::phrases;
+use super::wording::summary::{describe_causes, describe_effect};
+use super::wording::titles::{fit_subject, format_subject, message_id_domain};
+use super::{MailSource, SenderSettings, footer, render_content};
 use crate::config::Severity;
 use crate::history::History;
 use crate::history::entry::Entry;
 use crate::i18n::Catalog;
 use crate::monitor::harm::Urgency;
-use crate::monitor::incident::TopicState;
-use crate::monitor::problem::{Problem, Suppression};
+use crate::monitor::problems::incident::TopicState;
+use crate::monitor::problems::problem::{Problem, Suppression};
 use crate::monitor::{Topic, age};
 use crate::notify::diff::ProblemRef;
 use crate::text::{fnv1a, format_clock_time, format_time, one_line, sanitize_name};
@@ -115,7 +116,7 @@ impl WeeklyReport<'_> {
             headline: &self.title().1,
             tone: Tone::Neutral,
         };
-        render_view(&banner, &self.view(), self.sender)
+        render_content(&banner, &self.view(), self.sender)
     }
 
     /// Every node and every attempt gives a report the same id, so that mailboxes drop a second

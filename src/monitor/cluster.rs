@@ -1,39 +1,39 @@
-//! What petanotify remembers about the cluster from one run to the next.
+//! What petanotify remembers about the cluster from one pass to the next.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::capacity::{Shrinkage, UsageLevel, UsageReading};
-use super::codes::Concern;
-use super::consequences::{Consequences, Restriction};
-use super::crashes::CrashCount;
 use super::diagnosis::Diagnosis;
-use super::entity::{Entity, Name};
-use super::forecast::{UsageGrowth, UsageHistory};
-use super::gateways::GatewayService;
-use super::harm::{Harm, RECOVERY_HOLD, RecentHarm, Urgency};
-use super::health::Effect;
-use super::impact::{ClientAccess, DataRedundancy, Impact};
-use super::incident::{TopicState, stored};
-use super::iscsi;
-use super::problem::{Problem, ProblemDetail, Suppression, deserialize_or_default, is_default};
-use super::repair::RepairProgress;
-use super::silence::{OsdRange, Silence};
-use super::smart::SmartSchedule;
-use super::topology::{SAME_FAILURE_WINDOW, Topology};
+use super::diagnosis::repair::RepairProgress;
+use super::harm::{RECOVERY_HOLD, RecentHarm};
+use super::memory::consequences::Consequences;
+use super::memory::crashes::CrashCount;
+use super::memory::forecast::{UsageGrowth, UsageHistory};
+use super::memory::gateways::GatewayService;
+use super::memory::impact::Impact;
+use super::memory::iscsi;
+use super::memory::shrinkage::Shrinkage;
+use super::memory::smart::SmartCursor;
+use super::memory::topology::Topology;
+use super::problems::entity::{Entity, Name, any_of};
+use super::problems::incident::{TopicState, stored};
+use super::problems::problem::{Problem, SAME_FAILURE_WINDOW, Suppression};
+use super::problems::silence::{OsdRange, Silence};
+use super::problems::usage::UsageReading;
 use super::{Category, Topic, age};
-use crate::config::{CheckName, Hosts, Severity};
+use crate::config::CheckName;
 use crate::facts::{GatewayKind, Maintenance, OsdId, Presence};
+use crate::stored::{deserialize_or_default, is_default};
 use crate::text::machine_name;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Cluster {
-    /// A counter that increases with every run and every mail ([`Cluster::next_revision`]). Changes
-    /// and mails are stored with its value, which shows whether a recipient already knows of a
-    /// change.
+    /// A counter that increases with every pass and every mail ([`Cluster::next_revision`]).
+    /// Changes and mails are stored with its value, which shows whether a recipient already knows
+    /// of a change.
     pub revision: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(rename = "looked")]
@@ -55,7 +55,7 @@ pub struct Cluster {
     pub class: Option<Name>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub classes: BTreeMap<Name, DeviceClass>,
-    /// The cluster's raw size in bytes. A smaller size is kept in `shrunk` until it is certain.
+    /// The cluster's raw size in bytes. A smaller size is kept in `shrinkage` until it is certain.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub size: Option<u64>,
     /// Set while Ceph reports a smaller cluster than before. petanotify does not use the smaller
@@ -75,7 +75,7 @@ pub struct Cluster {
     /// that each failure is reported only once. The key is the job's number.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub failed_jobs: BTreeMap<String, u64>,
-    /// Whether clients could read and write in the last run, and whether copies of data were
+    /// Whether clients could read and write in the last pass, and whether copies of data were
     /// missing. `None` if petanotify does not ask Ceph.
     #[serde(
         skip_serializing_if = "Option::is_none",
@@ -147,7 +147,7 @@ pub struct Cluster {
         skip_serializing_if = "is_default",
         deserialize_with = "deserialize_or_default"
     )]
-    pub smart: SmartSchedule,
+    pub smart: SmartCursor,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -195,21 +195,10 @@ impl CheckState {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum IscsiAccess<'a> {
-    Served,
-    /// Consul has no leader. Clients can still reach the disks, but PetaSAN will stop them within
-    /// minutes.
-    Ending,
-    Unreachable(Vec<&'a Name>),
-    /// Consul did not answer, or this release of PetaSAN stores its disks in an unknown format.
-    Unknown,
-}
-
 impl Cluster {
-    /// Returns a new revision for a run or a mail: the time in milliseconds, or the last revision
-    /// plus one if the clock was set back. So revisions always increase, even if the next run is on
-    /// another node.
+    /// Returns a new revision for a pass or a mail: the time in milliseconds, or the last revision
+    /// plus one if the clock was set back. So revisions always increase, even if the next pass is
+    /// on another node.
     pub(crate) fn next_revision(&mut self, now: Timestamp) -> u64 {
         let time = u64::try_from(now.as_millisecond()).unwrap_or(0);
         self.revision = time.max(self.revision.saturating_add(1));
@@ -243,170 +232,6 @@ impl Cluster {
 
     pub(crate) fn is_active(&self, entity: &Entity) -> bool {
         self.problem(entity).is_some_and(Problem::is_active)
-    }
-
-    /// Returns how clients and data are affected. Also considers gateways and PetaSAN's iSCSI
-    /// disks, because these can stop while Ceph is healthy.
-    pub(crate) fn overall_impact(&self) -> Option<Impact> {
-        let mut impact = self.impact;
-        if let Some(impact) = &mut impact {
-            impact.clients = self.ceph_client_access();
-        }
-        if matches!(self.iscsi_access(), IscsiAccess::Unreachable(_)) || self.has_lost_gateways() {
-            impact.get_or_insert(Impact::UNKNOWN).clients = ClientAccess::Unreachable;
-        }
-        impact
-    }
-
-    /// Returns whether mails report that clients have no gateway of some kind left.
-    pub(crate) fn has_lost_gateways(&self) -> bool {
-        self.active(Category::Health).any(|(entity, problem)| {
-            matches!(entity, Entity::Gateways(_))
-                && problem.announced_severity() == Some(Severity::Critical)
-        })
-    }
-
-    /// Returns the kinds of problems that exist now.
-    pub(crate) fn concerns(&self) -> BTreeSet<Concern> {
-        let is_any = |category| self.active(category).next().is_some();
-        let impact = self.impact.unwrap_or(Impact::UNKNOWN);
-        let is_of_monitors = |(_, problem): (&Entity, &Problem)| {
-            matches!(
-                problem.detail.effect(),
-                Some(Effect::Monitors { .. } | Effect::MonitorDisk | Effect::LowMonitorDisk)
-            )
-        };
-        let concerns = [
-            (
-                Concern::Osds,
-                is_any(Category::Osds) || is_any(Category::Nodes),
-            ),
-            (
-                Concern::Monitors,
-                !self.topology.monitors_down.is_empty()
-                    || impact.clients == ClientAccess::NoMonitor
-                    || self.active(Category::Health).any(is_of_monitors),
-            ),
-            (
-                Concern::Clients,
-                impact.harm().max(self.recent_harm.harm) >= Harm::Waiting
-                    || self.consequences.has(Restriction::SlowRequests),
-            ),
-            (
-                Concern::FileSystem,
-                self.consequences.file_system().is_some(),
-            ),
-            (
-                Concern::Copies,
-                impact.lacks_copies() || impact.data == DataRedundancy::Restoring,
-            ),
-            (Concern::Space, is_any(Category::Capacity)),
-        ];
-        let existing = concerns.into_iter().filter(|(_, exists)| *exists);
-        existing.map(|(concern, _)| concern).collect()
-    }
-
-    /// Returns whether clients can read and write, according to Ceph alone. Harm that Ceph reported
-    /// only minutes ago still counts, because its health checks often disappear for a moment.
-    pub(crate) fn ceph_client_access(&self) -> ClientAccess {
-        let clients = self
-            .impact
-            .map(|impact| impact.clients)
-            .unwrap_or(ClientAccess::Unknown);
-        let is_known = !matches!(clients, ClientAccess::NoMonitor | ClientAccess::Unknown);
-        let mut reported = self.unresolved(Category::Health);
-        let is_reported = is_known && reported.any(|(_, problem)| problem.detail.is_symptom());
-        let recent_harm = ClientAccess::from_harm(self.recent_harm.harm).filter(|_| is_reported);
-        recent_harm.map_or(clients, |recent_harm| recent_harm.max(clients))
-    }
-
-    /// Returns the worst harm to clients and data that a mail would mention now.
-    pub(crate) fn reported_harm(&self) -> Harm {
-        let impact = self.impact.map_or(Harm::None, Impact::harm);
-        let copies = match self.impact.map(|seen| seen.data) {
-            Some(DataRedundancy::Missing | DataRedundancy::NoRoom) => Harm::Copies,
-            _ => Harm::None,
-        };
-        self.recent_harm.harm.max(impact).max(copies)
-    }
-
-    pub(crate) fn iscsi_access(&self) -> IscsiAccess<'_> {
-        let problems = self.active(Category::Other);
-        let unreachable: Vec<&Name> = problems
-            .filter_map(|(entity, problem)| match entity {
-                Entity::IscsiDisk(id) if problem.is_announced() => Some(id),
-                _ => None,
-            })
-            .collect();
-        if !unreachable.is_empty() {
-            IscsiAccess::Unreachable(unreachable)
-        } else if self.iscsi.is_unknown {
-            IscsiAccess::Unknown
-        } else if self.leaderless.is_some() && !self.iscsi.running.is_empty() {
-            IscsiAccess::Ending
-        } else {
-            IscsiAccess::Served
-        }
-    }
-
-    pub(crate) fn urgency(&self, topic: Topic) -> Urgency {
-        let of_impact = self.impact.map_or(Urgency::No, Impact::urgency);
-        let of_impact = of_impact.max(self.consequences.urgency());
-        let announced = self
-            .topic(topic)
-            .into_iter()
-            .flat_map(TopicState::announced);
-        let is_blind = self.is_active(&Entity::Check(CheckName::Health));
-        let worst = announced
-            .filter(|(_, problem)| problem.is_active())
-            .map(|(entity, problem)| match &problem.detail {
-                // While the check `health` cannot run, nobody knows whether clients can read and
-                // write. So assume the worst.
-                _ if topic == Topic::Outage && is_blind => Urgency::Now,
-                ProblemDetail::CheckFailed(_) => Urgency::Today,
-                ProblemDetail::Health(finding) => finding.urgency(),
-                ProblemDetail::Full(full) if full.is_pressing && !full.is_read_only => {
-                    Urgency::Today
-                }
-                ProblemDetail::Storage(reading) => self.urgency_of_storage(entity, reading),
-                detail if detail.severity() == Severity::Critical => Urgency::Now,
-                _ => Urgency::No,
-            })
-            .max()
-            .unwrap_or(Urgency::No);
-        // The line "Clients" names a lost gateway before its own alert is due.
-        let mut gateways = self.gateways.iter();
-        let has_none = gateways.any(|(kind, it)| kind.serves_clients() && it.counts().0 == 0);
-        if has_none && topic == Topic::Outage {
-            return Urgency::Now;
-        }
-        worst.max(of_impact).max(self.recent_harm.harm.urgency())
-    }
-
-    pub(crate) fn overall_urgency(&self) -> Urgency {
-        self.urgency(Topic::Outage)
-            .max(self.urgency(Topic::Capacity))
-    }
-
-    /// Returns `Now` only if the storage is full, or will be within half a day. Clients do not
-    /// suffer before that.
-    fn urgency_of_storage(&self, entity: &Entity, reading: &UsageReading) -> Urgency {
-        let storage = self.storage_of(entity);
-        let growth = storage.and_then(|storage| self.growth(storage, self.last_evaluated?));
-        let full_percent = self.diagnosis.full_percent();
-        let is_soon = growth.is_some_and(|growth| {
-            growth
-                .days_until_limits(reading, full_percent)
-                .into_iter()
-                .any(|(limit, days)| limit == full_percent && days < 0.5)
-        });
-        if is_soon || reading.percent >= full_percent {
-            Urgency::Now
-        } else if reading.level == UsageLevel::Critical {
-            Urgency::Today
-        } else {
-            Urgency::No
-        }
     }
 
     pub(crate) fn monitors_on_dead_machines(&self) -> Vec<&Name> {
@@ -451,7 +276,15 @@ impl Cluster {
                 let (name, class) = self.classes.get_key_value(name)?;
                 Some((Some(name), &class.reading))
             }
-            _ => None,
+            Entity::Full
+            | Entity::BackfillFull
+            | Entity::NearlyFull
+            | Entity::Pool(_)
+            | Entity::Quota(_)
+            | Entity::Node(_)
+            | Entity::Osd(_)
+            | any_of!(Health)
+            | any_of!(Other) => None,
         }
     }
 
@@ -520,22 +353,6 @@ impl Cluster {
         OsdRange::from_ids(ids.filter(|id| !is_known(id)))
     }
 
-    /// Applies silences that an administrator added during this run. They came too late for
-    /// [`Cluster::evaluate`].
-    pub(crate) fn apply_silences(&mut self, hosts: &Hosts) {
-        let unresolved = self.topics.values().flat_map(TopicState::unresolved);
-        let covered: BTreeSet<Entity> = unresolved
-            .filter(|(entity, it)| self.is_silenced(&self.silences, entity, it, hosts))
-            .map(|(entity, _)| entity.clone())
-            .collect();
-        let topic_states = self.topics.values_mut();
-        for (entity, problem) in topic_states.flat_map(|topic_state| &mut topic_state.problems) {
-            if covered.contains(entity) {
-                problem.suppressed.get_or_insert(Suppression::Silenced);
-            }
-        }
-    }
-
     /// Forgets what is known of Ceph, because a new cluster has taken its place. Its problems count
     /// as removed, so that recipients learn of their end, and no mail calls them solved. Its
     /// silences end, because they would hide other OSDs with the same numbers.
@@ -562,5 +379,15 @@ impl Cluster {
             iscsi: old.iscsi,
             ..Cluster::default()
         };
+    }
+}
+
+impl Cluster {
+    pub(super) fn osds_down_mut(&mut self) -> impl Iterator<Item = (OsdId, &mut Problem)> {
+        let topic_state = self.topics.get_mut(&Category::Osds.topic());
+        let problems = topic_state.into_iter().flat_map(|it| &mut it.problems);
+        problems
+            .filter(|(_, problem)| problem.is_active())
+            .filter_map(|(entity, problem)| Some((entity.osd()?, problem)))
     }
 }

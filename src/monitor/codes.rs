@@ -9,10 +9,8 @@ mod tests;
 use std::time::Duration;
 
 use self::table::TABLE;
-use super::consequences::Restriction;
+use super::effect::{Effect, Outlook, Restriction, spare_monitors};
 use super::harm::Urgency;
-use super::health::{Effect, spare_monitors};
-use super::placement::Outlook;
 use crate::facts::{HealthCheck, HealthSeverity};
 
 /// What one code, or a family of codes, means.
@@ -79,7 +77,7 @@ pub(crate) enum Mailed {
     /// When copies have been missing for an hour, and Ceph does not restore them.
     OnceStuck,
     /// When the number in the summary has been higher than reported for this long. Such a check has
-    /// no all-clear, see [`crashes`](super::crashes).
+    /// no all-clear, see [`crashes`](super::memory::crashes).
     OnGrowth(Duration),
 }
 
@@ -240,3 +238,5 @@ fn blocked_seconds(summary: &str) -> Option<u64> {
     let (_, after) = summary.rsplit_once("blocked")?;
     after.split_whitespace().find_map(|word| word.parse().ok())
 }
+
+pub(crate) const RECENT_CRASH: &str = "RECENT_CRASH";

@@ -1,18 +1,23 @@
 //! Keeps what an [`Inquiry`] has found out, until the situation changes.
 
+pub(crate) mod margins;
+pub(crate) mod osd_evidence;
+pub(crate) mod pg_states;
+pub(crate) mod placement;
+pub(crate) mod questions;
+pub(crate) mod repair;
+
 use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::inquiry::{Inquiry, InquirySchedule};
-use super::margins::{self, PoolMargins};
-use super::placement::{self, Placement};
-use super::problem::is_default;
+use self::margins::PoolMargins;
+use self::placement::Placement;
+use self::questions::{Inquiry, InquirySchedule};
+use super::problems::finding::MAX_DETAILS;
 use crate::facts::{Deployment, Evidence, Health, OsdId, OsdTree};
-
-/// The number of lines of `ceph health detail` that are kept for each check. Ceph prints up to 50.
-pub(super) const MAX_DETAILS: usize = 10;
+use crate::stored::is_default;
 
 /// Ceph refuses writes once one OSD is this full, unless `ceph osd set-full-ratio` has changed
 /// that.
@@ -77,13 +82,13 @@ impl Diagnosis {
         self.full_percent = map.and_then(|it| it.full_percent).or(self.full_percent);
         let maps = map.zip(evidence.crush_map.as_ref());
         self.placement = maps
-            .and_then(|(osds, crush)| placement::judge(osds, crush))
+            .and_then(|(osds, crush)| placement::outlook(osds, crush))
             .or(self.placement.take())
             .or_else(|| placement::guess(tree?, map));
         if let (Some(groups), Some(map), Some(tree)) = (&evidence.groups, map, tree) {
-            self.pools = margins::judge(groups, map, evidence.crush_map.as_ref(), tree);
+            self.pools = margins::of_groups(groups, map, evidence.crush_map.as_ref(), tree);
         } else if let Some((osds, crush)) = maps.filter(|_| health.is_some_and(|it| it.is_stale)) {
-            self.pools = margins::judge_without_groups(osds, crush);
+            self.pools = margins::of_maps(osds, crush);
         }
         if let Some(osd) = evidence.metadata.values().next().filter(|_| !has_cephadm) {
             self.deployment = (!osd.is_in_container).then_some(Deployment::Systemd);

@@ -7,25 +7,18 @@ use std::cmp::Reverse;
 use std::time::Duration;
 
 use jiff::Timestamp;
-use serde::{Deserialize, Serialize};
 
 use super::age;
-use super::capacity::used_percent;
 use super::cluster::Cluster;
-use super::codes::{self, Coverage, Mailed, Source, leading_number};
-use super::crashes::RECENT_CRASH;
-use super::entity::Entity;
-use super::impact::has_missing_copies;
-use super::osd_cause::OsdCause;
-use super::pg_states::{self, STALE, STUCK};
+use super::codes::{self, Coverage, Mailed, RECENT_CRASH, Source, leading_number};
+use super::diagnosis::pg_states::{self, STALE, STUCK, has_missing_copies};
+use super::diagnosis::questions::{Inquiry, Questions};
+use super::problems::entity::Entity;
+use super::problems::osd_cause::OsdCause;
+use super::problems::usage::used_percent;
 use crate::config::Checks;
 use crate::facts::{Health, HealthCheck, OsdId, OsdTree, SpaceUsage, Usage};
 use crate::text::fnv1a;
-
-/// A little less than the time between two passes.
-const MIN_INTERVAL: Duration = Duration::from_secs(50);
-
-const MAX_INTERVAL: Duration = Duration::from_secs(3600);
 
 /// Every pass asks for crash reports until an OSD has been down for this long. ceph-crash posts
 /// them only every 10 minutes.
@@ -47,49 +40,6 @@ pub(crate) struct FirstAnswers<'a> {
     pub tree: Option<&'a OsdTree>,
     pub usage: Option<Usage>,
     pub space: Option<&'a SpaceUsage>,
-}
-
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Inquiry {
-    /// A hash of what is wrong; `None` if nothing is.
-    pub(super) situation: Option<u64>,
-    /// Set if the schedule asks for all questions. Crash reports are asked for more often.
-    pub(super) is_due: bool,
-    pub questions: Questions,
-}
-
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Questions {
-    pub details: bool,
-    pub osd_map: bool,
-    pub crush_map: bool,
-    pub groups: bool,
-    pub log: bool,
-    pub crashes: bool,
-    pub disks: bool,
-    pub metadata: Vec<OsdId>,
-}
-
-impl Questions {
-    pub(crate) fn is_empty(&self) -> bool {
-        *self == Questions::default()
-    }
-}
-
-/// When the questions about a situation were asked.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct InquirySchedule {
-    pub(super) situation: u64,
-    pub first: Timestamp,
-    pub last: Timestamp,
-}
-
-impl InquirySchedule {
-    /// Each interval is half as long as the situation has lasted: minute 0, 1, 2, 3, 5, 8, 12, 18.
-    fn is_due(self, now: Timestamp) -> bool {
-        let interval = (age(self.first, self.last) / 2).clamp(MIN_INTERVAL, MAX_INTERVAL);
-        age(self.last, now) >= interval
-    }
 }
 
 impl Inquiry {
@@ -231,8 +181,9 @@ impl<'a> FirstAnswers<'a> {
         let is_covered = row.is_some_and(|row| row.covered_by == Some(Coverage::OsdCheck));
         (is_mailed || check.severity >= rules.scope.level)
             && !is_covered
-            && !rules.scope.ignore.contains(code)
-            && self.health.is_some_and(|it| !it.muted.contains(code))
+            && self
+                .health
+                .is_some_and(|health| health.is_wanted(code, |it| rules.scope.ignore.contains(it)))
     }
 
     /// Returns whether a mail may have to say at which usage Ceph refuses writes.

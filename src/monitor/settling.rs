@@ -10,11 +10,10 @@ use jiff::Timestamp;
 
 use super::age;
 use super::cluster::Cluster;
-use super::entity::{Entity, Name};
-use super::impact::{
-    DataRedundancy, Impact, has_missing_copies, is_in_transition, missing_percent,
-};
-use super::topology::OsdLiveness;
+use super::diagnosis::pg_states::{has_missing_copies, is_in_transition, missing_percent};
+use super::memory::impact::{DataRedundancy, Impact};
+use super::memory::topology::OsdLiveness;
+use super::problems::entity::{Entity, Name};
 use crate::config::Hosts;
 use crate::facts::{Health, Membership, OsdTree, Presence};
 

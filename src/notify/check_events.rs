@@ -8,7 +8,7 @@ use super::diff::ProblemDiff;
 use super::log::LastNotified;
 use super::open_alerts::OpenAlerts;
 use super::queue::{MailKind, QueuedMail};
-use crate::monitor::incident::Incident;
+use crate::monitor::problems::incident::Incident;
 use crate::monitor::{Category, Topic};
 
 /// What a message means for the alert of one check.

@@ -12,7 +12,7 @@ use super::log::recipient_key;
 use super::queue::{MailId, Queue, QueuedMail};
 use crate::error::ClientError;
 use crate::monitor::age;
-use crate::monitor::entity::ContactKind;
+use crate::monitor::problems::entity::ContactKind;
 
 /// If a server or recipient has accepted nothing for this long, petanotify tests whether it still
 /// accepts messages.
@@ -114,14 +114,14 @@ impl Contacts {
             .filter(|(name, _)| ContactKind::from_name(name) == ContactKind::Channel)
     }
 
-    /// Returns whether all servers, webhooks and commands work. If one has failed in only one run,
+    /// Returns whether all servers, webhooks and commands work. If one has failed in only one pass,
     /// it still counts as working.
     pub(crate) fn are_all_channels_up(&self, now: Timestamp) -> bool {
         self.channels_down(now)
             .all(|(_, fault)| fault.since == fault.last)
     }
 
-    /// Returns whether a server, webhook or command has failed in more than one run.
+    /// Returns whether a server, webhook or command has failed in more than one pass.
     pub(crate) fn is_down(&self, name: &str, now: Timestamp) -> bool {
         self.channels_down(now)
             .any(|(way, fault)| way == name && fault.since != fault.last)
@@ -149,7 +149,7 @@ impl Contacts {
     }
 
     /// Returns whether to test a server or recipient now: a new one, one that has accepted nothing
-    /// for a day, or a server that failed in an earlier run.
+    /// for a day, or a server that failed in an earlier pass.
     pub(crate) fn needs_probe(&self, name: &str, now: Timestamp) -> bool {
         let Some(Contact {
             worked,
@@ -161,7 +161,7 @@ impl Contacts {
         };
         match fault {
             // Ask about a refused recipient only once a day. But if the first server has refused
-            // them in this run, ask the next server, too.
+            // them in this pass, ask the next server, too.
             Some(fault) if ContactKind::from_name(name) == ContactKind::Recipient => {
                 fault.last == now || age(fault.last, now) >= PROBE_INTERVAL
             }

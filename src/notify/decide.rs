@@ -12,12 +12,14 @@ use super::log::LastNotified;
 use super::queue::MailKind;
 use crate::config::{Notify, Recipient};
 use crate::monitor::cluster::Cluster;
-use crate::monitor::entity::{Entity, Name};
+use crate::monitor::effect::Effect;
 use crate::monitor::harm::{Harm, RecentHarm};
-use crate::monitor::health::Effect;
-use crate::monitor::incident::TopicState;
-use crate::monitor::problem::{Problem, ProblemDetail, ProblemState, Suppression};
-use crate::monitor::topology::{SAME_FAILURE_WINDOW, Topology};
+use crate::monitor::memory::topology::Topology;
+use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::incident::TopicState;
+use crate::monitor::problems::problem::{
+    Problem, ProblemDetail, ProblemState, SAME_FAILURE_WINDOW, Suppression,
+};
 use crate::monitor::{Topic, age};
 
 /// For this long after a mail, a failure that does not make the outage larger is reported only if
@@ -77,7 +79,7 @@ pub(crate) struct DecisionInput<'a> {
     pub recipient: &'a Recipient,
     pub last_notified: &'a LastNotified,
     pub diff: &'a ProblemDiff<'a>,
-    /// Set if a mail to the recipient was already waiting before this run.
+    /// Set if a mail to the recipient was already waiting before this pass.
     pub has_queued_mail: bool,
     /// Set if the last mail was sent but not confirmed. It may or may not have arrived.
     pub is_unconfirmed: bool,
@@ -218,9 +220,7 @@ impl DecisionInput<'_> {
         self.last_notified.harm() == Harm::None
             && !self.diff.unchanged.is_empty()
             && known.all(|(_, it)| it.detail.is_side_issue())
-            && fresh
-                .iter()
-                .any(|(entity, _)| matches!(entity, Entity::Node(_) | Entity::Osd(_)))
+            && fresh.iter().any(|(entity, _)| entity.is_node_or_osd())
     }
 
     /// Returns whether to give the all-clear for a failure while warnings remain that can wait.
@@ -482,9 +482,9 @@ mod tests {
     use super::*;
     use crate::facts::{Absence, DownOsd, HealthCheck, HealthSeverity, OsdId};
     use crate::monitor::Topic;
-    use crate::monitor::health::Finding;
-    use crate::monitor::incident::CategoryObservation;
-    use crate::monitor::topology::KnownHost;
+    use crate::monitor::memory::topology::KnownHost;
+    use crate::monitor::problems::finding::Finding;
+    use crate::monitor::problems::incident::CategoryObservation;
     use crate::notify::diff::Subscription;
     use crate::notify::extent::Extent;
     use crate::notify::log::SentMail;

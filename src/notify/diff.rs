@@ -11,10 +11,10 @@ use serde::{Deserialize, Serialize};
 use super::extent::{Extent, Growth};
 use super::log::{LastNotified, ProblemList, recipient_key};
 use crate::config::{CheckName, Recipient, Severity};
-use crate::monitor::entity::{Entity, Name};
-use crate::monitor::incident::TopicState;
-use crate::monitor::problem::{Problem, ProblemState};
-use crate::monitor::topology::{SAME_FAILURE_WINDOW, Topology};
+use crate::monitor::memory::topology::Topology;
+use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::incident::TopicState;
+use crate::monitor::problems::problem::{Problem, ProblemState, SAME_FAILURE_WINDOW};
 use crate::monitor::{Category, Topic, age};
 use crate::text::fnv1a;
 
@@ -140,7 +140,7 @@ impl<'a> ProblemDiff<'a> {
                     let is_unknown = problem.changed > last_notified.revision;
                     // If a server or recipient accepts messages again, the next mail shows that by
                     // arriving. So no mail has to report it.
-                    let is_obvious = matches!(entity, Entity::Contact(_));
+                    let is_obvious = entity.is_contact();
                     if is_unknown && is_theirs && !is_obvious && subscription.wants(entity, problem)
                     {
                         diff.resolved.push((entity, problem));

@@ -5,17 +5,18 @@ use std::collections::{BTreeSet, HashSet};
 use serde::{Deserialize, Serialize};
 
 use crate::facts::GatewayKind;
-use crate::monitor::consequences::Restriction;
-use crate::monitor::entity::{Entity, Name};
+use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::harm::Harm;
-use crate::monitor::health::{Effect, Finding};
-use crate::monitor::problem::{Problem, ProblemDetail, deserialize_or_default, is_default};
-use crate::monitor::topology::Topology;
+use crate::monitor::memory::topology::Topology;
+use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::finding::Finding;
+use crate::monitor::problems::problem::{Problem, ProblemDetail};
+use crate::stored::{deserialize_or_default, is_default};
 
 /// A way in which clients use the cluster. One can fail while the others work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Service {
+pub(crate) enum ClientService {
     /// Block devices and objects.
     Pools,
     /// A file system, or a part of it.
@@ -25,9 +26,9 @@ pub(crate) enum Service {
     Gateways(GatewayKind),
 }
 
-impl Service {
+impl ClientService {
     /// Returns the service that this problem puts out of reach, if any.
-    fn lost_by(entity: &Entity, detail: &ProblemDetail) -> Option<Service> {
+    fn lost_by(entity: &Entity, detail: &ProblemDetail) -> Option<ClientService> {
         let is_offline = |finding: &Finding| {
             finding.row(entity).and_then(|row| row.restriction)
                 == Some(Restriction::FileSystemOffline)
@@ -35,14 +36,31 @@ impl Service {
         match detail {
             ProblemDetail::Health(finding) => match (entity, finding.effect?) {
                 (Entity::Gateways(kind), _) if finding.is_critical() => {
-                    Some(Service::Gateways(*kind))
+                    Some(ClientService::Gateways(*kind))
                 }
-                (_, Effect::Unreachable) => Some(Service::Pools),
-                (_, Effect::FileSystem) if is_offline(finding) => Some(Service::WholeFileSystem),
-                (_, Effect::FileSystem) => Some(Service::FileSystem),
-                _ => None,
+                (_, Effect::Unreachable) => Some(ClientService::Pools),
+                (_, Effect::FileSystem) if is_offline(finding) => {
+                    Some(ClientService::WholeFileSystem)
+                }
+                (_, Effect::FileSystem) => Some(ClientService::FileSystem),
+                (
+                    _,
+                    Effect::ReadOnly
+                    | Effect::Waiting
+                    | Effect::Damaged
+                    | Effect::Copies
+                    | Effect::MonitorDisk
+                    | Effect::LowMonitorDisk
+                    | Effect::Disk
+                    | Effect::SlowDisk
+                    | Effect::Hardware
+                    | Effect::Daemon
+                    | Effect::Replication
+                    | Effect::Contact
+                    | Effect::Monitors { .. },
+                ) => None,
             },
-            ProblemDetail::Iscsi(fault) => fault.is_outage().then_some(Service::Iscsi),
+            ProblemDetail::Iscsi(fault) => fault.is_outage().then_some(ClientService::Iscsi),
             _ => None,
         }
     }
@@ -67,7 +85,7 @@ pub struct Extent {
         skip_serializing_if = "is_default",
         deserialize_with = "deserialize_or_default"
     )]
-    services: BTreeSet<Service>,
+    services: BTreeSet<ClientService>,
 }
 
 /// How an outage has become larger, from the least to the most urgent way.
@@ -85,7 +103,7 @@ impl Extent {
     /// Returns whether a problem of this kind adds to the extent.
     pub(crate) fn is_measured(entity: &Entity, detail: &ProblemDetail) -> bool {
         matches!(detail, ProblemDetail::Node(_) | ProblemDetail::Osd(_))
-            || Service::lost_by(entity, detail).is_some()
+            || ClientService::lost_by(entity, detail).is_some()
     }
 
     pub(crate) fn measure<'a>(
@@ -104,11 +122,11 @@ impl Extent {
                     nodes += 1;
                 }
                 ProblemDetail::Osd(_) => _ = machines.insert(problem.machine.as_ref()),
-                detail => services.extend(Service::lost_by(entity, detail)),
+                detail => services.extend(ClientService::lost_by(entity, detail)),
             }
         }
-        if services.contains(&Service::WholeFileSystem) {
-            services.insert(Service::FileSystem);
+        if services.contains(&ClientService::WholeFileSystem) {
+            services.insert(ClientService::FileSystem);
         }
         if !machines.is_empty() {
             let dark = topology.machines_without_osds_up();
@@ -126,7 +144,7 @@ impl Extent {
     /// placement groups are inactive, minutes before Ceph's health check about them is a problem.
     pub(crate) fn with_harm(mut self, harm: Harm) -> Self {
         if harm == Harm::Unreachable && (self.services.is_empty() || self.machines > 0) {
-            self.services.insert(Service::Pools);
+            self.services.insert(ClientService::Pools);
         }
         self
     }

@@ -12,11 +12,10 @@ use serde::{Deserialize, Serialize};
 use super::extent::Extent;
 use super::open_alerts::OpenAlerts;
 use crate::config::Severity;
-use crate::monitor::entity::Entity;
 use crate::monitor::harm::Harm;
-use crate::monitor::problem::deserialize_or_default;
-use crate::monitor::problem::is_default;
+use crate::monitor::problems::entity::Entity;
 use crate::monitor::{Category, Topic, age};
+use crate::stored::{deserialize_or_default, is_default};
 
 mod stored;
 
@@ -92,7 +91,7 @@ impl ProblemList {
 pub struct SentMail {
     /// The `Message-ID` header.
     pub id: String,
-    /// When the run that sent the mail began.
+    /// When the pass that sent the mail began.
     pub at: Timestamp,
     pub revision: u64,
     #[serde(default, with = "stored::by_key")]

@@ -7,7 +7,7 @@ use crate::text::truncate;
 
 /// The pause before the next attempt if all servers refused the mail permanently, or after
 /// `smtp.max_attempts` attempts. The mail is then tried once an hour. The pause is a minute
-/// shorter, because the run after an hour may begin a moment early, and would skip the mail.
+/// shorter, because the pass after an hour may begin a moment early, and would skip the mail.
 const HOURLY_RETRY: Duration = Duration::from_secs(59 * 60);
 
 /// If no server confirms a message, it may still have arrived. The next attempt then follows after
@@ -72,7 +72,7 @@ impl DeliveryOutcome {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FailedAttempt {
     pub message: String,
-    /// The pause before the next attempt. If it is zero, the next run tries again.
+    /// The pause before the next attempt. If it is zero, the next pass tries again.
     pub wait: Duration,
 }
 
@@ -86,7 +86,7 @@ impl FailedAttempt {
     ///   copy follows soon.
     /// - If all servers refused the message permanently, or if no `tries` are left, the pause is an
     ///   hour.
-    /// - In all other cases, the next run tries again.
+    /// - In all other cases, the next pass tries again.
     ///
     /// A server may ask for a longer pause, but no pause is longer than `longest`. `last_wait` is
     /// the pause before this attempt.

@@ -14,10 +14,10 @@ use crate::config::quiet_hours::QuietHours;
 use crate::config::{Notify, Recipient, Severity};
 use crate::monitor::Topic;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::entity::Entity;
 use crate::monitor::harm::Urgency;
-use crate::monitor::incident::TopicState;
-use crate::monitor::problem::Problem;
+use crate::monitor::problems::entity::Entity;
+use crate::monitor::problems::incident::TopicState;
+use crate::monitor::problems::problem::Problem;
 
 #[derive(Clone, Copy)]
 pub struct MailRules<'a> {
@@ -51,7 +51,7 @@ pub struct Plan {
     pub waits: Vec<(Address, Topic, WaitReason)>,
 }
 
-/// Mails that earlier runs queued, by recipient and topic.
+/// Mails that earlier passes queued, by recipient and topic.
 type QueuedByRecipient = HashMap<(Option<String>, Topic), QueuedMail>;
 
 impl Planner<'_> {

@@ -63,18 +63,18 @@ pub struct QueuedMail {
     #[serde(default, skip_serializing_if = "Subscription::wants_all")]
     #[serde(rename = "audience")]
     pub subscription: Subscription,
-    /// Each run updates the kind until the mail is sent, because the situation may change while the
-    /// mail waits.
+    /// Each pass updates the kind until the mail is sent, because the situation may change while
+    /// the mail waits.
     pub kind: MailKind,
     /// When the recipient first needed this mail.
     pub since: Timestamp,
     pub attempts: u32,
     pub last_attempt: Option<Timestamp>,
-    /// `None` if the next run tries to send the mail.
+    /// `None` if the next pass tries to send the mail.
     pub next_attempt: Option<Timestamp>,
     pub last_error: Option<String>,
     /// The revision of the newest change in the mail when it was last tried. If there is a newer
-    /// one, the next run tries again at once.
+    /// one, the next pass tries again at once.
     #[serde(default)]
     pub tried: u64,
     /// Quiet hours hold the mail back until this time.
@@ -269,11 +269,11 @@ impl Queue {
         causes
     }
 
-    /// Returns the mails to try in this run. New mails come first, then those whose last attempt
+    /// Returns the mails to try in this pass. New mails come first, then those whose last attempt
     /// was longest ago.
     ///
     /// Mails with the same last attempt take turns at being first. Otherwise, a mail that makes the
-    /// server hang could be first in every run, and use up the time for the others.
+    /// server hang could be first in every pass, and use up the time for the others.
     pub fn due(&self, now: Timestamp) -> Vec<&QueuedMail> {
         let mut due: Vec<&QueuedMail> = self.0.iter().filter(|p| p.is_due(now)).collect();
         due.sort_by_key(|queued| queued.last_attempt);
@@ -286,7 +286,8 @@ impl Queue {
         due
     }
 
-    /// Lets the next run try all failed mails again, because the cause of the failure may be fixed.
+    /// Lets the next pass try all failed mails again, because the cause of the failure may be
+    /// fixed.
     pub(crate) fn reset_pauses(&mut self) {
         for queued in &mut self.0 {
             queued.next_attempt = None;

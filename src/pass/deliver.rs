@@ -1,7 +1,7 @@
 //! Sends the mails that are due. Each mail is written from the current state, and goes to the first
 //! server that accepts it.
 //!
-//! Before mails are sent, the saved state marks them as possibly sent. After a crash, the next run
+//! Before mails are sent, the saved state marks them as possibly sent. After a crash, the next pass
 //! knows that only these mails may have arrived.
 
 use std::collections::HashMap;
@@ -15,16 +15,16 @@ use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::flag;
 
 use super::channel::Channel;
-use super::log_lines::{log_fields, mail_subject};
+use super::log_lines::{log_fields, log_undelivered, mail_subject};
 use super::routing::{Routing, mail_sender};
-use super::time_budget::MAX_CONFIRMATION_WAIT;
+use super::time_budget::{MAX_CONFIRMATION_WAIT, mail_time_budget};
 use crate::config::Destination;
 use crate::error::ClientError;
-use crate::history::event::Fate;
+use crate::history::event::MailOutcome;
 use crate::logging::Log;
-use crate::mail::webhook_message::WebhookMessage;
+use crate::mail::render::webhook_message::WebhookMessage;
 use crate::mail::{Composer, Notification, SenderSettings};
-use crate::monitor::incident::TopicState;
+use crate::monitor::problems::incident::TopicState;
 use crate::notify::log::SentMail;
 use crate::notify::outcome::{DeliveryOutcome, FailedAttempt};
 use crate::notify::plan::{QueueExit, recipient_name};
@@ -35,7 +35,7 @@ use crate::runtime::locked_state::LockedState;
 use crate::text::count;
 use crate::transport::{Message, Transport};
 
-/// The state is saved about this many times per run, and not before every mail. With thousands of
+/// The state is saved about this many times per pass, and not before every mail. With thousands of
 /// recipients, saving it takes longer than sending a mail.
 const MAX_SAVES: usize = 50;
 
@@ -59,7 +59,7 @@ impl DeliveryCounts {
     }
 }
 
-/// A mail server, webhook or command that this run can use.
+/// A mail server, webhook or command that this pass can use.
 struct OpenChannel<'a> {
     channel: Channel<'a>,
     name: String,
@@ -69,7 +69,7 @@ struct OpenChannel<'a> {
     /// The deadline for this server to accept a mail. Each accepted mail resets it to `None`, and
     /// the next mail sets it again.
     until: Option<Instant>,
-    /// Why this run no longer uses the server. `None` if it still does.
+    /// Why this pass no longer uses the server. `None` if it still does.
     down: Option<ClientError>,
 }
 
@@ -96,7 +96,7 @@ struct Delivery<'a, 'b> {
 /// Sends the mails that are due, for at most `time`.
 ///
 /// # Errors
-/// The state can't be saved. No further mail is sent, because the next run would send it again.
+/// The state can't be saved. No further mail is sent, because the next pass would send it again.
 pub(crate) fn deliver(
     context: &Context,
     log: &Log,
@@ -108,7 +108,7 @@ pub(crate) fn deliver(
         .channels()
         .map(|channel| mail_sender(context, channel.sender()))
         .collect();
-    let exits = routing
+    let channels = routing
         .channels()
         .zip(&senders)
         .map(|(channel, sender)| OpenChannel {
@@ -130,7 +130,7 @@ pub(crate) fn deliver(
         context,
         log,
         routing,
-        channels: exits,
+        channels,
         locked,
         deadline: Instant::now() + time,
         is_stopping: watch_signals(),
@@ -207,18 +207,18 @@ impl Delivery<'_, '_> {
         )
     }
 
-    /// Returns whether this run must send no more mail, because the process must end, another node
+    /// Returns whether this pass must send no more mail, because the process must end, another node
     /// has taken over, or too little time is left.
     ///
-    /// The next mail is expected to take as long as the last one. If the run ended before the
-    /// server's answer, the next run would send the mail again.
+    /// The next mail is expected to take as long as the last one. If the pass ended before the
+    /// server's answer, the next pass would send the mail again.
     fn must_stop(&self) -> bool {
         self.is_stopping.load(Ordering::Relaxed)
             || self.locked.state.replica.is_overtaken
             || Instant::now() + self.took >= self.deadline
     }
 
-    /// Stops using a server in this run, and logs which server takes its mails instead. `due`
+    /// Stops using a server in this pass, and logs which server takes its mails instead. `due`
     /// contains the mails that are still to be sent.
     fn abandon_channel(&mut self, place: usize, cause: &ClientError, due: &[QueuedMail]) {
         let now = self.context.now;
@@ -271,7 +271,7 @@ impl Delivery<'_, '_> {
                 before.push(mail);
             }
             let saved = self.locked.save();
-            // The marks are for the next run, in case this process dies before the servers answer.
+            // The marks are for the next pass, in case this process dies before the servers answer.
             // Remove them from the state in memory, because this process will see the answers.
             for mail in before {
                 self.locked
@@ -357,9 +357,9 @@ impl Delivery<'_, '_> {
             .sum();
         let share = self.deadline.saturating_duration_since(begun) / (1 + behind);
         let until = *self.channels[place].until.get_or_insert(begun + share);
-        // If the answer to a complete mail comes too late, the next run sends another copy. So wait
-        // for the answer until the other servers need the remaining time. If an earlier copy was
-        // not confirmed either, the server may be slow. Then wait at least as long as the pause
+        // If the answer to a complete mail comes too late, the next pass sends another copy. So
+        // wait for the answer until the other servers need the remaining time. If an earlier copy
+        // was not confirmed either, the server may be slow. Then wait at least as long as the pause
         // before this attempt.
         let mut answer_by = until.max(self.deadline - MIN_CHANNEL_TIME * behind);
         if mail.unconfirmed.is_some() {
@@ -452,10 +452,10 @@ impl Delivery<'_, '_> {
         let state = &mut self.locked.state;
         let subject = mail_subject(self.context, state, mail);
         let details = log_fields(state, mail);
-        let fate = Fate::Accepted(through.to_owned());
+        let outcome = MailOutcome::Accepted(through.to_owned());
         state
             .history
-            .record_mail(mail, Some(&subject), fate, self.context.now);
+            .record_mail(mail, Some(&subject), outcome, self.context.now);
         if let Some(sent) = sent {
             state.finish_mail(
                 &mail.id,
@@ -502,7 +502,7 @@ impl Delivery<'_, '_> {
             .record_failure(&mail.id, failed, unconfirmed, last_change, now);
         self.counts.failed += 1;
         // Log only the first attempt, and the one after which the pauses become longer. For the
-        // others, each run logs why mails stay queued.
+        // others, each pass logs why mails stay queued.
         if attempt != 1 && attempt != frequent {
             return;
         }
@@ -512,7 +512,7 @@ impl Delivery<'_, '_> {
         let details = log_fields(state, mail);
         state
             .history
-            .record_mail(mail, Some(&subject), Fate::failed(&words), now);
+            .record_mail(mail, Some(&subject), MailOutcome::failed(&words), now);
         let head = format_args!("mail {id} to {to}, \"{subject}\"");
         let tail = format_args!("{words}; {details} attempt={attempt}");
         if attempt == frequent {
@@ -524,4 +524,25 @@ impl Delivery<'_, '_> {
                 .warning(format_args!("{head}: attempt 1 failed: {tail}"));
         }
     }
+}
+
+pub(super) fn send_due_mails(
+    context: &Context,
+    locked: &mut LockedState<'_>,
+    routing: &Routing,
+    begin: Instant,
+) -> Result<DeliveryCounts, CommandError> {
+    let mut counts = DeliveryCounts::default();
+    if routing.has_no_channel() {
+        return Ok(counts);
+    }
+    if !locked.state.queue.due(context.now).is_empty() {
+        locked.save()?;
+        let time = mail_time_budget(begin.elapsed());
+        counts = deliver(context, &context.log, locked, routing, time)?;
+    }
+    if !locked.state.replica.is_overtaken {
+        log_undelivered(&context.log, &locked.state.queue);
+    }
+    Ok(counts)
 }

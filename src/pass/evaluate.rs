@@ -3,18 +3,20 @@
 use serde::Serialize;
 
 use super::import::CacheUse;
-use super::log_lines::{log_fields, mail_subject};
-use super::observe::Observation;
+use super::log_lines::{log_fields, log_findings, log_former_recipients, mail_subject};
+use super::observe::PassInput;
 use super::probe::unreachable_contacts;
 use super::routing::Routing;
 use crate::config::Severity;
-use crate::mail::summary::describe_causes;
+use crate::mail::wording::summary::describe_causes;
 use crate::monitor::Category;
-use crate::monitor::evaluation::{EvaluationRules, Observations};
-use crate::monitor::incident::TopicState;
+use crate::monitor::checks::EvaluationRules;
+use crate::monitor::evaluation::Observations;
+use crate::monitor::problems::incident::TopicState;
 use crate::notify::contacts::Contacts;
 use crate::notify::diff::ProblemRef;
 use crate::notify::plan::Plan;
+use crate::report::waits;
 use crate::runtime::context::Context;
 use crate::state::State;
 
@@ -25,8 +27,8 @@ pub(crate) struct PassEvaluation {
 }
 
 /// An alert in the log and the JSON output. It stands for all mails of the same kind about the same
-/// check, whoever gets them. Mails that earlier runs have queued count only if something has
-/// changed in this run.
+/// check, whoever gets them. Mails that earlier passes have queued count only if something has
+/// changed in this pass.
 #[derive(Serialize)]
 pub(crate) struct Alert {
     check: Category,
@@ -43,7 +45,7 @@ pub(crate) struct Alert {
 pub(crate) fn evaluate(
     context: &Context,
     state: &mut State,
-    seen: Observation,
+    seen: PassInput,
     cache: CacheUse,
 ) -> PassEvaluation {
     let settings = &context.settings;
@@ -126,4 +128,20 @@ fn new_alerts(context: &Context, state: &State) -> Vec<Alert> {
         }
     }
     alerts
+}
+
+pub(super) fn log_evaluation(context: &Context, state: &State, evaluation: &PassEvaluation) {
+    log_findings(context, state);
+    evaluation.routing.log_gaps(context);
+    for alert in &evaluation.alerts {
+        let kind = alert.kind;
+        let subject = &alert.subject;
+        let details = &alert.details;
+        context.log.notice(format!("{kind}: {subject}; {details}"));
+    }
+    log_former_recipients(context, &evaluation.plan.to_former);
+    if context.log.is_verbose() {
+        let waits = waits::describe_waits(&evaluation.plan.waits, context.now, &context.zone);
+        waits.iter().for_each(|line| context.log.info(line));
+    }
 }

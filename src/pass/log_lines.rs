@@ -1,6 +1,6 @@
 use crate::logging::Log;
 use crate::mail::Notification;
-use crate::mail::summary::summarize_check;
+use crate::mail::wording::summary::summarize_check;
 use crate::monitor::Category;
 use crate::notify::plan::recipient_name;
 use crate::notify::queue::{Queue, QueuedMail};

@@ -1,4 +1,4 @@
-//! Asks Ceph and Consul at the same time, so that a run takes little longer than the slowest
+//! Asks Ceph and Consul at the same time, so that a pass takes little longer than the slowest
 //! answer.
 
 use std::collections::BTreeMap;
@@ -11,20 +11,23 @@ use super::import;
 use super::settle::settle;
 use super::time_budget::second_round_budget;
 use crate::clients::ceph::{self, Answers, Session, Wanted, disks, evidence, quotas};
-use crate::clients::consul::{self, Agent, Members, NodeKeys, iscsi};
+use crate::clients::consul::{self, Agent, Members, NodeKeys, iscsi, replication};
 use crate::config::petasan::{self, FreshImport};
 use crate::facts::kv::KvEntry;
 use crate::facts::{CheckError, Disks, Evidence, FailedReplication, Iscsi, Membership, Quota};
+use crate::monitor::checks::health::replication::REPLICATION;
+use crate::monitor::checks::health::smart::SMART;
+use crate::monitor::checks::hold::STARTUP_GRACE;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::evaluation::{Observations, STARTUP_GRACE};
-use crate::monitor::health::{REPLICATION, SMART};
-use crate::monitor::inquiry::{FirstAnswers, Inquiry};
-use crate::monitor::smart::{SmartSchedule, slots_since};
+use crate::monitor::diagnosis::questions::Inquiry;
+use crate::monitor::evaluation::Observations;
+use crate::monitor::inquiry::FirstAnswers;
+use crate::monitor::memory::smart::{SmartCursor, slots_since};
 use crate::runtime::context::Context;
 use crate::state::State;
 
 #[derive(Debug, Default)]
-pub(crate) struct Observation {
+pub(crate) struct PassInput {
     pub observed: Observations,
     pub cluster_name: Option<String>,
     pub fsid: Option<String>,
@@ -92,7 +95,7 @@ pub(crate) fn observe(
     before: &Cluster,
     mode: Mode,
     begin: Instant,
-) -> Observation {
+) -> PassInput {
     if io::stderr().is_terminal() {
         context.log.hint("asking Ceph and Consul ...");
     }
@@ -127,8 +130,8 @@ pub(crate) fn observe(
             observed.nodes = Some(Ok(nodes));
         }
         (observed.inquiry, observed.evidence) = inquire(context, session, before, &answers, begin);
-        if let Some(Ok((schedule, disks))) = disks.map(ScopedJoinHandle::join) {
-            (observed.smart, observed.disks) = (Some(schedule), disks);
+        if let Some(Ok((cursor, disks))) = disks.map(ScopedJoinHandle::join) {
+            (observed.smart, observed.disks) = (Some(cursor), disks);
         }
         if let Some(Ok(exact)) = quotas.map(ScopedJoinHandle::join)
             && let Some(Ok(space)) = &mut answers.space
@@ -213,20 +216,20 @@ fn ask_disks(
     session: &Session,
     saved: &Cluster,
     time: Duration,
-) -> (SmartSchedule, Option<Disks>) {
-    let mut schedule = saved.smart.clone();
+) -> (SmartCursor, Option<Disks>) {
+    let mut cursor = saved.smart.clone();
     let slots = slots_since(saved.last_evaluated, context.now);
     let limit = disks::TIME_LIMIT
         .min(context.settings.ceph.timeout)
         .min(time);
     if !limit.is_zero() {
-        match disks::ask(session, &mut schedule, slots, limit, &context.log) {
-            Ok(disks) => return (schedule, Some(disks)),
+        match disks::ask(session, &mut cursor, slots, limit, &context.log) {
+            Ok(disks) => return (cursor, Some(disks)),
             Err(error) => context.log.info(format_args!("{error:#}")),
         }
     }
-    schedule.postpone();
-    (schedule, None)
+    cursor.postpone();
+    (cursor, None)
 }
 
 fn ask_nodes(context: &Context) -> anyhow::Result<Membership> {
@@ -236,11 +239,11 @@ fn ask_nodes(context: &Context) -> anyhow::Result<Membership> {
     Ok(membership(&agent, &agent.members(log)?, &keys, context))
 }
 
-fn ask_consul(context: &Context, saved: Option<&Cluster>) -> Observation {
+fn ask_consul(context: &Context, saved: Option<&Cluster>) -> PassInput {
     let settings = &context.settings;
     let log = &context.log;
     let wants_nodes = settings.checks.nodes.is_some();
-    let mut seen = Observation::default();
+    let mut seen = PassInput::default();
     if !settings.uses_consul() {
         return seen;
     }
@@ -332,11 +335,11 @@ fn ask_failed_jobs(
         return None;
     }
     let keys = agent
-        .list_prefix(petasan::FAILED_JOBS_PREFIX, log)
+        .list_prefix(replication::FAILED_JOBS_PREFIX, log)
         .inspect_err(|error| log.info(format_args!("{error:#}")))
         .ok()?;
     let is_saved = |key: &&KvEntry| {
-        let saved = saved.and_then(|saved| saved.get(petasan::last_segment(&key.key)));
+        let saved = saved.and_then(|saved| saved.get(replication::last_segment(&key.key)));
         saved == Some(&key.modify_index)
     };
     for key in keys.iter().filter(is_saved) {
@@ -349,7 +352,7 @@ fn ask_failed_jobs(
             ));
         }
     }
-    Some(petasan::failed_jobs(&keys))
+    Some(replication::failed_jobs(&keys))
 }
 
 /// Returns the name that administrators gave the PetaSAN cluster. If there is none, returns the

@@ -2,7 +2,7 @@
 
 use super::routing::Routing;
 use crate::config::Recipient;
-use crate::monitor::entity::ContactKind;
+use crate::monitor::problems::entity::ContactKind;
 use crate::runtime::context::Context;
 use crate::runtime::exit::CommandError;
 use crate::runtime::locked_state::LockedState;

@@ -11,7 +11,7 @@ use lettre::Address;
 use super::channel::Channel;
 use super::routing::Routing;
 use crate::config::{Recipient, Relay, Severity};
-use crate::monitor::entity::{ContactKind, Name, client_secret_name, last_week_name};
+use crate::monitor::problems::entity::{ContactKind, Name, client_secret_name, last_week_name};
 use crate::notify::contacts::Contacts;
 use crate::notify::log::recipient_key;
 use crate::notify::outcome::DeliveryOutcome;
@@ -21,7 +21,8 @@ use crate::state::State;
 /// The time limit for testing one server, webhook or command.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// A run asks each mail server about at most this many recipients. Later runs ask about the others.
+/// A pass asks each mail server about at most this many recipients. Later passes ask about the
+/// others.
 const MAX_PROBED_RECIPIENTS: usize = 20;
 
 pub(crate) fn probe_channels(
@@ -92,8 +93,8 @@ pub(crate) fn probe_channels(
         // Close the connection now, so that the time for that counts below.
         drop(transport);
         if Instant::now() >= until {
-            // The run has no time left. Ignore the answers, because an error may only mean that the
-            // server had too little time.
+            // The pass has no time left. Ignore the answers, because an error may only mean that
+            // the server had too little time.
             break;
         }
         match &answers {
@@ -119,7 +120,7 @@ pub(crate) fn probe_channels(
             continue;
         }
         // An error about a recipient is remembered until the next test, a day later. Log it only in
-        // the run that found it.
+        // the pass that found it.
         if ContactKind::from_name(name) == ContactKind::Channel || fault.last == now {
             context.log.error(fault.describe(name));
         }

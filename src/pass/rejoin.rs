@@ -6,7 +6,7 @@ use super::identify::end_old_cluster;
 use crate::config::locate;
 use crate::ha::merge::merge_unshared;
 use crate::ha::replica;
-use crate::mail::describe_silence;
+use crate::mail::wording::maintenance::describe_silence;
 use crate::monitor::age;
 use crate::report::screen::STALE_AFTER;
 use crate::runtime::context::Context;

@@ -1,8 +1,10 @@
-//! Reports to monitoring systems how a run went, with metrics and a heartbeat. If that fails, the
-//! run still counts as successful.
+//! Reports to monitoring systems how a pass went, with metrics and a heartbeat. If that fails, the
+//! pass still counts as successful.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
+
+use anyhow::Context as _;
 
 use super::deliver::DeliveryCounts;
 use crate::clients::heartbeat;
@@ -14,7 +16,7 @@ use crate::runtime::exit::{CommandError, Completion};
 use crate::safe_fs;
 use crate::state::{LastPass, State};
 
-/// The heartbeat gets at least this much time, even if the run is already late and delays the next
+/// The heartbeat gets at least this much time, even if the pass is already late and delays the next
 /// one.
 const MIN_HEARTBEAT_TIME: Duration = Duration::from_secs(1);
 
@@ -79,7 +81,7 @@ pub(crate) fn publish_verdict(context: &Context, verdict: impl FnOnce() -> Optio
 }
 
 /// Sends a heartbeat to a monitoring service, which raises an alarm if heartbeats stop. Sends none
-/// if another run held the lock, because that run sends its own.
+/// if another pass held the lock, because that pass sends its own.
 pub(crate) fn send_heartbeat(
     context: &Context,
     ended: &Result<Completion, CommandError>,
@@ -104,4 +106,20 @@ pub(crate) fn send_heartbeat(
         let message = format!("no heartbeat was sent to {server}: {error}");
         context.log.warning(message);
     }
+}
+
+pub(crate) fn read_verdict(file: &Path) -> anyhow::Result<Verdict> {
+    let failure = || format!("cannot read the verdict in {}", file.display());
+    serde_json::from_slice(&safe_fs::read(file).with_context(failure)?).with_context(failure)
+}
+
+pub(crate) fn published_verdict(context: &Context) -> Option<Verdict> {
+    read_verdict(&verdict_file(context)?).ok()
+}
+
+/// Amends the last verdict after a pass that could not even lock the state.
+pub(crate) fn publish_unusable_state(context: &Context) {
+    publish_verdict(context, || {
+        published_verdict(context).map(Verdict::with_unsaved_state)
+    });
 }

@@ -1,21 +1,21 @@
-//! The time limits of a run. If everything hangs, a run with the default timeouts takes:
+//! The time limits of a pass. If everything hangs, a pass with the default timeouts takes:
 //!
 //! | part | at worst | bounded by |
 //! | --- | --- | --- |
-//! | waiting for another run to end | 10 s | [`LOCK_TIMEOUT`](crate::state::file::LOCK_TIMEOUT) |
+//! | waiting for another pass to end | 10 s | [`LOCK_TIMEOUT`](crate::state::file::LOCK_TIMEOUT) |
 //! | all questions to Consul together | 10 s | `consul.timeout` |
 //! | Ceph | 20 s | `ceph.timeout` |
-//! | Ceph's figures after a new failure, the health of disks, and quotas | 15 s, if the pass has that left | [`second_round_budget`] |
-//! | further questions about what is wrong | 7 s, if the pass has that left | [`second_round_budget`] |
-//! | waiting for a Ceph command that was killed | 2 s | [`REAP_TIMEOUT`] |
-//! | mail, through all servers and the fallback together | 10 s | [`MIN_MAIL_TIME`] |
-//! | testing servers, and the heartbeat | the rest | [`PASS_TIME`] |
+//! | Ceph's figures after a new failure, the health of disks, and quotas | 15 s, if the pass has
+//! that left | [`second_round_budget`] | | further questions about what is wrong | 7 s, if the pass
+//! has that left | [`second_round_budget`] | | waiting for a Ceph command that was killed | 2 s |
+//! [`REAP_TIMEOUT`] | | mail, through all servers and the fallback together | 10 s |
+//! [`MIN_MAIL_TIME`] | | testing servers, and the heartbeat | the rest | [`PASS_TIME`] |
 //!
-//! Without the three lines that take only what is left, that is 52 s, so the run ends within
+//! Without the three lines that take only what is left, that is 52 s, so the pass ends within
 //! [`PASS_TIME`]. It takes longer only to wait for the answer to a mail that may have arrived, by
 //! up to [`MAX_CONFIRMATION_WAIT`].
 //!
-//! systemd ends a run some seconds after that (`TimeoutStartSec=`). If you raise a timeout, raise
+//! systemd ends a pass some seconds after that (`TimeoutStartSec=`). If you raise a timeout, raise
 //! that limit, too.
 
 use std::time::Duration;
@@ -23,11 +23,11 @@ use std::time::Duration;
 use super::settle::POLL_TIME_LIMIT;
 use crate::clients::process::REAP_TIMEOUT;
 
-/// A run that ends within this time does not delay the next one, because petanotify runs once a
+/// A pass that ends within this time does not delay the next one, because petanotify runs once a
 /// minute.
 pub(crate) const PASS_TIME: Duration = Duration::from_secs(58);
 
-/// The longest time that a run spends on mail, even if Ceph and Consul answered at once.
+/// The longest time that a pass spends on mail, even if Ceph and Consul answered at once.
 pub(crate) const MAX_MAIL_TIME: Duration = Duration::from_secs(50);
 
 /// Mail gets at least this much time, however long Ceph and Consul took to answer. Otherwise, no

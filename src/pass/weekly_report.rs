@@ -71,7 +71,7 @@ pub(crate) fn send_if_due(
     let due = schedule.and_then(|it| it.last(now, &context.zone));
     let state = &mut locked.state;
     // Without the shared state, nobody knows whether another node sends the report, too.
-    if state.replica.unshared_runs > 0 && state.members.len() > 1 {
+    if state.replica.unshared_passes > 0 && state.members.len() > 1 {
         return;
     }
     state.history.report.advance(due, now);

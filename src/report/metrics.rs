@@ -1,8 +1,8 @@
 //! Writes metrics in the text format of Prometheus.
 //!
-//! Counters continue from the metrics file of the previous run, and not from petanotify's state. So
-//! they stay correct even if a run cannot save its state. If the metrics file is lost, the counters
-//! start again at 0, which Prometheus can handle.
+//! Counters continue from the metrics file of the previous pass, and not from petanotify's state.
+//! So they stay correct even if a pass cannot save its state. If the metrics file is lost, the
+//! counters start again at 0, which Prometheus can handle.
 
 mod table;
 #[cfg(test)]
@@ -17,13 +17,13 @@ use self::table::Metric;
 use crate::config::CheckName;
 use crate::monitor::Category;
 use crate::monitor::cluster::CheckState;
-use crate::monitor::impact::{ClientAccess, DataRedundancy, Impact};
+use crate::monitor::memory::impact::{ClientAccess, DataRedundancy, Impact};
 use crate::state::{LastPass, State};
 
-/// Numbers that continue from one run to the next.
+/// Numbers that continue from one pass to the next.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub struct Counters {
-    /// When the last run without any failure started, in seconds since 1970; 0 if there was none.
+    /// When the last pass without any failure started, in seconds since 1970; 0 if there was none.
     pub last_success: f64,
     /// Mails that a mail server accepted.
     pub sent: u64,
@@ -33,7 +33,7 @@ pub struct Counters {
 }
 
 impl Counters {
-    /// Reads the numbers from the file of the previous run. Missing or broken numbers become 0.
+    /// Reads the numbers from the file of the previous pass. Missing or broken numbers become 0.
     pub fn read(page: &str) -> Counters {
         let last_success: f64 = read_sample(page, table::LAST_SUCCESS);
         Counters {

@@ -11,15 +11,16 @@ use jiff::tz::TimeZone;
 
 use crate::config::CheckName;
 use crate::i18n::Catalog;
-use crate::mail::summary::{headline, summarize_topic};
-use crate::mail::{
-    LineWriter, describe_maintenance, describe_silence, impact_lines, partition_active,
-};
+use crate::mail::wording::causes::partition_active;
+use crate::mail::wording::impact::impact_lines;
+use crate::mail::wording::lines::LineWriter;
+use crate::mail::wording::maintenance::{describe_maintenance, describe_silence};
+use crate::mail::wording::summary::{headline, summarize_topic};
 use crate::monitor::cluster::{CheckResult, CheckState};
-use crate::monitor::crashes::RECENT_CRASH;
+use crate::monitor::codes::RECENT_CRASH;
 use crate::monitor::harm::Urgency;
-use crate::monitor::incident::TopicState;
-use crate::monitor::problem::{Problem, Suppression};
+use crate::monitor::problems::incident::TopicState;
+use crate::monitor::problems::problem::{Problem, Suppression};
 use crate::monitor::{Category, Topic, age};
 use crate::notify::queue::Queue;
 use crate::state::{LastPass, State};
@@ -30,7 +31,7 @@ use crate::text::{
 };
 use crate::tr;
 
-/// petanotify runs every minute. If the last run is older than this, something is wrong with the
+/// petanotify runs every minute. If the last pass is older than this, something is wrong with the
 /// timer.
 pub(crate) const STALE_AFTER: Duration = Duration::from_secs(180);
 
@@ -61,7 +62,7 @@ pub(crate) struct ScreenView {
     /// Set if the timer is off, so that petanotify does not run by itself.
     pub is_timer_off: bool,
     /// Set if `notify.flapping.enabled` is off, so that every problem ends after the same time.
-    pub is_calm: bool,
+    pub ignores_flapping: bool,
     /// Why this node does not share the state with other nodes, although it should.
     pub unshared: Option<String>,
 }
@@ -274,7 +275,8 @@ impl Screen<'_> {
             .iter()
             .all(|it| it.suppressed == Some(Suppression::Silenced));
         let topic_state = cluster.topic(category.topic());
-        let end = topic_state.and_then(|it| it.recovery_end(category, self.view.is_calm, *now));
+        let end =
+            topic_state.and_then(|it| it.recovery_end(category, self.view.ignores_flapping, *now));
         let (word, since) = match (outcome.state, first, end) {
             (CheckState::Alert, None, Some(end)) => {
                 let mut others = topic_state.into_iter().flat_map(TopicState::announced);
@@ -415,7 +417,7 @@ impl Screen<'_> {
         }
     }
 
-    /// If the last run is too old or in the future, returns what is wrong and what to do.
+    /// If the last pass is too old or in the future, returns what is wrong and what to do.
     fn staleness_warning(&self) -> Option<(String, &'static str)> {
         let started = self.last.started;
         let now = self.view.now;

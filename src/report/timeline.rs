@@ -8,10 +8,10 @@ use jiff::tz::TimeZone;
 use super::verdict::is_stale;
 use crate::history::History;
 use crate::history::entry::Entry;
-use crate::history::event::{EventKind, Fate};
+use crate::history::event::{EventKind, MailOutcome};
 use crate::i18n::Catalog;
-use crate::mail::summary::describe_effect;
 use crate::mail::weekly::{NOTABLE_GAP, whole_minutes};
+use crate::mail::wording::summary::describe_effect;
 use crate::terminal::Style;
 use crate::text::{count, format_duration, format_time, one_line, sanitize_name};
 
@@ -108,13 +108,13 @@ impl Timeline<'_> {
                 subject,
                 to,
                 more,
-                fate,
+                outcome,
             } => {
                 let more = (*more > 0).then(|| format!(" and {more} more"));
                 let to = to.join(", ") + &more.unwrap_or_default();
                 let subject = subject.as_ref().map(|it| format!(" \"{it}\""));
                 let subject = subject.unwrap_or_default();
-                format!("mail{subject} to {to}: {}", describe_fate(fate))
+                format!("mail{subject} to {to}: {}", describe_fate(outcome))
             }
             EventKind::Silenced {
                 covers,
@@ -137,14 +137,14 @@ impl Timeline<'_> {
     }
 }
 
-fn describe_fate(fate: &Fate) -> String {
-    match fate {
-        Fate::Accepted(through) => format!("accepted by {through}"),
-        Fate::Failed(error) => format!("failed, and was queued: {error}"),
-        Fate::Held => "held until the quiet hours end".to_owned(),
-        Fate::Unaddressed => "waits until a recipient is configured".to_owned(),
-        Fate::Dropped => "dropped with petanotify queue drop".to_owned(),
-        Fate::Withdrawn => "never sent, for it was no longer needed".to_owned(),
+fn describe_fate(outcome: &MailOutcome) -> String {
+    match outcome {
+        MailOutcome::Accepted(through) => format!("accepted by {through}"),
+        MailOutcome::Failed(error) => format!("failed, and was queued: {error}"),
+        MailOutcome::Held => "held until the quiet hours end".to_owned(),
+        MailOutcome::Unaddressed => "waits until a recipient is configured".to_owned(),
+        MailOutcome::Dropped => "dropped with petanotify queue drop".to_owned(),
+        MailOutcome::Withdrawn => "never sent, for it was no longer needed".to_owned(),
     }
 }
 

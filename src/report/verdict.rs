@@ -11,18 +11,17 @@ use serde::{Deserialize, Serialize};
 use super::screen::{STALE_AFTER, is_queue_stuck};
 use crate::config::CheckName;
 use crate::i18n::Catalog;
-use crate::mail::impact_lines;
-use crate::mail::summary::{describe_causes, summarize_problems};
+use crate::mail::wording::impact::impact_lines;
+use crate::mail::wording::summary::{describe_causes, summarize_problems};
 use crate::monitor::cluster::{CheckState, Cluster};
-use crate::monitor::entity::Entity;
 use crate::monitor::harm::Urgency;
-use crate::monitor::health::scope;
-use crate::monitor::incident::TopicState;
-use crate::monitor::problem::{Problem, Suppression, is_default};
+use crate::monitor::problems::incident::TopicState;
+use crate::monitor::problems::problem::{Problem, Suppression, scope};
 use crate::monitor::{Category, Topic, age};
 use crate::notify::diff::ProblemRef;
 use crate::state::obstacle::{Obstacle, Obstacles};
 use crate::state::{LastPass, State};
+use crate::stored::is_default;
 use crate::text::{format_duration, one_line, sanitize_name, truncate};
 
 /// NRPE 2 passes on 1,024 bytes, and the performance data must fit as well.
@@ -172,8 +171,7 @@ impl Verdict {
 /// Returns why alerts may not arrive from the leader, or from this node if it takes over.
 fn obstacles(state: &State, last_pass: &LastPass) -> Obstacles {
     let mut contacts = state.cluster.active(Category::Other);
-    let is_failing = contacts
-        .any(|(entity, it)| matches!(entity, Entity::Contact(_)) && it.is_announced())
+    let is_failing = contacts.any(|(entity, it)| entity.is_contact() && it.is_announced())
         || !state.contacts.are_all_channels_up(last_pass.started)
         || is_queue_stuck(&state.queue, last_pass.started);
     let mut found = &last_pass.obstacles | &state.own_obstacles;
@@ -229,7 +227,7 @@ fn problems(
         .topic(topic)
         .into_iter()
         .flat_map(TopicState::unresolved);
-    all.filter(|(entity, it)| !matches!(entity, Entity::Contact(_)) && is_wanted(it))
+    all.filter(|(entity, it)| !entity.is_contact() && is_wanted(it))
         .collect()
 }
 
@@ -238,7 +236,7 @@ fn remarks(catalog: &Catalog, cluster: &Cluster) -> Vec<String> {
     let mut found = Vec::new();
     for topic in Topic::ALL.into_iter().rev() {
         let mut withheld = problems(cluster, topic, is_withheld);
-        withheld.retain(|it| !matches!(it.0, Entity::Check(_)) && !is_held_back(cluster, it));
+        withheld.retain(|it| !it.0.is_check() && !is_held_back(cluster, it));
         if !withheld.is_empty() {
             let causes = describe_causes(catalog, cluster, &withheld);
             found.push(format!("silenced or new: {causes}"));

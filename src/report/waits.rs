@@ -5,7 +5,7 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use lettre::Address;
 
-use crate::monitor::entity::Entity;
+use crate::monitor::problems::entity::Entity;
 use crate::monitor::{Topic, age};
 use crate::notify::decide::WaitReason;
 use crate::text::{format_clock_time, format_duration, list_first};

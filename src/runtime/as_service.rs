@@ -15,13 +15,14 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-pub(crate) use self::run::{Output, run_in_unit};
-pub(crate) use self::unit::Service;
 use crate::cli::{self, Cli, Config, Queue, Silence};
 use crate::clients::process::{self, RunLimits};
 use crate::config::environment::{Environment, ServiceSecrets};
 use crate::config::locate::{self, SERVICES_STATE};
 use crate::text::one_line;
+
+pub(crate) use self::run::{Output, run_in_unit};
+pub(crate) use self::unit::ServiceUnit;
 
 const SERVICE: &str = "petanotify.service";
 
@@ -63,7 +64,7 @@ impl Privileges {
 pub(crate) enum Runner {
     ThisProcess(Privileges),
     /// A temporary systemd unit with the settings of the service.
-    Unit(Service),
+    Unit(ServiceUnit),
 }
 
 /// What a command needs of the service.
@@ -218,7 +219,9 @@ pub(crate) fn choose_runner(cli: &Cli, environment: &Environment) -> Runner {
     }
     let mut command = Command::new("systemctl");
     let service = match process::run(command.args(["cat", SERVICE]), None, LIMITS, |_| true) {
-        Ok(unit) if unit.has_succeeded() => Service::parse(&String::from_utf8_lossy(&unit.stdout)),
+        Ok(unit) if unit.has_succeeded() => {
+            ServiceUnit::parse(&String::from_utf8_lossy(&unit.stdout))
+        }
         Ok(unit) => return own(&one_line(&String::from_utf8_lossy(&unit.stderr))),
         Err(error) => return own(&format!("cannot run systemctl: {error}")),
     };

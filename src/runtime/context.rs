@@ -49,7 +49,7 @@ pub(crate) struct Context {
     /// When the command started, without fractions of a millisecond.
     pub now: Timestamp,
     /// The same moment as `now`, together with the uptime of the machine. The uptime shows whether
-    /// somebody has set the clock since the last run.
+    /// somebody has set the clock since the last pass.
     pub clock: Clock,
     /// The time zone for mails, `petanotify status` and the log. It is looked up only when it is
     /// needed, because that may be slow.
@@ -173,7 +173,7 @@ impl Context {
     /// Turns off the check of nodes and the shared state if the cluster seems to have no Consul.
     ///
     /// A cluster seems to have no Consul if all of this is true: no setting requires Consul,
-    /// PetaSAN is not installed, no agent accepts connections, and no earlier run has reached an
+    /// PetaSAN is not installed, no agent accepts connections, and no earlier pass has reached an
     /// agent.
     pub(crate) fn disable_consul_if_absent(&mut self) {
         let settings = &self.settings;
@@ -292,7 +292,7 @@ pub(crate) fn print_json(document: &impl Serialize) -> Result<(), CommandError> 
     print(&(escape_unsafe_json(&text) + "\n"))
 }
 
-/// Returns whether an earlier run has reached Consul. Only Consul knows the nodes, so it must have
+/// Returns whether an earlier pass has reached Consul. Only Consul knows the nodes, so it must have
 /// answered if the check of nodes has ever found one.
 fn has_reached_consul(state: &State) -> bool {
     let nodes = state.cluster.checks.get(&CheckName::Nodes);

@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use anyhow::anyhow;
 
-pub(crate) use self::regular::is_service_state_inaccessible;
 use crate::ha::consul::ConsulStore;
 use crate::ha::election::ConsulAccess;
 use crate::ha::replica::{self, SharedStore as _};
@@ -18,8 +17,10 @@ use crate::runtime::exit::CommandError;
 use crate::state::State;
 use crate::state::file::{LOCK_TIMEOUT, Lock, LockError};
 
+pub(crate) use self::regular::is_service_state_inaccessible;
+
 /// How long a command that changes the state waits for Consul. If Consul does not answer in time,
-/// the next run of `petanotify check` shares the change.
+/// the next pass of `petanotify check` shares the change.
 const COMMAND_CONSUL_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub(crate) struct LockedState<'a> {
@@ -110,7 +111,7 @@ pub(crate) fn refuse_unreadable_state(closed: Option<&Path>) -> Result<(), Comma
 }
 
 impl<'a> LockedState<'a> {
-    /// Waits for another run to end, then loads the state. If the state can't be read, continues
+    /// Waits for another pass to end, then loads the state. If the state can't be read, continues
     /// with an empty one, so that alerts are still sent.
     pub(crate) fn for_pass(context: &'a Context) -> Result<Self, CommandError> {
         let lock = context.store.lock(LOCK_TIMEOUT).map_err(lock_error)?;
@@ -205,7 +206,7 @@ impl<'a> LockedState<'a> {
                 ));
             }
         }
-        // Record on disk that the other nodes have the change. If that fails, the next run shares
+        // Record on disk that the other nodes have the change. If that fails, the next pass shares
         // the change again, which does no harm.
         if !state.replica.is_ahead
             && self.fallback_reason.is_none()

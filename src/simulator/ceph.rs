@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::groups::Group;
 use super::health::degraded_objects;
-use super::{Cause, DISK_BYTES, Osd, SimulatedCluster};
+use super::{DISK_BYTES, FailureCause, Osd, SimulatedCluster};
 use crate::facts::OsdId;
 
 const FSID: &str = "f2276a32-d103-4915-8af9-f99da0184300";
@@ -95,8 +95,10 @@ impl SimulatedCluster {
     fn cluster_log(&self) -> Value {
         let lines = self.failed_osds().map(|(id, osd, failure)| {
             let how = match failure.cause {
-                Cause::DiskError => "connection refused reported by osd.0",
-                Cause::Silence => "2 reporters from different host after 24.000 >= grace 20.000",
+                FailureCause::DiskError => "connection refused reported by osd.0",
+                FailureCause::Silence => {
+                    "2 reporters from different host after 24.000 >= grace 20.000"
+                }
             };
             let host = self.host_of(osd).unwrap_or_default();
             let message = format!("{id} failed (root=default,host={host}) ({how})");
@@ -107,7 +109,7 @@ impl SimulatedCluster {
 
     fn crash_reports(&self) -> Value {
         self.failed_osds()
-            .filter(|(.., failure)| failure.cause == Cause::DiskError)
+            .filter(|(.., failure)| failure.cause == FailureCause::DiskError)
             .map(|(id, _, failure)| {
                 json!({
                     "entity_name": id.to_string(), "timestamp": failure.at, "io_error": true,

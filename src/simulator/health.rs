@@ -3,7 +3,7 @@
 use serde_json::{Map, Value, json};
 
 use super::groups::Group;
-use super::{Cause, SimulatedCluster};
+use super::{FailureCause, SimulatedCluster};
 use crate::facts::HealthSeverity;
 
 const OBJECTS_PER_GROUP: usize = 40_000;
@@ -91,7 +91,7 @@ impl SimulatedCluster {
     fn crashes(&self) -> Option<Warning> {
         let details: Vec<String> = self
             .failed_osds()
-            .filter(|(.., failure)| failure.cause == Cause::DiskError)
+            .filter(|(.., failure)| failure.cause == FailureCause::DiskError)
             .map(|(id, osd, failure)| {
                 let host = self.host_of(osd).unwrap_or_default();
                 format!("{id} crashed on host {host} at {}", failure.at)

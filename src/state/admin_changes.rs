@@ -13,9 +13,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::State;
-use crate::history::event::{Event, Fate};
-use crate::monitor::incident::Ack;
-use crate::monitor::silence::{Silence, add_silence};
+use crate::history::event::{Event, MailOutcome};
+use crate::monitor::problems::incident::Ack;
+use crate::monitor::problems::silence::{Silence, add_silence};
 use crate::monitor::{Category, age};
 use crate::notify::plan::QueueExit;
 use crate::notify::queue::MailId;
@@ -138,7 +138,7 @@ impl State {
                 for mail in mails {
                     if let Some(queued) = self.queue.get(mail) {
                         self.history
-                            .record_mail(queued, None, Fate::Dropped, change.at);
+                            .record_mail(queued, None, MailOutcome::Dropped, change.at);
                     }
                     self.finish_mail(mail, QueueExit::Dropped(*revision), change.at);
                 }
@@ -155,7 +155,7 @@ mod tests {
     use jiff::SignedDuration;
 
     use super::*;
-    use crate::monitor::silence::SilenceScope;
+    use crate::monitor::problems::silence::SilenceScope;
     use crate::state::{Clock, parse, serialize};
 
     /// 2026-11-23T02:14:00Z

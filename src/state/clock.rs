@@ -10,14 +10,14 @@ use super::admin_changes::{AdminAction, AdminChange};
 use crate::history::entry::Entry;
 use crate::monitor::age;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::incident::TopicState;
-use crate::monitor::problem::ProblemState;
-use crate::monitor::silence::{self, Silence};
+use crate::monitor::problems::incident::TopicState;
+use crate::monitor::problems::problem::ProblemState;
+use crate::monitor::problems::silence::{self, Silence};
 use crate::notify::queue::QueuedMail;
 
 /// The time of day and the uptime of the machine, read at the same moment. People and time servers
 /// may change the time of day, but the uptime only increases. So the uptime shows how far the time
-/// of day has jumped since the last run.
+/// of day has jumped since the last pass.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Clock {
     pub wall: Timestamp,
@@ -53,7 +53,8 @@ impl Clock {
 }
 
 /// A step in the time of day that no uptime confirms. Either the machine was off for this long, or
-/// it has started with a wrong clock. Only a later jump shows which, so the step must be reversible.
+/// it has started with a wrong clock. Only a later jump shows which, so the step must be
+/// reversible.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ClockGap {
     before: Timestamp,
@@ -145,7 +146,12 @@ impl ClockJump {
         self.shift_past(&mut cluster.recent_harm.seen);
         self.shift_past(&mut cluster.recent_harm.grew);
         self.shift_past(cluster.checks.values_mut().map(|check| &mut check.since));
-        self.shift_past(cluster.shrinkage.as_mut().map(|shrunk| &mut shrunk.since));
+        self.shift_past(
+            cluster
+                .shrinkage
+                .as_mut()
+                .map(|shrinkage| &mut shrinkage.since),
+        );
         self.shift_past(cluster.topology.monitors_down.values_mut());
         self.shift_past(cluster.iscsi.times_mut());
         self.shift_past(cluster.warnings_announced.values_mut());
@@ -211,13 +217,13 @@ impl ClockJump {
 }
 
 impl State {
-    /// Corrects all saved times if the clock has jumped since the last run. A problem that began
+    /// Corrects all saved times if the clock has jumped since the last pass. A problem that began
     /// ten minutes ago then still seems ten minutes old, even if the clock was set back by a year.
     pub fn correct_clock_jump(&mut self, now: Clock) {
         let last = self.clock.replace(now);
         let steady = last.and_then(|last| last.expected_wall_time(now));
-        // After a restart, or a run on another node, the uptime can't show how far the clock has
-        // jumped. But if the last run seems to be in the future, the clock was set back at least
+        // After a restart, or a pass on another node, the uptime can't show how far the clock has
+        // jumped. But if the last pass seems to be in the future, the clock was set back at least
         // that far.
         let last_pass = last.map(|last| last.wall).max(self.cluster.last_evaluated);
         let expected = steady.max(last_pass.filter(|then| *then > now.wall));

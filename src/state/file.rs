@@ -10,10 +10,9 @@
 //! state, it applies these changes, see [`admin_changes`](super::admin_changes).
 
 use std::fs::{self, File};
-use std::io;
 use std::path::{Path, PathBuf};
-use std::thread;
 use std::time::{Duration, Instant};
+use std::{io, thread};
 
 use anyhow::{Context, anyhow};
 use fs2::FileExt;
@@ -304,9 +303,9 @@ impl StateStore {
             self.regular_file.display()
         ));
         let second = self.fallback_file.display();
-        let away = create_parent_folder(&self.fallback_file)
+        let in_fallback = create_parent_folder(&self.fallback_file)
             .and_then(|()| replace_atomically(&self.fallback_file, &text, None));
-        if let Err(worse) = away {
+        if let Err(worse) = in_fallback {
             return Err(error.context(format!("cannot save it to {second} either: {worse:#}")));
         }
         // If `second` is in another folder, that folder is in memory (`/run`), and a restart of the

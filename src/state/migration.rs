@@ -79,7 +79,7 @@ mod tests {
     use super::super::{parse, parse_with};
     use super::*;
     use crate::facts::OsdId;
-    use crate::monitor::entity::Entity;
+    use crate::monitor::problems::entity::Entity;
     use crate::monitor::{Category, Topic};
     use crate::notify::queue::MailKind;
 

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Leader {
     pub node: String,
-    /// The leader increases this number in every run, to show that it is alive.
+    /// The leader increases this number in every pass, to show that it is alive.
     pub beat: u64,
     /// Set if the leader can neither check the cluster nor send mail. Another node may then take
     /// over.
@@ -31,36 +31,36 @@ pub struct Replica {
     /// running.
     #[serde(rename = "met")]
     pub last_quorum: Option<Timestamp>,
-    /// The number of seconds between the last two runs in which Consul had a quorum.
+    /// The number of seconds between the last two passes in which Consul had a quorum.
     #[serde(rename = "pace")]
     pub interval: u64,
-    /// The number of consecutive runs in which the state could not be shared.
+    /// The number of consecutive passes in which the state could not be shared.
     #[serde(rename = "alone")]
-    pub unshared_runs: u32,
-    /// The number of consecutive runs in which the leader's `beat` did not change. After
-    /// `MAX_STALE_BEATS` such runs, the leader counts as dead.
+    pub unshared_passes: u32,
+    /// The number of consecutive passes in which the leader's `beat` did not change. After
+    /// `MAX_STALE_BEATS` such passes, the leader counts as dead.
     #[serde(rename = "still")]
     pub stale_beats: u32,
-    /// The leader's `beat` in the last run.
+    /// The leader's `beat` in the last pass.
     pub beat: u64,
-    /// The number of consecutive runs in which this node, as the leader, could neither check the
+    /// The number of consecutive passes in which this node, as the leader, could neither check the
     /// cluster nor send mail.
     #[serde(rename = "useless")]
-    pub failed_runs: u32,
+    pub failed_passes: u32,
     /// When this node last gave up the lead, because it could neither check the cluster nor send
     /// mail.
     pub yielded: Option<Timestamp>,
     /// The nodes whose Consul events have arrived. A node sends such events while it can't share
-    /// the state. The value contains the id of the node's last event, and the number of runs since
-    /// that event arrived.
+    /// the state. The value contains the id of the node's last event, and the number of passes
+    /// since that event arrived.
     pub heard: BTreeMap<String, (String, u32)>,
     /// When a node with petanotify 0.1 last wrote to Consul. `None` if all nodes have been
     /// upgraded.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub upgraded: Option<Timestamp>,
     pub is_refused: bool,
-    /// Set if another node took over or reported something during this run. This node then sends no
-    /// more mail.
+    /// Set if another node took over or reported something during this pass. This node then sends
+    /// no more mail.
     #[serde(skip)]
     pub is_overtaken: bool,
     /// Set while this node is the leader. Contains the entry with which it names itself as the
@@ -69,8 +69,8 @@ pub struct Replica {
     pub claim: Option<(Leader, String)>,
 }
 
-/// If the leader's `beat` has not changed for this many runs, assume that the leader no longer runs
-/// petanotify, even if its machine is up.
+/// If the leader's `beat` has not changed for this many passes, assume that the leader no longer
+/// runs petanotify, even if its machine is up.
 const MAX_STALE_BEATS: u32 = 5;
 
 impl Replica {

@@ -22,10 +22,17 @@ mod tls;
 use std::fmt::Display;
 use std::time::{Duration, Instant};
 
+use certificate::Handshake;
+use failure::{SmtpError, SmtpFault, quote_without_secrets, reply_text};
 use lettre::Address;
 use lettre::transport::smtp::commands::{Data, Mail, Quit, Rcpt, Rset, Starttls};
 use lettre::transport::smtp::extension::{MailBodyParameter, MailParameter};
+use negotiation::{LoginForm, Negotiation, login_forms};
+use reply::Reply;
+use stream::{Deadline, Stream};
+use tls::Tls;
 
+use self::stage::Stage;
 use crate::address;
 use crate::config::{Credential, Relay, Security, TrustPolicy};
 use crate::error::ClientError;
@@ -33,14 +40,6 @@ use crate::logging::Log;
 use crate::notify::outcome::DeliveryOutcome;
 use crate::state::certificates::Verification;
 use crate::transport::{Message, Transport};
-
-use self::stage::Stage;
-use certificate::Handshake;
-use failure::{Cause, SmtpError, quote_without_secrets, reply_text};
-use negotiation::{LoginForm, Negotiation, login_forms};
-use reply::Reply;
-use stream::{Deadline, Stream};
-use tls::Tls;
 
 const QUIT_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -57,7 +56,7 @@ struct OutgoingMail<'a> {
     text: &'a [u8],
 }
 
-/// Sends all mails of one run of petanotify that go to the same mail server. Connects when the
+/// Sends all mails of one pass of petanotify that go to the same mail server. Connects when the
 /// first mail is sent. Dropping the session sends QUIT, and waits up to a second for the answer.
 pub(crate) struct Session {
     relay: Relay,
@@ -71,7 +70,7 @@ pub(crate) struct Session {
     verification: Option<Verification>,
     hang_ups: u32,
     has_refused_for_everybody: bool,
-    /// Why the server is not used again in this run of petanotify. `None` as long as it can be
+    /// Why the server is not used again in this pass of petanotify. `None` as long as it can be
     /// used.
     down: Option<ClientError>,
 }
@@ -137,7 +136,7 @@ impl Session {
     fn connection(&mut self, deadline: Instant) -> Result<&mut Connection, SmtpError> {
         if deadline <= Instant::now() {
             let message = "not tried, its time in this pass is over";
-            return Err(SmtpError::new(Stage::Connect, Cause::Other, message));
+            return Err(SmtpError::new(Stage::Connect, SmtpFault::Other, message));
         }
         let mut connection = match self.connection.take() {
             Some(kept) => kept,
@@ -276,7 +275,7 @@ impl Transport for Session {
     /// `until`. Only the wait for the final answer may take longer, until `message.answer_by`.
     ///
     /// After a [`TransportDown`](DeliveryOutcome::TransportDown) or a missing answer, the server is
-    /// not used again in this run: all later calls return `TransportDown` at once.
+    /// not used again in this pass: all later calls return `TransportDown` at once.
     fn send(&mut self, message: Message<'_>, until: Instant) -> DeliveryOutcome {
         self.has_refused_for_everybody = false;
         if let Some(down) = &self.down {
@@ -309,7 +308,7 @@ impl Transport for Session {
         // server has closed the connection only once, this mail may be the cause, and the next one
         // may succeed.
         let is_hopeless =
-            failure.cause == Cause::Silence || (failure.is_hang_up() && self.hang_ups > 1);
+            failure.cause == SmtpFault::Silence || (failure.is_hang_up() && self.hang_ups > 1);
         let outcome = failure.to_outcome(&self.relay);
         if is_hopeless || matches!(outcome, DeliveryOutcome::TransportDown(_)) {
             self.down = Some(failure.to_client_error(&self.relay));
@@ -332,7 +331,7 @@ fn refuse_plaintext_login(relay: &Relay) -> Result<(), SmtpError> {
     }
     let message = "without TLS the login would be readable on the way, so it was not sent";
     let advice = r#"set smtp.security to "starttls" or "tls", or smtp.allow_plain_login = true if the way to it is trusted"#;
-    Err(SmtpError::new(Stage::Login, Cause::Other, message).with_advice(advice))
+    Err(SmtpError::new(Stage::Login, SmtpFault::Other, message).with_advice(advice))
 }
 
 /// A connection to the server, over which we send SMTP commands. Dropping it sends QUIT if the
@@ -417,7 +416,13 @@ impl Connection {
         }
         // If `refusal` is `None`, all logins were refused over an earlier connection. Do not repeat
         // them, because that may lock the account.
-        let refused = || SmtpError::new(Stage::Login, Cause::Other, "refused earlier in this pass");
+        let refused = || {
+            SmtpError::new(
+                Stage::Login,
+                SmtpFault::Other,
+                "refused earlier in this pass",
+            )
+        };
         Err(refusal.unwrap_or_else(refused))
     }
 
@@ -438,7 +443,7 @@ impl Connection {
         // for that answer. So do not use the connection again.
         self.is_over = true;
         let message = "the server asks for more than name and password";
-        Err(SmtpError::new(Stage::Login, Cause::Garbled, message))
+        Err(SmtpError::new(Stage::Login, SmtpFault::Garbled, message))
     }
 
     fn send_mail(&mut self, mail: &OutgoingMail, answer_by: Instant) -> Result<String, SmtpError> {
@@ -483,11 +488,12 @@ impl Connection {
             self.send_command(Stage::Rset, Rset)?;
         }
         let from = self.envelope_address(mail.from).map_err(|why| {
-            SmtpError::new(Stage::Mail, Cause::Other, why).with_advice("choose another smtp.from")
+            SmtpError::new(Stage::Mail, SmtpFault::Other, why)
+                .with_advice("choose another smtp.from")
         })?;
         let to = self
             .envelope_address(mail.to)
-            .map_err(|why| SmtpError::new(Stage::Rcpt, Cause::Reply(550), why))?;
+            .map_err(|why| SmtpError::new(Stage::Rcpt, SmtpFault::Reply(550), why))?;
         let parameters = self.mail_parameters(mail)?;
         // An address that is not ASCII may be sent only with SMTPUTF8 (RFC 6531, section 3.4).
         let mut needed = parameters.clone();
@@ -496,7 +502,7 @@ impl Connection {
         match self.send_command(Stage::Mail, Mail::new(Some(from.clone()), parameters)) {
             // Repeat MAIL without the optional parameters, because some servers refuse one although
             // they offer it.
-            Err(failure) if matches!(failure.cause, Cause::Reply(501 | 504 | 555)) => {
+            Err(failure) if matches!(failure.cause, SmtpFault::Reply(501 | 504 | 555)) => {
                 self.send_command(Stage::Mail, Mail::new(Some(from), needed))?;
             }
             answer => drop(answer?),
@@ -538,7 +544,7 @@ impl Connection {
             {
                 let message =
                     format!("the mail has {size} bytes and the server takes at most {limit}");
-                return Err(SmtpError::new(Stage::Mail, Cause::Reply(552), message));
+                return Err(SmtpError::new(Stage::Mail, SmtpFault::Reply(552), message));
             }
             parameters.push(MailParameter::Size(size));
         }
@@ -578,14 +584,14 @@ impl Connection {
             }
             Ok(answer) if stage != Stage::Login && answer.is_intermediate() != is_asked => {
                 let message = format!("unexpected answer: {}", reply_text(&answer));
-                Err(SmtpError::new(stage, Cause::Garbled, message))
+                Err(SmtpError::new(stage, SmtpFault::Garbled, message))
             }
             Ok(answer) => Ok(answer),
             Err(error) => Err(SmtpError::from_io(stage, &error)),
         };
         self.is_over = answer
             .as_ref()
-            .is_err_and(|failure| !matches!(failure.cause, Cause::Reply(code) if code != 421));
+            .is_err_and(|failure| !matches!(failure.cause, SmtpFault::Reply(code) if code != 421));
         answer
     }
 
@@ -598,7 +604,7 @@ impl Connection {
         }
         self.is_over = true;
         let message = format!("{otherwise}: {}", String::from_utf8_lossy(unread));
-        Err(SmtpError::new(stage, Cause::Garbled, message))
+        Err(SmtpError::new(stage, SmtpFault::Garbled, message))
     }
 }
 

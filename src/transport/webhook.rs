@@ -16,7 +16,7 @@ use crate::error::ClientError;
 use crate::notify::outcome::DeliveryOutcome;
 use crate::notify::queue::MailKind;
 use crate::transport::{Message, Transport};
-use crate::webhook::{self, Alert, Answer, Certainty, Service, Verdict};
+use crate::webhook::{self, Acceptance, Alert, Answer, Certainty, Service};
 
 /// The time limit for the first attempt to post a message. Each later attempt may take this much
 /// longer than the one before. The limit is short, because other messages wait meanwhile, and
@@ -156,7 +156,7 @@ impl<'a> WebhookTransport<'a> {
         let verdict = service.read(&answer, &self.webhook.target().url, *certainty);
         let mut message = status.to_string();
         // Some services confirm a message by repeating it.
-        let is_echo = verdict == Verdict::Accepted && answer.text.len() > MAX_CONFIRMATION_BYTES;
+        let is_echo = verdict == Acceptance::Accepted && answer.text.len() > MAX_CONFIRMATION_BYTES;
         if !answer.text.is_empty() && !is_echo {
             let secrets = self.webhook.secrets();
             let secrets: Vec<&str> = secrets.iter().map(String::as_str).collect();
@@ -169,13 +169,13 @@ impl<'a> WebhookTransport<'a> {
         };
         let of_settings = "are URL, format and key still those that the service names?";
         match verdict {
-            Verdict::Accepted => DeliveryOutcome::Sent(message),
-            Verdict::Later(pause) => DeliveryOutcome::Deferred(ClientError {
+            Acceptance::Accepted => DeliveryOutcome::Sent(message),
+            Acceptance::Later(pause) => DeliveryOutcome::Deferred(ClientError {
                 pause: pause.max(retry_after(response)).min(MAX_RETRY_AFTER),
                 ..error((status == StatusCode::NOT_FOUND).then_some(of_settings))
             }),
-            Verdict::Refused => DeliveryOutcome::Refused(error(Some(of_settings))),
-            Verdict::Unconfirmed => {
+            Acceptance::Refused => DeliveryOutcome::Refused(error(Some(of_settings))),
+            Acceptance::Unconfirmed => {
                 let service = service.name();
                 let doubt =
                     format!("{service} confirms a message in other words; is the URL right?");

@@ -30,7 +30,7 @@ impl<'a> Answer<'a> {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Verdict {
+pub(crate) enum Acceptance {
     Accepted,
     /// The service may take the message after this pause.
     Later(Duration),
@@ -41,36 +41,36 @@ pub(crate) enum Verdict {
     Unconfirmed,
 }
 
-pub(super) const LATER: Verdict = Verdict::Later(Duration::ZERO);
+pub(super) const LATER: Acceptance = Acceptance::Later(Duration::ZERO);
 
-impl Verdict {
-    pub(super) fn of_status(status: u16) -> Verdict {
+impl Acceptance {
+    pub(super) fn of_status(status: u16) -> Acceptance {
         match status {
-            200..300 => Verdict::Accepted,
+            200..300 => Acceptance::Accepted,
             // A proxy answers 404 while the service behind it restarts.
             404 | 408 | 425 | 429 | 500.. => LATER,
-            _ => Verdict::Refused,
+            _ => Acceptance::Refused,
         }
     }
 
     /// Adds the pause that the body of an answer asks for.
-    pub(super) fn after_seconds(self, seconds: Option<f64>) -> Verdict {
+    pub(super) fn after_seconds(self, seconds: Option<f64>) -> Acceptance {
         match (self, seconds.map(Duration::try_from_secs_f64)) {
-            (Verdict::Later(_), Some(Ok(pause))) => Verdict::Later(pause),
+            (Acceptance::Later(_), Some(Ok(pause))) => Acceptance::Later(pause),
             _ => self,
         }
     }
 }
 
 /// Goes by the status, unless the body has one of the usual signs of a refusal.
-pub(super) fn by_status(answer: &Answer<'_>) -> Verdict {
+pub(super) fn by_status(answer: &Answer<'_>) -> Acceptance {
     let json = &answer.json;
     // The old connectors of Teams answer 200 to everything, and put a failure into words: "Webhook
     // message delivery failed with error: Microsoft Teams endpoint returned HTTP error 429".
     if json.is_null() && answer.status == 200 {
         let status = answer.text.split_once("returned HTTP error ");
         match status.and_then(|(_, rest)| rest.get(..3)?.parse().ok()) {
-            Some(status) => return Verdict::of_status(status),
+            Some(status) => return Acceptance::of_status(status),
             None if answer.text.contains("message delivery failed") => return LATER,
             None => {}
         }
@@ -78,23 +78,23 @@ pub(super) fn by_status(answer: &Answer<'_>) -> Verdict {
     let is_refused = json["ok"] == false
         || json["success"] == false
         || json["errcode"].as_i64().is_some_and(|code| code != 0);
-    match Verdict::of_status(answer.status) {
-        Verdict::Accepted if is_refused => Verdict::Refused,
+    match Acceptance::of_status(answer.status) {
+        Acceptance::Accepted if is_refused => Acceptance::Refused,
         verdict => verdict,
     }
 }
 
 /// Like [`by_status`], for a service that confirms each message in the body.
-pub(super) fn if_confirmed(answer: &Answer<'_>, is_confirmed: bool) -> Verdict {
+pub(super) fn if_confirmed(answer: &Answer<'_>, is_confirmed: bool) -> Acceptance {
     match by_status(answer) {
-        Verdict::Accepted if !is_confirmed => Verdict::Unconfirmed,
+        Acceptance::Accepted if !is_confirmed => Acceptance::Unconfirmed,
         verdict => verdict,
     }
 }
 
 /// Like [`by_status`], for a service that never answers with a web page. A login page in front of
 /// it does.
-pub(super) fn unless_web_page(answer: &Answer<'_>) -> Verdict {
+pub(super) fn unless_web_page(answer: &Answer<'_>) -> Acceptance {
     let text = answer.text.to_lowercase();
     let is_page = text.starts_with('<') && PAGE_TAGS.iter().any(|tag| text.contains(tag));
     if_confirmed(answer, !is_page)

@@ -6,7 +6,7 @@ use ureq::http::Method;
 
 use super::answer::{if_confirmed, unless_web_page};
 use super::markup::{Limit, escape_html, without_markup};
-use super::{Alert, BASIC, Mood, Remedy, Request, Service, Target, Verdict};
+use super::{Acceptance, Alert, BASIC, Mood, Remedy, Request, Service, Target};
 use crate::text::{fnv1a, truncate};
 
 const SUBJECT_CHARS: usize = 250;
@@ -70,7 +70,7 @@ pub(super) const DISCORD: Service = Service {
     },
     read: |answer| match answer.status {
         // Discord blocks machines that keep posting to a deleted webhook.
-        404 => Verdict::Refused,
+        404 => Acceptance::Refused,
         _ => unless_web_page(answer).after_seconds(answer.json["retry_after"].as_f64()),
     },
     // In a forum channel, each message begins a thread, which needs a name.
@@ -161,7 +161,7 @@ pub(super) const TELEGRAM: Service = Service {
     requests: telegram_message,
     read: |answer| match answer.json["error_code"].as_u64() {
         // 404 stands for a wrong token.
-        Some(400..=404) => Verdict::Refused,
+        Some(400..=404) => Acceptance::Refused,
         _ => if_confirmed(answer, answer.json["ok"] == true)
             .after_seconds(answer.json["parameters"]["retry_after"].as_f64()),
     },

@@ -7,7 +7,7 @@ use serde_json::json;
 use super::answer::{if_confirmed, unless_web_page};
 use super::chats::slack_text;
 use super::markup::Limit;
-use super::{Alert, BASIC, Mood, Priority, Request, Service, Target, Verdict};
+use super::{Acceptance, Alert, BASIC, Mood, Priority, Request, Service, Target};
 use crate::text::truncate;
 
 pub(super) const NTFY: Service = Service {
@@ -103,7 +103,7 @@ pub(super) const PUSHOVER: Service = Service {
     },
     requests: pushover_message,
     read: |answer| match if_confirmed(answer, answer.json["status"] == 1) {
-        Verdict::Unconfirmed if answer.json["status"] == 0 => Verdict::Refused,
+        Acceptance::Unconfirmed if answer.json["status"] == 0 => Acceptance::Refused,
         verdict => verdict,
     },
     ..BASIC

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::answer::{LATER, if_confirmed};
 use super::markup::{Limit, without_markup};
-use super::{Alert, Answer, BASIC, Request, Service, Target, Verdict};
+use super::{Acceptance, Alert, Answer, BASIC, Request, Service, Target};
 
 /// The key is part of the URL, unless `key_file` has it.
 pub(super) const WECOM: Service = Service {
@@ -41,7 +41,7 @@ pub(super) const DINGTALK: Service = Service {
     requests: dingtalk_message,
     read: |answer| match answer.json["errcode"].as_i64() {
         // After more than 20 messages in a minute, the robot is blocked for ten minutes.
-        Some(130_101 | 410_100 | 660_026) => Verdict::Later(Duration::from_secs(600)),
+        Some(130_101 | 410_100 | 660_026) => Acceptance::Later(Duration::from_secs(600)),
         // The system is busy.
         _ => by_code(answer, &answer.json["errcode"], &[-1]),
     },
@@ -127,10 +127,12 @@ fn sign(key: &str, text: &str) -> String {
 }
 
 /// 0 means that the message was taken, and the codes in `busy` that it may be later.
-fn by_code(answer: &Answer<'_>, code: &Value, busy: &[i64]) -> Verdict {
+fn by_code(answer: &Answer<'_>, code: &Value, busy: &[i64]) -> Acceptance {
     match code.as_i64() {
         Some(code) if busy.contains(&code) => LATER,
-        Some(code) if code != 0 && Verdict::of_status(answer.status) != LATER => Verdict::Refused,
+        Some(code) if code != 0 && Acceptance::of_status(answer.status) != LATER => {
+            Acceptance::Refused
+        }
         code => if_confirmed(answer, code == Some(0)),
     }
 }

@@ -90,7 +90,7 @@ fn service_is_known_by_its_url() {
 
 #[test]
 fn answer_is_read_as_the_service_means_it() {
-    use Verdict::{Accepted, Later, Refused, Unconfirmed};
+    use Acceptance::{Accepted, Later, Refused, Unconfirmed};
     let after = |seconds| Later(Duration::from_secs(seconds));
     let of_teams = "Webhook message delivery failed with error: Microsoft Teams endpoint returned";
     for (service, status, text, verdict) in [
@@ -375,9 +375,13 @@ fn receiver_that_resembles_a_service_may_confirm_in_any_words() {
             r#"{"code":200}"#,
             r#"{"status":0}"#,
         ] {
-            assert_eq!(read(service, text), Verdict::Accepted, "{service:?} {text}");
+            assert_eq!(
+                read(service, text),
+                Acceptance::Accepted,
+                "{service:?} {text}"
+            );
         }
-        assert_eq!(read(service, r#"{"ok":false}"#), Verdict::Refused);
+        assert_eq!(read(service, r#"{"ok":false}"#), Acceptance::Refused);
     }
     assert_eq!(read(custom::CUSTOM, r#"{"code":11233}"#), LATER);
 }

@@ -14,12 +14,13 @@ use petanotify::facts::{
     Absence, DownOsd, Health, HealthCheck, HealthSeverity, Membership, OsdId, OsdTree, Presence,
     Usage,
 };
-use petanotify::mail::summary::summarize_check;
+use petanotify::mail::wording::summary::summarize_check;
 use petanotify::i18n::Catalog;
 use petanotify::mail::{Composer, Notification, SenderSettings, MailSource};
-use petanotify::monitor::evaluation::{Observations, EvaluationRules};
-use petanotify::monitor::problem::ProblemDetail;
-use petanotify::monitor::entity::Entity;
+use petanotify::monitor::evaluation::Observations;
+use petanotify::monitor::checks::EvaluationRules;
+use petanotify::monitor::problems::problem::ProblemDetail;
+use petanotify::monitor::problems::entity::Entity;
 use petanotify::monitor::Category;
 use petanotify::notify::plan::{self, QueueExit};
 use petanotify::notify::queue::QueuedMail;

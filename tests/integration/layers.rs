@@ -1,4 +1,4 @@
-//! The layout of `src/` keeps the rules that `lib.rs` states.
+//! The layout of `src/` keeps the rules that `lib.rs`, `monitor.rs` and `mail.rs` state.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -7,11 +7,12 @@ fn source_folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("src")
 }
 
-/// Returns the top-level modules from top to bottom, as the section "Layers" lists them.
-fn layers() -> Vec<String> {
-    let overview = fs::read_to_string(source_folder().join("lib.rs")).unwrap();
+/// Returns the modules from top to bottom, as the section "Layers" of this file lists them.
+fn layers(file: &str) -> Vec<String> {
+    let overview = fs::read_to_string(source_folder().join(file)).unwrap();
     let (_, section) = overview.split_once("# Layers").unwrap();
     let list = section.split("//!\n").nth(1).unwrap();
+    let list = list.split("\n\n").next().unwrap();
     list.split('`')
         .skip(1)
         .step_by(2)
@@ -31,26 +32,40 @@ fn rust_files(path: &Path) -> Vec<PathBuf> {
 
 #[test]
 fn no_module_imports_one_above_it() {
-    let layers = layers();
-    for path in rust_files(&source_folder()) {
-        let name = path
-            .strip_prefix(source_folder())
-            .unwrap()
-            .to_str()
-            .unwrap();
+    assert_imports_point_down("lib.rs", "", "crate::");
+}
+
+#[test]
+fn imports_point_down_inside_the_largest_folders() {
+    for folder in ["monitor", "mail"] {
+        assert_imports_point_down(
+            &format!("{folder}.rs"),
+            folder,
+            &format!("crate::{folder}::"),
+        );
+    }
+}
+
+/// `overview` is the file that lists the layers of `folder`, and `prefix` the path of that folder.
+fn assert_imports_point_down(overview: &str, folder: &str, prefix: &str) {
+    let layers = layers(overview);
+    let root = source_folder().join(folder);
+    for path in rust_files(&root) {
+        let name = path.strip_prefix(&root).unwrap().to_str().unwrap();
         if ["lib.rs", "main.rs"].contains(&name) || name.contains("tests") {
             continue;
         }
         let module = name.split(['/', '.']).next().unwrap();
         let own = layers.iter().position(|layer| layer == module);
-        let own = own.unwrap_or_else(|| panic!("lib.rs gives {module} no layer"));
+        let own = own.unwrap_or_else(|| panic!("{overview} gives {module} no layer"));
         let text = fs::read_to_string(&path).unwrap();
         let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap();
+        let code = code.replace(&"super::".repeat(name.split('/').count()), prefix);
         for line in code
             .lines()
             .filter(|line| !line.trim_start().starts_with("//"))
         {
-            for import in line.split("crate::").skip(1) {
+            for import in line.split(prefix).skip(1) {
                 let count = if import.starts_with('{') {
                     usize::MAX
                 } else {

@@ -13,7 +13,7 @@ use serde_json::Value;
 use super::{Error, ErrorKind, Question, Reply, Session, answer, evidence, parse};
 use crate::facts::{DiskLocation, Disks, OsdId};
 use crate::logging::Log;
-use crate::monitor::smart::SmartSchedule;
+use crate::monitor::memory::smart::SmartCursor;
 
 /// The time limit for all questions about disks in one pass. It is short, because mails wait for
 /// the answers.
@@ -27,7 +27,7 @@ pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(8);
 /// disks do not support SMART.
 pub(crate) fn ask(
     session: &Session,
-    schedule: &mut SmartSchedule,
+    cursor: &mut SmartCursor,
     slots: usize,
     limit: Duration,
     log: &Log,
@@ -36,8 +36,8 @@ pub(crate) fn ask(
     let mut known = session
         .ask(&Question::to_manager("device ls"), limit)?
         .parse(answer::parse_device_list)?;
-    schedule.begin_slots(slots, known.len());
-    let failing = ask_due(schedule, &known, log, |questions| {
+    cursor.begin_slots(slots, known.len());
+    let failing = ask_due(cursor, &known, log, |questions| {
         let left = deadline.saturating_duration_since(Instant::now());
         (left > limit / 4).then(|| session.ask_all(questions, left))
     });
@@ -61,7 +61,7 @@ fn ask_size(session: &Session, id: &str, place: &DiskLocation, limit: Duration) 
 /// Asks one batch after the other until `ask_all` returns `None`, because the time is up. Returns
 /// whether each disk that answered considers itself defective.
 fn ask_due(
-    schedule: &mut SmartSchedule,
+    cursor: &mut SmartCursor,
     known: &BTreeMap<String, DiskLocation>,
     log: &Log,
     mut ask_all: impl FnMut(&[Question]) -> Option<Vec<Result<Reply, Error>>>,
@@ -69,13 +69,13 @@ fn ask_due(
     let names: BTreeSet<&str> = known.keys().map(String::as_str).collect();
     let mut failing = BTreeMap::new();
     for number in 0.. {
-        let batch = schedule.next_batch(&names);
+        let batch = cursor.next_batch(&names);
         if batch.is_empty() {
             break;
         }
         let questions: Vec<Question> = batch.iter().map(|it| smart_query(&known[it])).collect();
         let Some(replies) = ask_all(&questions) else {
-            schedule.interrupt(batch);
+            cursor.interrupt(batch);
             break;
         };
         let mut late = Vec::new();
@@ -89,7 +89,7 @@ fn ask_due(
             // The manager may ask one disk after the other, so a late disk need not be at fault.
             // But if no disk of the first batch answers, skip them, or they would block the rest.
             if number > 0 || late.len() < batch.len() {
-                schedule.interrupt(late);
+                cursor.interrupt(late);
             }
             break;
         }
@@ -133,16 +133,16 @@ mod tests {
             .map(|osd| (osd.clone(), place(osd)))
             .collect();
         let log = Log::new(Priority::Error, false);
-        let mut schedule = SmartSchedule::default();
+        let mut cursor = SmartCursor::default();
         let mut answered = BTreeMap::new();
         for minute in 0..24 * 60 {
-            schedule.begin_slots(usize::from(minute % 10 == 0), known.len());
-            if !schedule.has_work() {
+            cursor.begin_slots(usize::from(minute % 10 == 0), known.len());
+            if !cursor.has_work() {
                 continue;
             }
             // Listing the disks takes a second of the eight.
             let mut seconds_left = 7;
-            answered.extend(ask_due(&mut schedule, &known, &log, |questions| {
+            answered.extend(ask_due(&mut cursor, &known, &log, |questions| {
                 let limit = Some(seconds_left).filter(|left| *left > 2)?;
                 let replies = questions.iter().enumerate().map(|(index, asked)| {
                     let osd = asked.words().remove(2);

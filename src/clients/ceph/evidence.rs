@@ -1,5 +1,5 @@
-//! Asks the questions of an [`Inquiry`](crate::monitor::inquiry::Inquiry). No alert depends on the
-//! answers, so errors are only logged.
+//! Asks the questions of an [`Inquiry`](crate::monitor::diagnosis::questions::Inquiry). No alert
+//! depends on the answers, so errors are only logged.
 
 pub mod answer;
 pub mod osds;
@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use super::{Question, Session, parse};
 use crate::facts::{Evidence, OsdId};
 use crate::logging::Log;
-use crate::monitor::inquiry::Questions;
+use crate::monitor::diagnosis::questions::Questions;
 
 /// The time limit for all questions together. With the time to end a command that hangs, they delay
 /// a mail by at most 10 s.

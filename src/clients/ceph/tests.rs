@@ -17,7 +17,7 @@ use crate::facts::{
     Domain, DownOsd, Flag, HealthCheck, HealthSeverity, Host, Maintenance, OsdId, OsdTree, Usage,
 };
 use crate::logging::{Log, Priority};
-use crate::monitor::smart::SmartSchedule;
+use crate::monitor::memory::smart::SmartCursor;
 
 fn log() -> Log {
     Log::new(Priority::Error, false)
@@ -103,7 +103,7 @@ fn recorded_states(question: &str) -> BTreeSet<(String, String)> {
 /// means that one copy is missing.
 #[test]
 fn status_says_what_it_means_for_clients_and_data() {
-    use crate::monitor::impact::{ClientAccess, DataRedundancy, Impact};
+    use crate::monitor::memory::impact::{ClientAccess, DataRedundancy, Impact};
     for release in RELEASES {
         for (state, clients, data, percent) in [
             ("whole", ClientAccess::Fine, DataRedundancy::Complete, None),
@@ -607,7 +607,7 @@ fn large_cluster_asks_more_disks_than_fit_at_once() {
     let settings = settings(&["sh", "-c", script, list.to_str().unwrap()]);
     let found = disks::ask(
         &Session::new(&settings, &log()),
-        &mut SmartSchedule::default(),
+        &mut SmartCursor::default(),
         1,
         settings.timeout,
         &log(),

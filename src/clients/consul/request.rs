@@ -25,7 +25,7 @@ const MAX_BYTES: u64 = 16 << 20;
 const QUOTED_CHARS: usize = 200;
 
 /// Only requests that take longer than this count towards `consul.timeout`. petanotify may save its
-/// state in Consul about 50 times in a run, and even quick requests could then use up the time.
+/// state in Consul about 50 times in a pass, and even quick requests could then use up the time.
 const FAST_REQUEST: Duration = Duration::from_millis(200);
 
 /// The pause before a request is repeated. Meanwhile, the agent can choose another server, or the
@@ -65,11 +65,11 @@ pub(super) enum Respondent {
     Leader,
 }
 
-/// What earlier requests of this run have shown about Consul. Later requests use this to avoid
+/// What earlier requests of this pass have shown about Consul. Later requests use this to avoid
 /// waiting in vain.
 #[derive(Debug)]
 struct ConnectionState {
-    /// How much longer this run may wait for Consul.
+    /// How much longer this pass may wait for Consul.
     time_left: Duration,
     /// Who did not answer an earlier request, and the error. Later requests to the same respondent
     /// fail at once with this error. If no server answers, requests to the leader also fail at

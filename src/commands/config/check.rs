@@ -15,7 +15,7 @@ use std::thread;
 
 use serde::{Deserialize, Serialize};
 
-use self::diagnostic::{Diagnostic, Subject, Verdict, format_totals, split_advice};
+use self::diagnostic::{Diagnostic, Grade, Subject, format_totals, split_advice};
 use crate::cli::OutputFormat;
 use crate::clients::heartbeat;
 use crate::clients::process::join_or_panic;
@@ -23,15 +23,14 @@ use crate::commands::wording;
 use crate::config::access::is_world_readable;
 use crate::config::environment::Environment;
 use crate::error::from_anyhow;
-use crate::i18n;
 use crate::logging::Log;
 use crate::monitor::age;
-use crate::runtime::as_service::{Output, Privileges, Service, run_in_unit};
+use crate::runtime::as_service::{Output, Privileges, ServiceUnit, run_in_unit};
 use crate::runtime::context::{Context, print, print_json};
 use crate::runtime::exit::{CommandError, Completion};
-use crate::safe_fs;
 use crate::terminal::Style;
 use crate::text::{count, format_bytes, format_duration, shell_quote};
+use crate::{i18n, safe_fs};
 
 const FILE: Subject = Subject("config", "file");
 const METRICS: Subject = Subject("metrics", "textfile");
@@ -87,7 +86,7 @@ pub(crate) fn check(
 /// Returns an error if the service can't be started. The error contains the permissions with which
 /// the caller can run the tests itself.
 pub(crate) fn check_as_service(
-    service: &Service,
+    service: &ServiceUnit,
     format: OutputFormat,
     environment: &Environment,
     style: &Style,
@@ -116,7 +115,7 @@ pub(crate) fn check_as_service(
 
 /// Warns of the service's secrets that everybody may read, unless `found` contains that warning.
 /// The service itself sees only the private copies that systemd makes of them.
-fn check_credential_modes(service: &Service, found: &[Diagnostic]) -> Vec<Diagnostic> {
+fn check_credential_modes(service: &ServiceUnit, found: &[Diagnostic]) -> Vec<Diagnostic> {
     service
         .secret_files()
         .into_iter()
@@ -138,7 +137,7 @@ fn print_diagnostics(
     format: OutputFormat,
     style: &Style,
 ) -> Result<Completion, CommandError> {
-    let ok = checks.iter().all(|one| one.outcome != Verdict::Failed);
+    let ok = checks.iter().all(|one| one.outcome != Grade::Failed);
     if format.json {
         print_json(&Document {
             version: 1,
@@ -186,7 +185,7 @@ fn check_settings(context: &Context) -> Vec<Diagnostic> {
     found
 }
 
-/// Tests whether the metrics file can be written. Does not change the file, because the next run
+/// Tests whether the metrics file can be written. Does not change the file, because the next pass
 /// needs the counters in it.
 fn check_metrics(context: &Context) -> Vec<Diagnostic> {
     let Some(path) = &context.settings.metrics.textfile else {

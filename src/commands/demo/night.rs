@@ -7,7 +7,7 @@ use jiff::{SignedDuration, Timestamp};
 use crate::config::Language;
 use crate::facts::OsdId;
 use crate::runtime::context::Simulation;
-use crate::simulator::{Cause, Machine, Pool, SimulatedCluster};
+use crate::simulator::{FailureCause, Machine, Pool, SimulatedCluster};
 
 /// 2026-11-23, 00:00 UTC.
 const MIDNIGHT: Timestamp = Timestamp::constant(1_795_392_000, 0);
@@ -82,7 +82,7 @@ pub(super) const SCENES: [Scene; 9] = [
             "Die Platte von osd.17 auf node3 fällt aus.",
             "node3 上 osd.17 的磁盘发生故障。",
         ]),
-        action: Action::Change(|it| it.cluster.stop_osd(FAILING_OSD, Cause::DiskError)),
+        action: Action::Change(|it| it.cluster.stop_osd(FAILING_OSD, FailureCause::DiskError)),
     },
     Scene {
         hour: 2,

@@ -7,7 +7,8 @@ use strsim::damerau_levenshtein;
 
 use crate::text::machine_name;
 
-/// In a shorter word, one letter makes another role or rack: `mds` and `mgs`, `ceph-a` and `ceph-b`.
+/// In a shorter word, one letter makes another role or rack: `mds` and `mgs`, `ceph-a` and
+/// `ceph-b`.
 const MIN_LETTERS: usize = 4;
 
 /// Returns the known name of which `typed` is a likely typo.

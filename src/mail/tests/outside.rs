@@ -14,17 +14,17 @@ use crate::config::{CheckName, Language};
 use crate::facts::{Absence, Domain, HealthSeverity, Presence};
 use crate::i18n::tests::message_variables;
 use crate::i18n::{Catalog, builtin_source, find_mistakes};
-use crate::mail::host_map::host_map;
-use crate::mail::html::look::Tone;
-use crate::mail::html::{Banner, MAX_BYTES, render_html};
-use crate::mail::view::{Block, Picture};
+use crate::mail::pictures::host_map::host_map;
+use crate::mail::render::blocks::{Block, Picture};
+use crate::mail::render::html::look::Tone;
+use crate::mail::render::html::{Banner, MAX_BYTES, render_html};
 use crate::mail::{Composer, Notification, SenderSettings, render_parts};
 use crate::monitor::{Category, Topic};
 
 struct Names(SplitMix64);
 
 impl Names {
-    /// Returns a random number below `below`. The numbers are the same in every run of the tests.
+    /// Returns a random number below `below`. The numbers are the same in every pass of the tests.
     fn number(&mut self, below: usize) -> usize {
         usize::try_from(self.0.next_u64() % below as u64).unwrap()
     }
@@ -395,7 +395,7 @@ fn no_mail_is_dated_ahead_or_before_1970() {
 }
 
 /// An edited state file may contain all these values. petanotify must not panic then, because it
-/// would panic in every later run, too.
+/// would panic in every later pass, too.
 #[test]
 fn mail_can_be_composed_from_any_state() {
     let mut play = Play::small()

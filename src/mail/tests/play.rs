@@ -1,5 +1,5 @@
 //! Simulates a cluster, its failures and a recipient. The mails come from the same code as in a
-//! real run, so petanotify could really send each of them.
+//! real pass, so petanotify could really send each of them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
@@ -21,12 +21,14 @@ use crate::facts::{
 };
 use crate::i18n::Catalog;
 use crate::mail::{Composer, MailSource, Notification, SenderSettings};
-use crate::monitor::entity::Entity;
-use crate::monitor::evaluation::{EvaluationRules, Observations};
+use crate::monitor::checks::EvaluationRules;
+use crate::monitor::diagnosis::questions::Inquiry;
+use crate::monitor::evaluation::Observations;
 use crate::monitor::harm::RECOVERY_HOLD;
-use crate::monitor::incident::Ack;
-use crate::monitor::inquiry::{FirstAnswers, Inquiry};
-use crate::monitor::silence::{self, Silence};
+use crate::monitor::inquiry::FirstAnswers;
+use crate::monitor::problems::entity::Entity;
+use crate::monitor::problems::incident::Ack;
+use crate::monitor::problems::silence::{self, Silence};
 use crate::monitor::{Category, age};
 use crate::notify::outcome::FailedAttempt;
 use crate::notify::plan::{self, QueueExit};
@@ -541,12 +543,12 @@ impl Play {
         }
     }
 
-    /// Simulates one run of petanotify that puts mails into the queue, but delivers none.
+    /// Simulates one pass of petanotify that puts mails into the queue, but delivers none.
     pub(crate) fn pass(self, time: &str) -> Self {
         self.pass_at(at(time))
     }
 
-    /// Simulates two runs of petanotify that are [`RECOVERY_HOLD`] apart. If the first run no
+    /// Simulates two passes of petanotify that are [`RECOVERY_HOLD`] apart. If the first pass no
     /// longer finds a problem, the problem counts as over in the second.
     pub(crate) fn calm(self, time: &str) -> Self {
         let end = at(time);
@@ -579,7 +581,7 @@ impl Play {
         self
     }
 
-    /// Simulates one run of petanotify, and delivers all mails that are due.
+    /// Simulates one pass of petanotify, and delivers all mails that are due.
     pub(crate) fn told(self, time: &str) -> Self {
         let mut play = self.pass(time);
         let sender = sender(Language::English);
@@ -595,7 +597,7 @@ impl Play {
         play
     }
 
-    /// Simulates one run of petanotify while no server accepts mails.
+    /// Simulates one pass of petanotify while no server accepts mails.
     pub(crate) fn failed(self, time: &str) -> Self {
         let mut play = self.pass(time);
         let diff = play.state.cluster.revision;
@@ -612,7 +614,7 @@ impl Play {
         play
     }
 
-    /// Marks the mails that are due as possibly sent, as a run does just before it sends them.
+    /// Marks the mails that are due as possibly sent, as a pass does just before it sends them.
     pub(crate) fn in_flight(mut self) -> Self {
         for mail in self.due() {
             let id = "<1@prod>".to_owned();

@@ -11,7 +11,7 @@ use crate::facts::{
     Quota, Stop,
 };
 use crate::monitor::Category;
-use crate::monitor::entity::Entity;
+use crate::monitor::problems::entity::Entity;
 
 pub(crate) type Story = (&'static str, fn() -> Play);
 

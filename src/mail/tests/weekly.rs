@@ -6,8 +6,8 @@ use super::assert_golden;
 use super::play::{Play, at};
 use crate::config::{HealthRules, Language};
 use crate::facts::HealthSeverity;
-use crate::mail::summary::describe_causes;
 use crate::mail::weekly::{RouteKind, RouteStatus, WeeklyReport};
+use crate::mail::wording::summary::describe_causes;
 use crate::mail::{MailSource, SenderSettings};
 
 /// Checks once an hour for two weeks, and every minute while something fails.

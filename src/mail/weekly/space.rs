@@ -3,8 +3,9 @@
 use jiff::Timestamp;
 
 use crate::i18n::Catalog;
-use crate::mail::view::Block;
-use crate::mail::{phrases, storage_chart};
+use crate::mail::pictures::storage_chart;
+use crate::mail::render::blocks::Block;
+use crate::mail::wording::phrases;
 use crate::monitor::cluster::{Cluster, Storage};
 use crate::text::sanitize_name;
 use crate::tr;

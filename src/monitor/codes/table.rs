@@ -6,13 +6,11 @@
 
 use std::time::Duration;
 
-use super::Concern::{Clients, Copies, FileSystem, Monitors, Osds, Space};
-use super::Source::{OsdFindings, OsdReports};
-use super::{Concern, Coverage, Form, Mailed, Row, Source};
-use crate::monitor::consequences::Restriction;
+use super::Concern::{self, Clients, Copies, FileSystem, Monitors, Osds, Space};
+use super::Source::{self, OsdFindings, OsdReports};
+use super::{Coverage, Form, Mailed, Row};
+use crate::monitor::effect::{Effect, Outlook, Restriction};
 use crate::monitor::harm::Urgency::{self, No, Now, Today};
-use crate::monitor::health::Effect;
-use crate::monitor::placement::Outlook;
 
 const fn minutes(number: u64) -> Duration {
     Duration::from_secs(60 * number)
@@ -95,8 +93,9 @@ pub(super) static TABLE: &[Row] = &[
         .worse(&["MDS_ALL_DOWN", "FS_WITH_FAILED_MDS"]),
     mail(&["MDS_READ_ONLY", "MDS_HEALTH_READ_ONLY"], Now, "step-fs-read-only").means(Effect::ReadOnly)
         .restricts(Restriction::FileSystemReadOnly).only_title("health-fs-read-only"),
-    // The details of the first always say "> 30 secs", which is `mds_op_complaint_time` (Beacon.cc).
-    // Those of the second add the age of the oldest request, but Ceph may fail to give details.
+    // The details of the first always say "> 30 secs", which is `mds_op_complaint_time`
+    // (Beacon.cc). Those of the second add the age of the oldest request, but Ceph may fail to give
+    // details.
     mail(&["MDS_SLOW_REQUEST"], Today, "step-mds-requests").title("health-fs-slow")
         .restricts(Restriction::SlowRequests).hangs_after(MDS_HANG).explains(&[Clients, FileSystem]),
     mail(&["MDS_SLOW_METADATA_IO"], Today, "step-slow-osds").title("health-fs-slow")
@@ -117,7 +116,7 @@ pub(super) static TABLE: &[Row] = &[
     // Monitors, managers and the network.
     mail(&["MON_DOWN"], Today, "step-start-monitor").when(Form::LastMonitor)
         .means(MONITORS_DOWN).only_title("health-last-monitor").covered_by(Coverage::MonitorMachines),
-    mail(&["MON_DOWN"], No, "step-start-monitor").failure()
+    mail(&["MON_DOWN"], No, "step-start-monitor").counts_as_failure()
         .means(MONITORS_DOWN).only_title("health-monitor-down").covered_by(Coverage::MonitorMachines),
     mail(&["MON_DISK_CRIT"], Now, "step-monitor-disk").means(Effect::MonitorDisk).hidden_by(&["MON_DOWN"]),
     mail(&["MON_DISK_LOW"], No, "step-monitor-disk").means(Effect::LowMonitorDisk).worse(&["MON_DISK_CRIT"]),
@@ -160,20 +159,20 @@ pub(super) static TABLE: &[Row] = &[
     // Disks and other hardware.
     mail(&["DEVICE_HEALTH_TOOMANY"], Today, "step-failing-disks")
         .means(Effect::Disk).only_title("health-many-disks"),
-    mail(&["DEVICE_HEALTH*"], No, "step-failing-disks").means(Effect::Disk).failure()
+    mail(&["DEVICE_HEALTH*"], No, "step-failing-disks").means(Effect::Disk).counts_as_failure()
         .hidden_by(&["DEVICE_HEALTH_IN_USE", "DEVICE_HEALTH_TOOMANY"]),
-    mail(&["OSD_TOO_MANY_REPAIRS", "*_READ_ERRORS"], No, "step-check-disk").means(Effect::Disk).failure(),
+    mail(&["OSD_TOO_MANY_REPAIRS", "*_READ_ERRORS"], No, "step-check-disk").means(Effect::Disk).counts_as_failure(),
     // One slow write raises this for 24 hours (`bluestore_slow_ops_warn_lifetime`).
     quote(&["BLUESTORE_SLOW_OP_ALERT", "BLUEFS_SPILLOVER"], &[Clients]),
     mail(&["*_ALERT"], No, "step-check-disk").means(Effect::SlowDisk).title("health-slow-disk"),
     mail(&["BLUESTORE_DISK_SIZE_MISMATCH"], No, "step-rebuild-osd").only_title("health-size-mismatch"),
-    mail(&["HARDWARE_*"], No, "step-hardware").means(Effect::Hardware).title("health-hardware").failure(),
+    mail(&["HARDWARE_*"], No, "step-hardware").means(Effect::Hardware).title("health-hardware").counts_as_failure(),
 
     // cephadm and gateways.
     mail(&["NVMEOF_GATEWAY_DOWN"], Today, "step-nvmeof").means(Effect::Daemon).only_title("health-nvmeof"),
     mail(&["CEPHADM_FAILED_DAEMON"], Today, "step-failed-daemon").means(Effect::Daemon)
         .only_title("health-failed-daemon").after(CEPHADM_LAG).covered_by(Coverage::DaemonsDown),
-    mail(&["CEPHADM_HOST_CHECK_FAILED"], No, "step-host-check").means(Effect::Daemon).failure()
+    mail(&["CEPHADM_HOST_CHECK_FAILED"], No, "step-host-check").means(Effect::Daemon).counts_as_failure()
         .only_title("health-host-check").after(CEPHADM_LAG).covered_by(Coverage::HostsDown),
     mail(&["CEPHADM_REFRESH_FAILED"], No, "step-host-check").only_title("health-refresh")
         .after(hours(1)).explains(&[Osds]),
@@ -182,7 +181,7 @@ pub(super) static TABLE: &[Row] = &[
     mail(&["CEPHADM_CERT_ERROR"], Today, "step-certificate").when(Form::Error)
         .only_title("health-certificate-invalid"),
     mail(&["CEPHADM_CERT_ERROR"], No, "step-certificate").only_title("health-certificate"),
-    mail(&["UPGRADE_*"], No, "step-upgrade").title("health-upgrade").failure(),
+    mail(&["UPGRADE_*"], No, "step-upgrade").title("health-upgrade").counts_as_failure(),
     mail(&["DAEMON_OLD_VERSION"], No, "step-versions").when(Form::Error).only_title("health-versions"),
     quote(&["HOST_IN_MAINTENANCE", "CEPHADM_PAUSED", "CEPHADM_AGENT_DOWN", "NVMEOF_SINGLE_GATEWAY"], &[Osds]),
     quote(&["CEPHADM_CHECK_MTU", "CEPHADM_CHECK_LINKSPEED", "CEPHADM_CHECK_PUBLIC_MEMBERSHIP"],
@@ -193,7 +192,7 @@ pub(super) static TABLE: &[Row] = &[
     mail(&["AUTH_INSECURE_*"], No, "step-rotate-keys").when(Form::Error).only_title("health-insecure-keys"),
 
     // Families.
-    mail(&["OSD_*DOWN"], No, "step-start-osds").title("health-osds-down").failure()
+    mail(&["OSD_*DOWN"], No, "step-start-osds").title("health-osds-down").counts_as_failure()
         .mailed(Mailed::BySeverity).covered_by(Coverage::OsdCheck),
     known(&["PG_*"]).from(OsdReports),
     known(&["OBJECT_*", "OSD_SCRUB_*"]).from(OsdFindings),
@@ -306,7 +305,7 @@ impl Row {
         self
     }
 
-    const fn failure(mut self) -> Row {
+    const fn counts_as_failure(mut self) -> Row {
         self.is_failure = true;
         self
     }

@@ -6,8 +6,8 @@ use std::fs;
 use super::*;
 use crate::config::Language;
 use crate::i18n::Catalog;
-use crate::mail::findings::fill_step;
-use crate::mail::selector::Selector as _;
+use crate::mail::wording::findings::fill_step;
+use crate::mail::wording::selector::Selector as _;
 use crate::text::format_duration;
 use crate::tr;
 

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::{CategoryList, LastNotified, NotificationLog, ProblemList, SentMail};
 use crate::config::Severity;
 use crate::monitor::Category;
-use crate::monitor::entity::{Entity, Name};
+use crate::monitor::problems::entity::{Entity, Name};
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]

@@ -10,7 +10,7 @@ use crate::facts::{Absence, Flag, Maintenance, Presence, Usage};
 use crate::mail::tests::assert_golden;
 use crate::mail::tests::play::{Play, at};
 use crate::monitor::Category;
-use crate::monitor::impact::{ClientAccess, DataRedundancy, Impact};
+use crate::monitor::memory::impact::{ClientAccess, DataRedundancy, Impact};
 
 const NOW: &str = "2026-11-23T02:31:08Z";
 const GIB: u64 = 1 << 30;
@@ -27,7 +27,7 @@ fn view(width: usize, unicode: bool, color: bool) -> ScreenView {
         now: at(NOW),
         file: "/var/lib/petanotify/state.json".into(),
         is_timer_off: false,
-        is_calm: false,
+        ignores_flapping: false,
     }
 }
 

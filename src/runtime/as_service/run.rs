@@ -2,24 +2,22 @@
 //! signals.
 
 use std::ffi::OsString;
-use std::fs;
 use std::io::{self, ErrorKind, IsTerminal, PipeReader, Read as _, Write as _};
 use std::os::fd::{AsFd, AsRawFd as _};
 use std::path::Path;
 use std::process::{self, Command};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::thread;
 use std::time::Duration;
+use std::{fs, thread};
 
 use anyhow::anyhow;
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::flag;
 
-use super::unit::{LONGEST, Service, Streams};
+use super::unit::{LONGEST, ServiceUnit, Streams};
 use super::{LIMITS, Privileges, journal_errors};
-use crate::clients::process::join_or_panic;
-use crate::clients::process::{ProcessOutput, RunLimits, Termination, run};
+use crate::clients::process::{ProcessOutput, RunLimits, Termination, join_or_panic, run};
 use crate::config::environment::Environment;
 use crate::logging::Log;
 use crate::runtime::exit::CommandError;
@@ -55,7 +53,7 @@ pub(crate) struct UnitResult {
 /// # Errors
 /// The command was not started. The caller may run it itself, with these permissions.
 pub(crate) fn run_in_unit(
-    service: &Service,
+    service: &ServiceUnit,
     further: &[&str],
     output: Output,
     environment: &Environment,

@@ -15,7 +15,7 @@ pub(super) const LONGEST: Duration = Duration::from_secs(600);
 /// Of the commands, only `ExecStartPre=` is among them, because it may provide credentials. Another
 /// command, or a unit that `[Unit]` starts, may send a heartbeat and so report a successful check.
 #[derive(Debug)]
-pub(crate) struct Service(Vec<(String, String)>);
+pub(crate) struct ServiceUnit(Vec<(String, String)>);
 
 /// The paths that systemd opens for the command.
 pub(super) struct Streams {
@@ -27,9 +27,9 @@ pub(super) struct Streams {
     pub(super) status: String,
 }
 
-impl Service {
+impl ServiceUnit {
     /// Parses the output of `systemctl cat` (systemd.syntax(7)).
-    pub(super) fn parse(text: &str) -> Service {
+    pub(super) fn parse(text: &str) -> ServiceUnit {
         // A comment does not end a line that is continued.
         let lines: Vec<&str> = text
             .lines()
@@ -47,7 +47,7 @@ impl Service {
                 settings.push((key.trim().to_owned(), value.trim().to_owned()));
             }
         }
-        Service(settings)
+        ServiceUnit(settings)
     }
 
     /// Returns whether the service gets a credential or a variable that root's own commands lack.
@@ -179,7 +179,7 @@ mod tests {
             stderr: "/err".to_owned(),
             status: "/status".to_owned(),
         };
-        let text = Service::parse(&[PACKAGED, OLDER, drop_in].concat()).render_unit(
+        let text = ServiceUnit::parse(&[PACKAGED, OLDER, drop_in].concat()).render_unit(
             &command.map(OsString::from),
             &[("SUDO_USER", "a$b".to_owned())],
             &streams,
@@ -213,7 +213,7 @@ mod tests {
             ("Environment=CONSUL_HTTP_TOKEN=secret", true),
             ("EnvironmentFile=/etc/default/petanotify", true),
         ] {
-            let service = Service::parse(&format!("{PACKAGED}[Service]\n{drop_in}\n"));
+            let service = ServiceUnit::parse(&format!("{PACKAGED}[Service]\n{drop_in}\n"));
             assert_eq!(service.has_secrets_that_root_lacks(), has_more, "{drop_in}");
         }
     }
@@ -221,7 +221,7 @@ mod tests {
     #[test]
     fn secret_files_are_the_credentials_after_the_last_reset() {
         let drop_in = "LoadCredential=\nLoadCredential=ceph.conf:/a\nLoadCredential=key:/b\n";
-        let service = Service::parse(&[PACKAGED, drop_in].concat());
+        let service = ServiceUnit::parse(&[PACKAGED, drop_in].concat());
         assert_eq!(service.secret_files(), [Path::new("/b")]);
     }
 }

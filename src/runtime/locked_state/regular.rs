@@ -9,8 +9,7 @@ use std::path::Path;
 use rustix::fs::{Access, access};
 use rustix::io::Errno;
 
-use crate::config::Origin;
-use crate::config::key;
+use crate::config::{Origin, key};
 use crate::runtime::context::Context;
 use crate::state::State;
 
@@ -83,7 +82,7 @@ impl Context {
         } else if replica.is_refused {
             Some("Consul has not accepted its last write".to_owned())
         } else {
-            (replica.unshared_runs > 0).then(|| "it cannot read the state in Consul".to_owned())
+            (replica.unshared_passes > 0).then(|| "it cannot read the state in Consul".to_owned())
         }
     }
 

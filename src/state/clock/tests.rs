@@ -9,9 +9,9 @@ use serde_json::{Value, from_value, json};
 use super::*;
 use crate::mail::tests::stories::STORIES;
 use crate::monitor::Category;
-use crate::monitor::capacity::Shrinkage;
-use crate::monitor::incident::Ack;
-use crate::monitor::silence::SilenceScope;
+use crate::monitor::memory::shrinkage::Shrinkage;
+use crate::monitor::problems::incident::Ack;
+use crate::monitor::problems::silence::SilenceScope;
 use crate::notify::log::DroppedMail;
 use crate::state::{LastPass, serialize};
 

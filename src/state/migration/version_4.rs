@@ -226,7 +226,7 @@ struct Topic {
     what: &'static str,
     /// The severity that was last reported to the recipients. It is `critical` for problems that
     /// petanotify 0.1 rated lower than this release, so that no mail reports them as worse after
-    /// the upgrade. The next run sets the actual severity.
+    /// the upgrade. The next pass sets the actual severity.
     reported: &'static str,
     topic_state: Value,
 }

@@ -20,7 +20,7 @@ const PERMISSION_ADVICE: &str = "whether smtp.oauth2 gives the right to send as 
 const MAX_MESSAGE_CHARS: usize = 400;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Cause {
+pub(super) enum SmtpFault {
     /// The server refused a command with this code. 4xx means a temporary problem, and 5xx a
     /// permanent one. If the server sends 5xx, but its text describes a temporary problem such as a
     /// full mailbox, the code here is 450.
@@ -42,7 +42,7 @@ pub(super) enum Cause {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct SmtpError {
     pub(super) stage: Stage,
-    pub(super) cause: Cause,
+    pub(super) cause: SmtpFault,
     message: String,
     /// Advice for exactly this failure. If this is `None`, the function `hint` chooses the advice.
     advice: Option<String>,
@@ -50,7 +50,7 @@ pub(super) struct SmtpError {
 }
 
 impl SmtpError {
-    pub(super) fn new(stage: Stage, cause: Cause, message: impl Into<String>) -> SmtpError {
+    pub(super) fn new(stage: Stage, cause: SmtpFault, message: impl Into<String>) -> SmtpError {
         SmtpError {
             stage,
             cause,
@@ -82,7 +82,7 @@ impl SmtpError {
             r#"set smtp.security = "tls" if it has a port for that (465), or "none" if the way to it is trusted"#
         };
         let message = "not offered by the server";
-        SmtpError::new(Stage::Starttls, Cause::Other, message).with_advice(advice)
+        SmtpError::new(Stage::Starttls, SmtpFault::Other, message).with_advice(advice)
     }
 
     /// Creates the failure for an answer that refuses a command. `logins` are the login mechanisms
@@ -100,7 +100,7 @@ impl SmtpError {
         };
         SmtpError {
             offers_login: !logins.is_empty(),
-            ..SmtpError::new(stage, Cause::Reply(code), message)
+            ..SmtpError::new(stage, SmtpFault::Reply(code), message)
         }
     }
 
@@ -108,13 +108,15 @@ impl SmtpError {
         use ErrorKind::{InvalidData, TimedOut, UnexpectedEof};
         if let Some(error) = error.get_ref().and_then(|inner| inner.downcast_ref()) {
             let (fault, message) = classify_tls_error(error);
-            return SmtpError::new(stage, Cause::Tls(fault), message);
+            return SmtpError::new(stage, SmtpFault::Tls(fault), message);
         }
         match error.kind() {
-            UnexpectedEof => SmtpError::new(stage, Cause::Lost, "the server closed the connection"),
-            TimedOut => SmtpError::new(stage, Cause::Silence, error.to_string()),
-            InvalidData => SmtpError::new(stage, Cause::Garbled, error.to_string()),
-            _ => SmtpError::new(stage, Cause::Lost, strip_os_error_code(error)),
+            UnexpectedEof => {
+                SmtpError::new(stage, SmtpFault::Lost, "the server closed the connection")
+            }
+            TimedOut => SmtpError::new(stage, SmtpFault::Silence, error.to_string()),
+            InvalidData => SmtpError::new(stage, SmtpFault::Garbled, error.to_string()),
+            _ => SmtpError::new(stage, SmtpFault::Lost, strip_os_error_code(error)),
         }
     }
 
@@ -122,7 +124,7 @@ impl SmtpError {
     /// incomprehensible answer, a TLS error, and the code 421, with which a server announces that
     /// it closes the connection (RFC 5321, section 3.8).
     pub(super) fn is_hang_up(&self) -> bool {
-        use Cause::{Garbled, Lost, Reply, Tls};
+        use SmtpFault::{Garbled, Lost, Reply, Tls};
         matches!(self.cause, Lost | Garbled | Tls(_) | Reply(421))
     }
 
@@ -133,10 +135,10 @@ impl SmtpError {
     /// `has_taken_mail` is set if the server has accepted an earlier mail over the old connection.
     pub(super) fn should_reconnect(&self, has_taken_mail: bool) -> bool {
         match self.stage {
-            Stage::Rset => self.cause != Cause::Silence,
+            Stage::Rset => self.cause != SmtpFault::Silence,
             // Some servers accept only a limited number of mails over one connection, and answer
             // the next MAIL with 4xx.
-            Stage::Mail if has_taken_mail && matches!(self.cause, Cause::Reply(..500)) => true,
+            Stage::Mail if has_taken_mail && matches!(self.cause, SmtpFault::Reply(..500)) => true,
             Stage::Mail => self.is_hang_up(),
             _ => false,
         }
@@ -145,8 +147,8 @@ impl SmtpError {
     /// Returns whether to try the server's next address, where another machine may accept the mail.
     /// This is so if the machine at the current address has answered, but accepts no mail for now.
     pub(super) fn may_be_host_specific(&self) -> bool {
-        let is_put_off = matches!(self.cause, Cause::Reply(..500));
-        let is_for_now = is_put_off || self.cause == Cause::Silence || self.is_hang_up();
+        let is_put_off = matches!(self.cause, SmtpFault::Reply(..500));
+        let is_for_now = is_put_off || self.cause == SmtpFault::Silence || self.is_hang_up();
         let has_no_mail = match self.stage {
             Stage::Login | Stage::EndOfData => is_put_off && !self.is_refused_login(),
             stage => (Stage::Ehlo..=Stage::Data).contains(&stage),
@@ -159,12 +161,14 @@ impl SmtpError {
     fn is_refused_login(&self) -> bool {
         self.stage == Stage::Login
             && match self.cause {
-                Cause::Reply(..500) => contains_any(&self.message, "too many|too much|attempts"),
+                SmtpFault::Reply(..500) => {
+                    contains_any(&self.message, "too many|too much|attempts")
+                }
                 // Some servers delay their answer after a wrong password. The text of the error is
                 // then "no answer within ...". Any other text means that petanotify's own time for
                 // mails was over, which says nothing about the login.
-                Cause::Silence => contains_any(&self.message, "no answer"),
-                Cause::Reply(_) | Cause::Lost | Cause::Garbled => true,
+                SmtpFault::Silence => contains_any(&self.message, "no answer"),
+                SmtpFault::Reply(_) | SmtpFault::Lost | SmtpFault::Garbled => true,
                 _ => false,
             }
     }
@@ -180,7 +184,7 @@ impl SmtpError {
         // name.
         let is_about_name =
             contains_any(&self.message, names) && !contains_any(&self.message, "auth ");
-        matches!(self.cause, Cause::Reply(_)) && is_about_name
+        matches!(self.cause, SmtpFault::Reply(_)) && is_about_name
     }
 
     /// Returns whether the cause lies with the recipient's address or mailbox, rather than with the
@@ -201,8 +205,8 @@ impl SmtpError {
     /// answer, and a temporary refusal more than a permanent one.
     pub(super) fn is_more_informative_than(&self, other: &SmtpError) -> bool {
         let rank = |failure: &SmtpError| {
-            let is_reply = matches!(failure.cause, Cause::Reply(_));
-            let is_put_off = matches!(failure.cause, Cause::Reply(..500));
+            let is_reply = matches!(failure.cause, SmtpFault::Reply(_));
+            let is_put_off = matches!(failure.cause, SmtpFault::Reply(..500));
             (failure.stage, is_reply, is_put_off)
         };
         rank(self) > rank(other)
@@ -212,19 +216,21 @@ impl SmtpError {
         let mut notified = self.to_client_error(relay);
         match self.cause {
             // Only this mail is refused, because it is too large (RFC 1870, section 6.1).
-            Cause::Reply(552) if self.stage == Stage::Mail => DeliveryOutcome::Refused(notified),
+            SmtpFault::Reply(552) if self.stage == Stage::Mail => {
+                DeliveryOutcome::Refused(notified)
+            }
             // The server accepts no mail at all: it closes the connection (421), or requires a
             // login or TLS (530, RFC 4954, section 6; RFC 3207, section 4).
-            Cause::Reply(421 | 530) if self.stage <= Stage::Mail => {
+            SmtpFault::Reply(421 | 530) if self.stage <= Stage::Mail => {
                 DeliveryOutcome::TransportDown(notified)
             }
             // After RCPT, 530 may be about this recipient only: hMailServer requires a login only
             // for recipients outside its own domains.
-            Cause::Reply(..500 | 530) if self.stage >= Stage::Mail => {
+            SmtpFault::Reply(..500 | 530) if self.stage >= Stage::Mail => {
                 DeliveryOutcome::Deferred(notified)
             }
-            Cause::Reply(_) if self.stage > Stage::Mail => DeliveryOutcome::Refused(notified),
-            Cause::Reply(_) => DeliveryOutcome::TransportDown(notified),
+            SmtpFault::Reply(_) if self.stage > Stage::Mail => DeliveryOutcome::Refused(notified),
+            SmtpFault::Reply(_) => DeliveryOutcome::TransportDown(notified),
             _ if self.stage == Stage::EndOfData => {
                 notified.message += "; it may have been accepted all the same, whatever is sent again has the same Message-ID";
                 DeliveryOutcome::Unconfirmed(notified)
@@ -248,7 +254,7 @@ impl SmtpError {
         } = self.cause_and_advice(relay);
         ClientError {
             message: match cause {
-                Cause::Silence => format!("{place}: {words} at {stage}"),
+                SmtpFault::Silence => format!("{place}: {words} at {stage}"),
                 _ => format!("{place}: {stage}: {words}"),
             },
             advice,
@@ -299,7 +305,7 @@ impl SmtpError {
 
     /// Explains why a certificate was refused although the settings require no valid one.
     fn why_certificate_is_required(&self, relay: &Relay) -> Option<&'static str> {
-        if !matches!(self.cause, Cause::Tls(fault) if fault.is_about_certificate()) {
+        if !matches!(self.cause, SmtpFault::Tls(fault) if fault.is_about_certificate()) {
             return None;
         }
         match relay.trust {
@@ -315,7 +321,7 @@ impl SmtpError {
     /// Returns advice if the cause is clear. `message` is the server's answer, or the text of
     /// another error.
     fn hint(&self, message: &str, relay: &Relay) -> Option<&'static str> {
-        use Cause::{Garbled, Lost, Silence};
+        use SmtpFault::{Garbled, Lost, Silence};
         const USE_TLS: &str =
             r#"it expects TLS from the first byte there: set smtp.security = "tls""#;
         let starts_plain = relay.security != Security::Tls;
@@ -325,8 +331,8 @@ impl SmtpError {
         // Otherwise the time for this pass was over, and a longer timeout would not help.
         let is_timeout = contains_any(message, "no answer");
         Some(match (self.stage, self.cause) {
-            (_, Cause::Tls(fault)) => return advice::tls_advice(fault, relay),
-            (_, Cause::Reply(_)) => return self.hint_for_reply(message, relay),
+            (_, SmtpFault::Tls(fault)) => return advice::tls_advice(fault, relay),
+            (_, SmtpFault::Reply(_)) => return self.hint_for_reply(message, relay),
             (Stage::Connect, Lost | Silence) => {
                 "nothing answers there: check smtp.host and smtp.port, and the firewalls on the way"
             }
@@ -458,9 +464,9 @@ mod tests {
             (EndOfData, "~~~r??"),
         ] {
             let found = [421, 450, 530, 550]
-                .map(Cause::Reply)
+                .map(SmtpFault::Reply)
                 .into_iter()
-                .chain([Cause::Lost, Cause::Silence])
+                .chain([SmtpFault::Lost, SmtpFault::Silence])
                 .map(|cause| {
                     match SmtpError::new(stage, cause, "no answer").to_outcome(&Relay::example()) {
                         DeliveryOutcome::Sent(_) => 'a',
@@ -636,7 +642,7 @@ mod tests {
 
     #[test]
     fn broken_connection_is_advised_upon_by_its_cause() {
-        use Cause::{Garbled, Lost, Silence};
+        use SmtpFault::{Garbled, Lost, Silence};
         let timeout = "no answer within 30s";
         for (stage, cause, words, port, advice) in [
             (

@@ -8,7 +8,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use rustls::pki_types::DnsName;
 
-use super::failure::{Cause, SmtpError};
+use super::failure::{SmtpError, SmtpFault};
 use super::oauth2;
 use super::secrets::{encoded_password, encoded_token};
 use super::stage::Stage;
@@ -93,7 +93,7 @@ impl Negotiation {
             self.logins.sort_by_key(|form| !is_offered(form));
             return Ok(self.logins.iter().find(|form| !form.is_refused).cloned());
         }
-        let failure = |message: &str| SmtpError::new(Stage::Login, Cause::Other, message);
+        let failure = |message: &str| SmtpError::new(Stage::Login, SmtpFault::Other, message);
         if offered.is_empty() {
             return Err(failure("the server offers no login (AUTH)").with_advice(
                 "set no smtp.username if this server needs none; many offer a login only with TLS (smtp.security)",
@@ -127,11 +127,11 @@ impl Negotiation {
                 // The codes 500 to 504 mean that the server does not understand this form of the
                 // login. Another form may work, even with a mechanism that the server does not
                 // offer. So mark only this form.
-                Cause::Reply(500..=504) => form.lines == failed.lines,
+                SmtpFault::Reply(500..=504) => form.lines == failed.lines,
                 // The server refused the password or token, and may lock the account after too many
                 // attempts. So try a password again only with another mechanism that the server
                 // offers, and never try a token again.
-                Cause::Reply(421 | 505..) | Cause::Lost => {
+                SmtpFault::Reply(421 | 505..) | SmtpFault::Lost => {
                     form.mechanism == failed.mechanism || form.end.is_some() || !is_offered
                 }
                 _ => true,
@@ -151,16 +151,16 @@ impl Negotiation {
             }
             // Try HELO next. Some servers do not know EHLO, and a few close the connection after an
             // unknown command (RFC 1869, section 4.7).
-            (Stage::Ehlo, Cause::Reply(500 | 502) | Cause::Lost) if may_say_helo => {
+            (Stage::Ehlo, SmtpFault::Reply(500 | 502) | SmtpFault::Lost) if may_say_helo => {
                 self.uses_helo = true;
             }
             // Try our next name for EHLO. Many servers complain about the name only in their answer
             // to RCPT, and some refuse any name in their own domain.
             _ if failure.is_about_ehlo_name() && self.name < self.names.len() => self.name += 1,
-            (Stage::Ehlo, Cause::Reply(500..)) if self.name + 1 < self.names.len() => {
+            (Stage::Ehlo, SmtpFault::Reply(500..)) if self.name + 1 < self.names.len() => {
                 self.name += 1;
             }
-            (Stage::Login, Cause::Reply(_) | Cause::Lost) if has_login => {}
+            (Stage::Login, SmtpFault::Reply(_) | SmtpFault::Lost) if has_login => {}
             _ => return self.try_next_address(failure),
         }
         true

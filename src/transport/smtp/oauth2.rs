@@ -9,7 +9,7 @@ use serde_json::Value;
 use ureq::http::header::CONTENT_TYPE;
 use ureq::http::{Request, StatusCode};
 
-use super::failure::{Cause, SmtpError};
+use super::failure::{SmtpError, SmtpFault};
 use super::stage::Stage;
 use crate::clients::http::{self, percent_encode};
 use crate::config::{OAuth2, Secret};
@@ -57,7 +57,7 @@ pub(super) fn fetch_token(source: &OAuth2, time: Duration) -> Result<Secret, Smt
     match http::send_request(request, &form, time) {
         Ok(answer) => parse_token_response(answer.status(), answer.body(), source),
         Err(http::HttpError { error, fault }) => {
-            let failure = token_error(source, Cause::Other, &error.message);
+            let failure = token_error(source, SmtpFault::Other, &error.message);
             Err(match error.advice {
                 Some(advice) if fault == http::HttpErrorKind::Redirected => {
                     failure.with_advice(format!("{advice} in smtp.oauth2.token_url"))
@@ -87,7 +87,7 @@ fn parse_token_response(
     let missing = || {
         token_error(
             source,
-            Cause::Other,
+            SmtpFault::Other,
             "there is no access_token in the answer",
         )
     };
@@ -108,11 +108,11 @@ fn refusal_error(status: StatusCode, answer: &Value, source: &OAuth2) -> SmtpErr
         || ["", "server_error", "temporarily_unavailable"].contains(&error.as_str());
     let is_refused = status.is_client_error() && !is_passing;
     if !is_refused {
-        return token_error(source, Cause::Other, message);
+        return token_error(source, SmtpFault::Other, message);
     }
     // Mail servers answer 535 if a password is wrong. Use the same code here, so that petanotify
     // waits before it tries the login again.
-    token_error(source, Cause::Reply(535), message).with_advice(match error.as_str() {
+    token_error(source, SmtpFault::Reply(535), message).with_advice(match error.as_str() {
         _ if description.contains(EXPIRED_SECRET) => {
             "the client secret has expired: make a new one in Entra, and put it in the place of the old one (smtp.oauth2.client_secret_file)"
         }
@@ -123,7 +123,7 @@ fn refusal_error(status: StatusCode, answer: &Value, source: &OAuth2) -> SmtpErr
     })
 }
 
-fn token_error(source: &OAuth2, cause: Cause, message: &str) -> SmtpError {
+fn token_error(source: &OAuth2, cause: SmtpFault, message: &str) -> SmtpError {
     let message = format!("no token from {}: {message}", source.token_url);
     SmtpError::new(Stage::Login, cause, message)
 }

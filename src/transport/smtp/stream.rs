@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use rustls::ClientConnection;
 
 use super::advice::contains_any;
-use super::failure::{Cause, SmtpError, bare_host, strip_os_error_code};
+use super::failure::{SmtpError, SmtpFault, bare_host, strip_os_error_code};
 use super::reply::Reply;
 use super::stage::Stage;
 use super::tls::Tls;
@@ -72,7 +72,7 @@ fn format_seconds(duration: Duration) -> String {
 /// that they accept over IPv4 (support.google.com/a/answer/6140680; learn.microsoft.com, "Support
 /// for anonymous inbound email over IPv6").
 pub(super) fn resolve(relay: &Relay, wait: &Deadline) -> Result<Vec<SocketAddr>, SmtpError> {
-    let unresolved = |message: String| SmtpError::new(Stage::Connect, Cause::Lost, message);
+    let unresolved = |message: String| SmtpError::new(Stage::Connect, SmtpFault::Lost, message);
     let host = to_ascii(bare_host(&relay.host))
         .ok_or_else(|| unresolved(format!("{}.host is no domain name", relay.section)))?;
     let port = relay.port;

@@ -18,7 +18,7 @@ use x509_cert::der::Encode as _;
 use super::certificate::{
     format_name, has_short_key, is_self_signed, parse_tbs, untrusted_chain_error,
 };
-use super::failure::{Cause, SmtpError, bare_host};
+use super::failure::{SmtpError, SmtpFault, bare_host};
 use super::stage::Stage;
 use crate::address::to_ascii;
 use crate::clients::certificates::{
@@ -66,7 +66,7 @@ impl Tls {
 }
 
 fn setup_error(message: impl Into<String>) -> SmtpError {
-    SmtpError::new(Stage::Tls, Cause::Other, message)
+    SmtpError::new(Stage::Tls, SmtpFault::Other, message)
 }
 
 /// Decides whether to trust a server's certificate. The certificate must be signed by a trusted
@@ -121,9 +121,12 @@ impl CertificateVerifier {
         trust.authorities = builder.build().ok();
         if trust.authorities.is_none() {
             let message = "this node knows no authority that could vouch for a certificate";
-            let failure =
-                SmtpError::new(Stage::Tls, Cause::Tls(TlsFault::UnknownAuthority), message)
-                    .with_advice("install the package ca-certificates, or set smtp.ca_file");
+            let failure = SmtpError::new(
+                Stage::Tls,
+                SmtpFault::Tls(TlsFault::UnknownAuthority),
+                message,
+            )
+            .with_advice("install the package ca-certificates, or set smtp.ca_file");
             if trust.is_required {
                 return Err(failure);
             }
@@ -139,7 +142,7 @@ impl CertificateVerifier {
         }
         self.waived.get_or_init(|| {
             let (fault, message) = classify_tls_error(&error);
-            SmtpError::new(Stage::Tls, Cause::Tls(fault), message)
+            SmtpError::new(Stage::Tls, SmtpFault::Tls(fault), message)
         });
         Ok(())
     }

@@ -8,7 +8,7 @@ use libfuzzer_sys::fuzz_target;
 use petanotify::clients::ceph::{answer, evidence};
 use petanotify::facts::{CheckError, Disks, Evidence, OsdId, OsdTree};
 use petanotify::monitor::Topic;
-use petanotify::monitor::capacity;
+use petanotify::monitor::problems::usage::{check_plausible, used_percent};
 use petanotify::monitor::evaluation::Observations;
 use petanotify::state::State;
 use petanotify_fuzz::{deliver, minutes_later, pass};
@@ -24,9 +24,9 @@ fuzz_target!(|printed: &[u8]| {
     }
     if let Ok(status) = &status
         && let usage = status.usage
-        && capacity::check_plausible(usage).is_ok()
+        && check_plausible(usage).is_ok()
     {
-        let percent = capacity::used_percent(usage.used_bytes, usage.total_bytes);
+        let percent = used_percent(usage.used_bytes, usage.total_bytes);
         assert!(percent >= 0.0 && percent.is_finite());
         assert!(usage.used_bytes > usage.total_bytes || percent <= 100.0);
     }

@@ -12,7 +12,8 @@ use petanotify::config::transports::mail_transports;
 use petanotify::config::{self, Settings};
 use petanotify::facts::Usage;
 use petanotify::monitor::Topic;
-use petanotify::monitor::evaluation::{Observations, EvaluationRules};
+use petanotify::monitor::evaluation::Observations;
+use petanotify::monitor::checks::EvaluationRules;
 use petanotify::state::State;
 use petanotify_fuzz::{assert_one_line, check_mails, now, sender, settle};
 

@@ -17,8 +17,8 @@ use petanotify::config::{Checks, HealthRules, Hold, Language, Notify, Recipient,
 use petanotify::facts::HealthSeverity;
 use petanotify::i18n::Catalog;
 use petanotify::mail::{MailSource, Notification, SenderSettings};
-use petanotify::monitor::evaluation::EvaluationRules;
-use petanotify::monitor::incident::Ack;
+use petanotify::monitor::checks::EvaluationRules;
+use petanotify::monitor::problems::incident::Ack;
 use petanotify::monitor::{Category, Topic};
 use petanotify::notify::outcome::FailedAttempt;
 use petanotify::notify::plan::{self, QueueExit};

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
 use petanotify::facts::OsdId;
-use petanotify::simulator::{Cause, Machine, Pool, SimulatedCluster};
+use petanotify::simulator::{FailureCause, Machine, Pool, SimulatedCluster};
 use serde_json::{Value, json};
 
 use crate::support::cluster::{LIMIT, chmod};
@@ -274,7 +274,7 @@ impl Ceph {
         let mut cluster = SimulatedCluster::new(machines, each, Timestamp::UNIX_EPOCH);
         cluster.pools.push(Pool::with_three_copies("vms", 32));
         for osd in down {
-            cluster.stop_osd(OsdId((*osd).into()), Cause::Silence);
+            cluster.stop_osd(OsdId((*osd).into()), FailureCause::Silence);
         }
         for question in ["osd crush dump", "osd dump"] {
             self.further(question, &cluster.ask_ceph(question).unwrap());

@@ -9,7 +9,7 @@ use serde_json::Value;
 use crate::clients::ceph::answer::{Device, SUMMARY_CHARS, parse_json, slot_name};
 use crate::clients::ceph::question::beginning;
 use crate::facts::{Crash, Disk, DiskRole, LoggedStop, OsdId, OsdMetadata, Stop};
-use crate::monitor::crashes::RECENT_CRASH;
+use crate::monitor::codes::RECENT_CRASH;
 use crate::text::truncate;
 
 /// What a line of the log says about the OSD with which it begins. "marked itself dead" is no stop:

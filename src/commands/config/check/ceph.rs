@@ -1,13 +1,13 @@
 use std::path::Path;
 use std::time::Duration;
 
-use super::diagnostic::{Diagnostic, Subject, Verdict, split_advice};
+use super::diagnostic::{Diagnostic, Grade, Subject, split_advice};
 use super::hosts;
 use crate::clients::ceph::{self, Answers, Session, Wanted, disks};
 use crate::error::from_anyhow;
 use crate::logging::Log;
-use crate::monitor::capacity;
-use crate::monitor::smart::SmartSchedule;
+use crate::monitor::memory::smart::SmartCursor;
+use crate::monitor::problems::usage::check_plausible;
 use crate::runtime::context::Context;
 use crate::text::{count, format_bytes};
 
@@ -42,7 +42,7 @@ pub(super) fn diagnose(context: &Context, log: &Log) -> Vec<Diagnostic> {
     let unknown =
         hosts::check_known_names("ceph", checks.hosts.0.keys(), &known, str::to_lowercase);
     let mut cluster = summarize_answers(answers, checks.capacity.is_some());
-    if cluster.outcome == Verdict::Failed {
+    if cluster.outcome == Grade::Failed {
         let is_cephadm = settings.command[0].ends_with("cephadm") && !context.environment.is_root;
         if is_cephadm {
             cluster.advice = Some(WITHOUT_CEPHADM.to_owned());
@@ -51,7 +51,7 @@ pub(super) fn diagnose(context: &Context, log: &Log) -> Vec<Diagnostic> {
         let conf = settings.conf.as_deref().unwrap_or(Path::new(CONF));
         return vec![cluster.blame_unreadable_file(&[Some(conf), settings.keyring.as_deref()])];
     }
-    let is_asked = cluster.outcome == Verdict::Ok && checks.health.is_some();
+    let is_asked = cluster.outcome == Grade::Ok && checks.health.is_some();
     let disks = is_asked
         .then(|| check_smart(&session, settings.timeout, log))
         .flatten();
@@ -61,7 +61,7 @@ pub(super) fn diagnose(context: &Context, log: &Log) -> Vec<Diagnostic> {
 /// Warns if no disk reports its health (SMART), because petanotify then can't warn before a disk
 /// fails. Does not warn if Ceph lists no disks, as in virtual machines.
 fn check_smart(session: &Session, limit: Duration, log: &Log) -> Option<Diagnostic> {
-    match disks::ask(session, &mut SmartSchedule::default(), 1, limit, log) {
+    match disks::ask(session, &mut SmartCursor::default(), 1, limit, log) {
         Err(error) => Some(DISKS.warning(from_anyhow(&error), "Look by hand:\n  ceph device ls")),
         Ok(asked) if asked.known.is_empty() => None,
         Ok(asked) if !asked.failing.is_empty() => Some(DISKS.ok(format!(
@@ -89,9 +89,7 @@ fn summarize_answers(answers: Answers, wants_usage: bool) -> Diagnostic {
             let used = format_bytes(usage.used_bytes);
             let all = format_bytes(usage.total_bytes);
             notified.push(format!("{used} of {all} used"));
-            unknown = capacity::check_plausible(usage)
-                .err()
-                .filter(|_| wants_usage);
+            unknown = check_plausible(usage).err().filter(|_| wants_usage);
         }
         answers.space.transpose()?;
         answers.health.transpose().map(|_| ())

@@ -1,14 +1,14 @@
 use anyhow::anyhow;
 
-use super::diagnostic::{Diagnostic, Subject, Verdict, split_advice};
+use super::diagnostic::{Diagnostic, Grade, Subject, split_advice};
 use super::hosts;
-use crate::clients::consul::{self, Agent, minimal_acl_policy};
+use crate::clients::consul::{self, Agent, minimal_acl_policy, replication};
 use crate::config::petasan;
 use crate::error::{ClientError, from_anyhow};
 use crate::facts::Presence;
 use crate::ha::consul::STATE_KEY;
 use crate::logging::Log;
-use crate::monitor::evaluation::describe_unreadable_nodes;
+use crate::monitor::checks::nodes::describe_unreadable_nodes;
 use crate::runtime::context::Context;
 use crate::text::{count, machine_name, shell_quote};
 
@@ -26,7 +26,7 @@ const ENTRIES: &str = "Look at it:\n  consul kv get KEY";
 pub(super) fn diagnose(context: &Context, log: &Log) -> Vec<Diagnostic> {
     let mut found = diagnose_nodes(context, log);
     // A failure above has the same cause, and its advice includes the right to write.
-    if context.settings.shares_state() && found.iter().all(|it| it.outcome != Verdict::Failed) {
+    if context.settings.shares_state() && found.iter().all(|it| it.outcome != Grade::Failed) {
         found.extend(diagnose_writes(context, log));
     }
     found
@@ -121,7 +121,7 @@ fn with_policy_advice(error: ClientError, context: &Context) -> ClientError {
         settings.shares_state().then_some(STATE_KEY),
     );
     if settings.consul.nodes_prefix.starts_with("PetaSAN/") {
-        let jobs = petasan::FAILED_JOBS_PREFIX;
+        let jobs = replication::FAILED_JOBS_PREFIX;
         rules += &format!(" key_prefix {jobs:?} {{ policy = \"write\" }}");
     }
     let advice = format!(

@@ -12,7 +12,7 @@ use crate::text::{count, one_line};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Verdict {
+pub(super) enum Grade {
     Ok,
     Warning,
     Failed,
@@ -28,7 +28,7 @@ impl Subject {
         Diagnostic {
             section: self.0.into(),
             name: self.1.into(),
-            outcome: Verdict::Ok,
+            outcome: Grade::Ok,
             detail: one_line(&found.into().message),
             advice: None,
         }
@@ -38,7 +38,7 @@ impl Subject {
     pub(super) fn warning(self, found: impl Into<ClientError>, otherwise: &str) -> Diagnostic {
         let error = found.into();
         Diagnostic {
-            outcome: Verdict::Warning,
+            outcome: Grade::Warning,
             advice: Some(to_sentence(error.advice.as_deref().unwrap_or(otherwise))),
             ..self.ok(error)
         }
@@ -46,7 +46,7 @@ impl Subject {
 
     pub(super) fn failed(self, found: impl Into<ClientError>, otherwise: &str) -> Diagnostic {
         Diagnostic {
-            outcome: Verdict::Failed,
+            outcome: Grade::Failed,
             ..self.warning(found, otherwise)
         }
     }
@@ -56,7 +56,7 @@ impl Subject {
 pub(super) struct Diagnostic {
     pub(super) section: Cow<'static, str>,
     pub(super) name: Cow<'static, str>,
-    pub(super) outcome: Verdict,
+    pub(super) outcome: Grade,
     pub(super) detail: String,
     /// What the user can do. `None` if there is no problem. Lines that begin with two blanks are
     /// commands or settings to copy.
@@ -68,7 +68,7 @@ impl Diagnostic {
     /// the advice with the command that grants this permission.
     pub(super) fn blame_unreadable_file(mut self, files: &[Option<&Path>]) -> Self {
         let mut files = files.iter().flatten();
-        if self.outcome == Verdict::Failed
+        if self.outcome == Grade::Failed
             && let Some(kept) = files.find_map(|file| access::explain_unreadable(file))
         {
             self.advice = Some(kept.replace("; run: ", ". Let it:\n  "));
@@ -79,9 +79,9 @@ impl Diagnostic {
     pub(super) fn format(&self, style: &Style) -> String {
         type Paint = fn(&Style, &str) -> String;
         let (sign, word, paint): (_, _, Paint) = match self.outcome {
-            Verdict::Ok => ("✓ ", "ok       ", Style::green),
-            Verdict::Warning => ("! ", "warning  ", Style::yellow),
-            Verdict::Failed => ("✗ ", "failed   ", Style::red),
+            Grade::Ok => ("✓ ", "ok       ", Style::green),
+            Grade::Warning => ("! ", "warning  ", Style::yellow),
+            Grade::Failed => ("✗ ", "failed   ", Style::red),
         };
         let mark = paint(style, if style.unicode { sign } else { word });
         let section = &self.section;
@@ -126,9 +126,9 @@ fn to_sentence(hint: &str) -> String {
 
 pub(super) fn format_totals(found: &[Diagnostic]) -> String {
     let number = |outcome| found.iter().filter(|one| one.outcome == outcome).count();
-    let warnings = count(number(Verdict::Warning), "warning");
-    let failed = number(Verdict::Failed);
-    let ok = number(Verdict::Ok);
+    let warnings = count(number(Grade::Warning), "warning");
+    let failed = number(Grade::Failed);
+    let ok = number(Grade::Ok);
     format!("{failed} failed, {warnings}, {ok} ok\n")
 }
 

@@ -1,4 +1,4 @@
-//! Tests the service: its permissions, the result of its last run, and the timer that starts it.
+//! Tests the service: its permissions, the result of its last pass, and the timer that starts it.
 
 use std::fs;
 use std::path::Path;
@@ -93,9 +93,9 @@ fn configuration_age() -> Option<Duration> {
     now.checked_sub(modified.elapsed().ok()?)
 }
 
-/// Reports how the last run of the service ended, or returns `None` if the service is not
-/// installed. Reads this from systemd's answer (`shown`) and not from the state, because a run that
-/// could not save its state is missing there.
+/// Reports how the last pass of the service ended, or returns `None` if the service is not
+/// installed. Reads this from systemd's answer (`shown`) and not from the state, because a pass
+/// that could not save its state is missing there.
 ///
 /// A failure is only a warning if the configuration was `changed` afterwards.
 fn check_last_pass(
@@ -173,7 +173,7 @@ fn check_timer(shown: Option<&str>, has_cron_file: bool) -> Diagnostic {
 
 #[cfg(test)]
 mod tests {
-    use super::super::diagnostic::Verdict::{Failed, Ok, Warning};
+    use super::super::diagnostic::Grade::{Failed, Ok, Warning};
     use super::*;
 
     #[test]

@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt;
 
 use petanotify::config::{Recipient, Severity};
-use petanotify::mail::webhook_message::WebhookMessage;
+use petanotify::mail::render::webhook_message::WebhookMessage;
 use petanotify::mail::{Notification, SenderSettings};
 use petanotify::notify::queue::MailKind;
 

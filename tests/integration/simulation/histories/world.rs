@@ -10,9 +10,9 @@ use petanotify::facts::{
     Presence, Usage,
 };
 use petanotify::monitor::Topic;
-use petanotify::monitor::entity::{self, Name};
 use petanotify::monitor::evaluation::Observations;
-use petanotify::monitor::silence::{Silence, SilenceScope};
+use petanotify::monitor::problems::entity::{self, Name};
+use petanotify::monitor::problems::silence::{Silence, SilenceScope};
 use petanotify::state::State;
 
 use crate::support::random::Random;

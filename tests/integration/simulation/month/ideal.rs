@@ -3,7 +3,7 @@
 
 use petanotify::config::CheckName;
 use petanotify::monitor::Topic;
-use petanotify::monitor::entity::Name;
+use petanotify::monitor::problems::entity::Name;
 use petanotify::notify::queue::MailKind;
 
 use super::product::{Mail, NEWCOMER, RECIPIENTS, SLEEPER};

@@ -11,7 +11,7 @@ use petanotify::facts::{
 };
 use petanotify::monitor::Category;
 use petanotify::monitor::evaluation::Observations;
-use petanotify::simulator::{Cause, Machine, OUT_AFTER, Osd, SimulatedCluster};
+use petanotify::simulator::{FailureCause, Machine, OUT_AFTER, Osd, SimulatedCluster};
 
 use crate::support::random::Random;
 
@@ -212,11 +212,11 @@ impl World {
         cluster.now = BEGIN + SignedDuration::from_secs(at);
         (self.settled, self.changed) = (None, cluster.now);
         match *change {
-            Change::OsdDown(id) => cluster.stop_osd(OsdId(id), Cause::Silence),
+            Change::OsdDown(id) => cluster.stop_osd(OsdId(id), FailureCause::Silence),
             Change::OsdUp(id) => _ = cluster.osds.insert(OsdId(id), Osd::on(node_of(id))),
             Change::OsdRegistered(id) => {
                 cluster.osds.insert(OsdId(id), Osd::on(node_of(id)));
-                cluster.stop_osd(OsdId(id), Cause::Silence);
+                cluster.stop_osd(OsdId(id), FailureCause::Silence);
             }
             Change::OsdDestroyed(id) => {
                 let osd = cluster.osds.entry(OsdId(id));

@@ -1,0 +1,94 @@
+//! What an incident has meant for clients and data.
+
+use serde::{Deserialize, Serialize};
+
+use crate::monitor::Topic;
+use crate::monitor::cluster::Cluster;
+use crate::monitor::harm::Harm;
+use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
+use crate::monitor::problems::entity::Entity;
+use crate::stored::is_default;
+
+/// What an incident meant for clients and data.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct PastImpact {
+    #[serde(skip_serializing_if = "is_default")]
+    pub clients: ClientEffect,
+    #[serde(skip_serializing_if = "is_default")]
+    pub data: DataEffect,
+}
+
+/// From least to worst.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum ClientEffect {
+    #[default]
+    None,
+    Unknown,
+    Waiting,
+    ReadOnly,
+    Unreachable,
+}
+
+/// From least to worst.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum DataEffect {
+    #[default]
+    None,
+    CopiesMissing,
+    Damaged,
+}
+
+impl PastImpact {
+    pub(super) fn of(cluster: &Cluster, topic: Topic) -> PastImpact {
+        if topic == Topic::Capacity {
+            let is_full = cluster.is_active(&Entity::Full);
+            return PastImpact {
+                clients: if is_full {
+                    ClientEffect::ReadOnly
+                } else {
+                    ClientEffect::None
+                },
+                data: DataEffect::None,
+            };
+        }
+        let Some(mut impact) = cluster.overall_impact() else {
+            let (clients, data) = (ClientEffect::Unknown, DataEffect::None);
+            return PastImpact { clients, data };
+        };
+        // Mails still report a harm for some minutes after it has ended. Do not count these
+        // minutes.
+        if let Some(seen) = cluster.impact
+            && impact.clients == cluster.ceph_client_access()
+        {
+            impact.clients = seen.clients;
+        }
+        let is_blind = matches!(
+            impact.clients,
+            ClientAccess::Unknown | ClientAccess::NoMonitor
+        );
+        let clients = match impact.harm().min(cluster.recent_harm.harm) {
+            Harm::Waiting => ClientEffect::Waiting,
+            Harm::ReadOnly => ClientEffect::ReadOnly,
+            Harm::Unreachable => ClientEffect::Unreachable,
+            _ if is_blind => ClientEffect::Unknown,
+            _ => ClientEffect::None,
+        };
+        let data = match impact.data {
+            DataRedundancy::Complete | DataRedundancy::Unknown => DataEffect::None,
+            DataRedundancy::Damaged => DataEffect::Damaged,
+            _ => DataEffect::CopiesMissing,
+        };
+        PastImpact { clients, data }
+    }
+
+    pub(crate) fn is_unknown(self) -> bool {
+        self.clients == ClientEffect::Unknown
+    }
+
+    pub(crate) fn harms_clients(self) -> bool {
+        self.clients >= ClientEffect::Waiting
+    }
+}

@@ -1,0 +1,9 @@
+//! How it is shown: blocks of contents become plain text, HTML, a MIME message or the message for a
+//! webhook.
+
+pub(crate) mod blocks;
+pub(crate) mod commands;
+pub(crate) mod html;
+pub(crate) mod mime;
+pub(crate) mod text;
+pub mod webhook_message;

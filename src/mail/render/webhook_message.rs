@@ -1,0 +1,104 @@
+//! Writes the message for a webhook, as plain text without headers, HTML and signature.
+
+use jiff::Timestamp;
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::blocks::{Block, Content};
+use super::text;
+use crate::config::Severity;
+use crate::i18n::Catalog;
+use crate::monitor::Category;
+use crate::monitor::harm::Urgency;
+use crate::notify::check_events::CheckEvent;
+use crate::notify::queue::MailKind;
+use crate::text::sanitize_name;
+use crate::webhook::{Alert, Priority};
+
+#[derive(Debug, Clone, Serialize)]
+pub struct WebhookMessage {
+    pub cluster: String,
+    /// The check that found the problems; `None` for a test message.
+    pub check: Option<Category>,
+    /// The id of the incident, as in the log.
+    pub incident: String,
+    /// Whether the message reports new problems, repeats known ones or gives the all-clear; `None`
+    /// for a test message.
+    pub kind: Option<MailKind>,
+    pub severity: Severity,
+    pub subject: String,
+    /// The message as plain text, wrapped at 72 columns.
+    pub text: String,
+    #[serde(skip)]
+    pub flowing_text: String,
+    /// The same in each attempt to send this message.
+    #[serde(skip)]
+    pub id: String,
+    #[serde(skip)]
+    pub urgency: Urgency,
+    /// Set if the message reports new problems, and not only recoveries.
+    #[serde(skip)]
+    pub is_alarm: bool,
+    #[serde(skip)]
+    pub is_report: bool,
+    /// Keys of the alerts that this message opens or closes in a pager such as PagerDuty.
+    #[serde(skip)]
+    pub pages: Vec<String>,
+    /// What the message means for each check. The format `json` posts one document for each.
+    #[serde(skip)]
+    pub events: Vec<CheckEvent>,
+}
+
+impl WebhookMessage {
+    pub(crate) fn to_alert(&self, now: Timestamp) -> Alert<'_> {
+        let priority = match (self.kind, self.urgency) {
+            _ if self.is_report => Priority::Report,
+            (None, _) => Priority::Test,
+            (Some(MailKind::Cleared), _) => Priority::Solved,
+            (_, Urgency::Now) => Priority::Now,
+            (_, Urgency::Today) => Priority::Today,
+            (_, Urgency::No) => Priority::CanWait,
+        };
+        Alert {
+            id: &self.id,
+            cluster: &self.cluster,
+            incident: &self.incident,
+            subject: &self.subject,
+            text: &self.text,
+            flowing_text: &self.flowing_text,
+            kind: match self.kind {
+                Some(kind) => kind.as_str(),
+                None if self.is_report => "report",
+                None => "test",
+            },
+            is_critical: self.severity == Severity::Critical,
+            priority,
+            pages: &self.pages,
+            documents: self.documents(),
+            now,
+        }
+    }
+
+    /// Returns the documents in petanotify's own JSON format, which petanotify.toml(5) describes.
+    fn documents(&self) -> Vec<Value> {
+        let mut common = json!(self);
+        common["version"] = json!(1);
+        if self.events.is_empty() {
+            return vec![common];
+        }
+        let documents = self.events.iter().map(|event| {
+            let mut document = common.clone();
+            document["check"] = json!(event.check);
+            document["incident"] = json!(sanitize_name(&event.incident));
+            document["kind"] = json!(event.kind);
+            document
+        });
+        documents.collect()
+    }
+}
+
+/// Returns the text without its signature: wrapped, and flowing.
+pub(crate) fn to_plain_texts(mut view: Content, catalog: &Catalog) -> [String; 2] {
+    view.retain(|block| !matches!(block, Block::Footer(_)));
+    [text::render_text, text::render_flowing_text].map(|render| render(&view, catalog))
+}

@@ -1,0 +1,13 @@
+//! What is said, as phrases and lines in the language of the reader. `status`, `history` and the
+//! log use it too.
+
+pub(crate) mod causes;
+pub(crate) mod findings;
+pub(crate) mod impact;
+pub(crate) mod lines;
+pub(crate) mod maintenance;
+pub(crate) mod osd_causes;
+pub(crate) mod phrases;
+pub(crate) mod selector;
+pub mod summary;
+pub(crate) mod titles;

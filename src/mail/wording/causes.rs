@@ -1,0 +1,233 @@
+//! Groups problems by their cause, the most serious first. Subjects, texts, screens and webhooks
+//! are all written from these groups, so that they cannot contradict each other.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::mem::discriminant;
+
+use crate::config::CheckName;
+use crate::monitor::cluster::Cluster;
+use crate::monitor::effect::{Effect, Restriction};
+use crate::monitor::harm::Harm;
+use crate::monitor::problems::entity::{Entity, Name, last_week_name};
+use crate::monitor::problems::finding::Finding;
+use crate::monitor::problems::incident::TopicState;
+use crate::monitor::problems::iscsi_fault::IscsiFault;
+use crate::monitor::problems::problem::{Problem, ProblemDetail};
+use crate::monitor::{Category, codes};
+use crate::notify::diff::ProblemRef;
+
+/// Problems that a mail describes together, because they have the same cause or are of the same
+/// kind.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct CauseGroup<'a> {
+    /// `entity` and `problem` repeat the first entry of `entities`. All entries have problems of
+    /// the same kind, so these two are enough to choose the wording of a text.
+    pub(crate) entity: &'a Entity,
+    pub(crate) problem: &'a Problem,
+    pub(crate) entities: Vec<ProblemRef<'a>>,
+    /// If `entities` are nodes, the OSDs that are down together with them; otherwise empty.
+    pub(crate) osds: Vec<ProblemRef<'a>>,
+}
+
+impl<'a> CauseGroup<'a> {
+    /// Groups these problems, the most serious first. Leaves out problems that only follow from
+    /// a failure among them, such as missing copies while OSDs are down.
+    pub(crate) fn group(entities: &[ProblemRef<'a>]) -> Vec<CauseGroup<'a>> {
+        let nodes: BTreeSet<(&Name, bool)> = entities
+            .iter()
+            .filter_map(|(entity, node)| Some((entity.node()?, node.is_removed())))
+            .collect();
+        let mut causes: Vec<CauseGroup<'a>> = Vec::new();
+        let mut osds = Vec::new();
+        for (entity, problem) in entities.iter().copied() {
+            let machine = problem
+                .machine
+                .as_ref()
+                .map(|name| (name, problem.is_removed()));
+            if entity.osd().is_some() && machine.is_some_and(|it| nodes.contains(&it)) {
+                osds.push((entity, problem));
+            } else if is_included(entity, entities) {
+                continue;
+            } else if let Some(same) = causes.iter_mut().find(|cause| cause.includes(problem)) {
+                same.entities.push((entity, problem));
+            } else {
+                causes.push(CauseGroup {
+                    entity,
+                    problem,
+                    entities: vec![(entity, problem)],
+                    osds: Vec::new(),
+                });
+            }
+        }
+        if let Some(down) = causes
+            .iter_mut()
+            .find(|cause| cause.entity.node().is_some())
+        {
+            down.osds = osds;
+        }
+        causes.sort_by_key(|cause| Reverse(cause.rank()));
+        if causes.iter().any(CauseGroup::is_failure) {
+            causes.retain(|cause| !cause.is_symptom() || cause.has_cause_of_its_own());
+        }
+        causes
+    }
+
+    fn includes(&self, problem: &Problem) -> bool {
+        let is_same = match (&self.problem.detail, &problem.detail) {
+            (
+                ProblemDetail::Storage(_) | ProblemDetail::Full(_),
+                ProblemDetail::Storage(_) | ProblemDetail::Full(_),
+            ) => true,
+            (ProblemDetail::Health(_), _) => false,
+            (ProblemDetail::CheckFailed(one), ProblemDetail::CheckFailed(other)) => {
+                one.reason() == other.reason()
+            }
+            (ProblemDetail::Iscsi(one), ProblemDetail::Iscsi(other)) => {
+                discriminant(one) == discriminant(other)
+            }
+            (one, other) => discriminant(one) == discriminant(other),
+        };
+        // A problem can be over because a node is up again, or because the node was removed from
+        // the cluster. Mails say which, so keep these problems apart.
+        is_same && self.problem.is_removed() == problem.is_removed()
+    }
+
+    /// Returns a key for sorting, which is highest for the most serious cause. Consequences, such
+    /// as missing copies, rank below failures and above mere warnings. Nodes or OSDs that were
+    /// removed from the cluster rank last.
+    fn rank(&self) -> impl Ord + use<> {
+        let kind = match &self.problem.detail {
+            ProblemDetail::Health(finding) if finding.effect == Some(Effect::Damaged) => 9,
+            ProblemDetail::Iscsi(fault) if fault.is_outage() => 8,
+            ProblemDetail::Node(_) => 7,
+            ProblemDetail::Storage(_) | ProblemDetail::Full(_) => 6,
+            ProblemDetail::Health(finding) if finding.is_critical() => 6,
+            ProblemDetail::Osd(_) => 5,
+            // The nodes cannot be checked, because Consul has no leader or does not answer.
+            ProblemDetail::CheckFailed(_) if self.entity.check() == CheckName::Nodes => 5,
+            ProblemDetail::CheckFailed(_) => 4,
+            ProblemDetail::Health(finding) if finding.effect.is_some() => 3,
+            ProblemDetail::Lost(_) | ProblemDetail::Iscsi(_) => 2,
+            ProblemDetail::Health(_) => 1,
+        };
+        let finding = self.problem.detail.finding();
+        (
+            !self.problem.is_removed(),
+            self.is_failure(),
+            self.is_symptom(),
+            kind,
+            finding.map(Finding::urgency),
+            self.problem.detail.effect().map(Effect::harm),
+        )
+    }
+
+    /// Returns whether this can be the reason why clients or data suffer.
+    pub(crate) fn is_failure(&self) -> bool {
+        let can_harm = |finding: &Finding| {
+            finding.is_critical() || matches!(finding.effect, Some(Effect::Monitors { .. }))
+        };
+        let is_of_delivery = self.entity.is_contact();
+        !self.is_symptom() && !is_of_delivery && self.problem.detail.finding().is_none_or(can_harm)
+    }
+
+    /// Returns whether this symptom is about more than OSDs, for example about a file system or a
+    /// paused cluster.
+    fn has_cause_of_its_own(&self) -> bool {
+        self.restriction()
+            .is_some_and(|it| it != Restriction::Pools)
+    }
+
+    pub(crate) fn restriction(&self) -> Option<Restriction> {
+        self.problem.detail.finding()?.row(self.entity)?.restriction
+    }
+
+    /// Returns the names of the affected nodes, OSDs or disks. One entry of `entities` can stand
+    /// for several iSCSI disks that have lost paths.
+    pub(crate) fn names(&self) -> Vec<String> {
+        self.entities
+            .iter()
+            .flat_map(|(entity, problem)| match (entity, &problem.detail) {
+                (_, ProblemDetail::Iscsi(IscsiFault::FewPaths(disks))) => {
+                    disks.iter().map(Name::to_string).collect()
+                }
+                (Entity::ConsulAgent(name) | Entity::IscsiDisk(name), _) => vec![name.to_string()],
+                _ => vec![entity.to_string()],
+            })
+            .collect()
+    }
+
+    pub(crate) fn is_symptom(&self) -> bool {
+        self.problem.detail.is_symptom()
+    }
+}
+
+/// Returns the problems that mails do not report yet, for example because they are silenced or too
+/// recent.
+pub(crate) fn pending_problems(cluster: &Cluster) -> Vec<ProblemRef<'_>> {
+    cluster
+        .topics
+        .values()
+        .flat_map(TopicState::active)
+        .filter(|(entity, problem)| {
+            !problem.is_announced() && !entity.is_contact() && !entity.is_check()
+        })
+        .collect()
+}
+
+/// Returns the health checks that show how clients suffer now, whether or not they have lasted long
+/// enough for a mail of their own.
+pub(crate) fn evidence_of_harm(cluster: &Cluster) -> Vec<ProblemRef<'_>> {
+    if cluster.reported_harm() < Harm::Waiting {
+        return Vec::new();
+    }
+    cluster
+        .active(Category::Health)
+        .filter(|(_, problem)| problem.detail.effect().map(Effect::harm) >= Some(Harm::Waiting))
+        .collect()
+}
+
+/// Returns whether `entities` contains another problem that implies this one. For example, a full
+/// OSD is also nearly full.
+pub(crate) fn is_included(entity: &Entity, entities: &[ProblemRef<'_>]) -> bool {
+    let is_there = |step: Entity| entities.iter().any(|(other, _)| **other == step);
+    match entity {
+        Entity::NearlyFull => is_there(Entity::BackfillFull) || is_there(Entity::Full),
+        Entity::BackfillFull => is_there(Entity::Full),
+        // Ceph calls a pool full if its fullest OSD is full, so report only the OSD.
+        Entity::Pool(_) => [Entity::NearlyFull, Entity::BackfillFull, Entity::Full]
+            .map(is_there)
+            .contains(&true),
+        Entity::ConsulAgent(_) | Entity::ConsulWrites => is_there(Entity::ConsulLeader),
+        Entity::Health(code) => codes::worse_than(&code.0)
+            .iter()
+            .any(|worse| is_there(Entity::Health((*worse).into()))),
+        Entity::Contact(name) => is_there(Entity::Contact(last_week_name(name))),
+        Entity::Storage
+        | Entity::Class(_)
+        | Entity::Full
+        | Entity::Quota(_)
+        | Entity::Node(_)
+        | Entity::Osd(_)
+        | Entity::Disk(_)
+        | Entity::Job(_)
+        | Entity::Gateways(_)
+        | Entity::Crashes
+        | Entity::Check(_)
+        | Entity::ConsulLeader
+        | Entity::IscsiDisk(_)
+        | Entity::IscsiPaths
+        | Entity::Fencing => false,
+    }
+}
+
+/// Returns two lists: the problems that exist now, and those that disappeared only minutes ago and
+/// may return.
+pub(crate) fn partition_active<'a>(
+    entities: &[ProblemRef<'a>],
+) -> (Vec<ProblemRef<'a>>, Vec<ProblemRef<'a>>) {
+    entities
+        .iter()
+        .copied()
+        .partition(|(_, problem)| problem.is_active())
+}

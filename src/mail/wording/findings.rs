@@ -1,0 +1,215 @@
+//! Says in plain words what Ceph's health checks and missing gateways mean.
+
+use std::collections::BTreeSet;
+
+use super::phrases::list_first;
+use super::selector::Selector as _;
+use crate::facts::{Gateway, GatewayKind, OsdId};
+use crate::i18n::Catalog;
+use crate::monitor::Category;
+use crate::monitor::cluster::Cluster;
+use crate::monitor::diagnosis::{FailedDaemon, file_system_name};
+use crate::monitor::effect::{Effect, Restriction, spare_monitors};
+use crate::monitor::memory::gateways::GatewayService;
+use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::finding::Finding;
+use crate::text::{one_line, sanitize_name, shell_quote};
+use crate::tr;
+
+/// A step names at most this many OSDs of a placement group.
+const MAX_ACTING: usize = 12;
+
+/// A title names at most this many file systems, daemons or gateways.
+const MAX_NAMES: usize = 3;
+
+/// Beginnings of Ceph's summaries that the titles already say.
+const PREAMBLES: [&str; 4] = [
+    "Possible data damage: ",
+    "Reduced data availability: ",
+    "Degraded data redundancy: ",
+    "Upgrade: ",
+];
+
+/// Returns what a finding means; `None` if only Ceph's severity is known.
+pub(super) fn meaning(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    entity: &Entity,
+    finding: &Finding,
+) -> Option<String> {
+    if let Some((osd, _)) = finding.disk_error.as_deref() {
+        return Some(tr!(catalog, "disk-error-title", osd = osd.to_string()));
+    }
+    let row = finding.row(entity);
+    let restriction = row.and_then(|row| row.restriction);
+    let of_file_system = restriction.filter(|it| Restriction::OF_FILE_SYSTEMS.contains(it));
+    let named = of_file_system.and_then(|state| {
+        let names = finding.details.iter().filter_map(|it| file_system_name(it));
+        named_file_systems(catalog, &names.map(Name::from).collect(), state)
+    });
+    let is_total = restriction == Some(Restriction::Pools)
+        && cluster.consequences.has(Restriction::Everything);
+    match (entity, finding.effect, row.and_then(|row| row.title)) {
+        _ if named.is_some() => named,
+        (Entity::Gateways(kind), ..) => Some(describe_gateways(catalog, cluster, *kind)),
+        (_, Some(Effect::Monitors { down, all }), _) => {
+            let spare = spare_monitors(down, all);
+            Some(tr!(catalog, "monitors-down", down, all, spare))
+        }
+        (.., Some(title)) => Some(catalog.message(title, &[])),
+        _ if is_total => Some(tr!(catalog, "effect-everything")),
+        (_, None | Some(Effect::SlowDisk | Effect::Hardware | Effect::Daemon), _) => None,
+        (_, Some(effect), _) => Some(tr!(catalog, "effect", effect = effect.selector())),
+    }
+}
+
+/// Returns the [`meaning`], or else that Ceph reports a warning or an error.
+pub(super) fn describe_finding(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    entity: &Entity,
+    finding: &Finding,
+) -> String {
+    let effect = finding.check.severity.selector();
+    meaning(catalog, cluster, entity, finding).unwrap_or_else(|| tr!(catalog, "effect", effect))
+}
+
+/// Returns alternative titles, the most detailed first. None of them is a bare code.
+pub(super) fn finding_titles(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    entity: &Entity,
+    finding: &Finding,
+) -> Vec<String> {
+    let what = describe_finding(catalog, cluster, entity, finding);
+    let with = |names: &str| tr!(catalog, "title-names", what = what.as_str(), names);
+    let summary = one_line(&finding.check.summary);
+    let text = PREAMBLES.iter().find_map(|it| summary.strip_prefix(it));
+    let text = text.unwrap_or(&summary);
+    let daemons = failed_daemons(finding);
+    let is_enough = finding.row(entity).is_some_and(|row| row.is_title_enough);
+    let detailed = match entity {
+        _ if entity.is_client_secret() => return vec![summary],
+        // Always say who gets no alerts, even in a short subject.
+        Entity::Contact(name) => return vec![with(&name.to_string())],
+        Entity::Gateways(kind) => vec![with(&missing_gateways(catalog, cluster, *kind))],
+        Entity::Disk(_) | Entity::Job(_) => vec![with(text), with(&entity.to_string())],
+        _ if !daemons.is_empty() => vec![with(&list_first(catalog, daemons, MAX_NAMES))],
+        _ if is_enough || finding.disk_error.is_some() => Vec::new(),
+        _ if text.is_empty() => vec![with(&entity.to_string())],
+        // Only Ceph's words say what this is, so they stay even if they must be cut.
+        _ if meaning(catalog, cluster, entity, finding).is_none() => return vec![with(text)],
+        _ => vec![with(text)],
+    };
+    detailed.into_iter().chain([what.clone()]).collect()
+}
+
+/// Returns a step of the table of codes, with the names from Ceph's `details` filled in. Words in
+/// capitals stand for those that are unknown.
+pub(crate) fn fill_step(catalog: &Catalog, step: &str, details: &[String]) -> String {
+    // "pg 2.0 is active+clean+inconsistent", "mds.a(mds.0): 5 slow requests", "host node2 (…)
+    // failed"
+    let name_after = |start: &str, unknown: &str| {
+        let mut rests = details.iter().filter_map(|line| line.strip_prefix(start));
+        let name = rests.find_map(|rest| rest.split([' ', '(']).next());
+        name.map_or(unknown.to_owned(), |it| shell_quote(&sanitize_name(it)))
+    };
+    // "pg 2.0 is active+clean+inconsistent, acting [3,14,27]"
+    let acting = details
+        .iter()
+        .find_map(|line| line.split_once("acting [")?.1.split_once(']'));
+    let ids = acting.into_iter().flat_map(|(ids, _)| ids.split(','));
+    let osds: Vec<OsdId> = ids
+        .filter_map(|id| id.parse::<i32>().ok())
+        .filter(|id| *id != i32::MAX)
+        .map(|id| OsdId(id.into()))
+        .collect();
+    let values = [
+        ("number", osds.len().into()),
+        ("osds", list_first(catalog, osds, MAX_ACTING).into()),
+        ("group", name_after("pg ", "ID").into()),
+        ("mds", name_after("mds.", "NAME").into()),
+        ("host", name_after("host ", "HOST").into()),
+    ];
+    catalog.message(step, &values)
+}
+
+/// Returns the names of the daemons that cephadm calls failed.
+pub(crate) fn failed_daemons(finding: &Finding) -> Vec<String> {
+    let daemons = finding
+        .details
+        .iter()
+        .filter_map(|it| FailedDaemon::parse(it));
+    daemons.map(|it| sanitize_name(it.name)).collect()
+}
+
+/// Returns, for example, `no S3 gateway is running`.
+pub(super) fn describe_gateways(catalog: &Catalog, cluster: &Cluster, kind: GatewayKind) -> String {
+    let service = cluster.gateways.get(&kind);
+    let (running, expected) = service.map_or((0, 0), GatewayService::counts);
+    let down = expected.saturating_sub(running);
+    let number = if running == 0 { 1 } else { expected };
+    let what = tr!(catalog, "gateways", kind = kind.as_str(), number);
+    tr!(catalog, "gateways-title", what, running, down, expected)
+}
+
+/// Returns, for example, `s3.a on node1`.
+pub(crate) fn missing_gateways(catalog: &Catalog, cluster: &Cluster, kind: GatewayKind) -> String {
+    let missing = cluster.gateways.get(&kind).into_iter();
+    let names = missing.flat_map(GatewayService::missing).map(|gateway| {
+        let Gateway { host, id } = gateway;
+        match [id, host].map(|name| name.as_deref().map(sanitize_name)) {
+            [Some(name), Some(host)] => tr!(catalog, "on-host", name, host),
+            [id, host] => id.or(host).unwrap_or_default(),
+        }
+    });
+    list_first(catalog, names, MAX_NAMES)
+}
+
+/// Returns the file systems that are in this `state`: how many are known by name, and their names.
+pub(super) fn file_system_names(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    state: Restriction,
+) -> (usize, String) {
+    let names = file_systems_in(cluster, state);
+    (names.len(), list_first(catalog, &names, MAX_NAMES))
+}
+
+/// Returns, for example, `file system cephfs is offline`.
+pub(super) fn describe_file_systems(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    state: Restriction,
+) -> String {
+    let named = named_file_systems(catalog, &file_systems_in(cluster, state), state);
+    named.unwrap_or_else(|| match state {
+        Restriction::FileSystemOffline => tr!(catalog, "health-fs-offline"),
+        Restriction::FileSystemReadOnly => tr!(catalog, "health-fs-read-only"),
+        _ => tr!(catalog, "health-fs-degraded"),
+    })
+}
+
+fn file_systems_in(cluster: &Cluster, state: Restriction) -> BTreeSet<Name> {
+    cluster
+        .active(Category::Health)
+        .filter_map(|(entity, problem)| {
+            let finding = problem.detail.finding()?;
+            (finding.row(entity)?.restriction == Some(state)).then_some(&finding.details)
+        })
+        .flatten()
+        .filter_map(|line| file_system_name(line).map(Name::from))
+        .collect()
+}
+
+fn named_file_systems(
+    catalog: &Catalog,
+    names: &BTreeSet<Name>,
+    state: Restriction,
+) -> Option<String> {
+    let number = names.len();
+    let names = list_first(catalog, names, MAX_NAMES);
+    let what = tr!(catalog, "file-systems", number, names);
+    let state = state.selector();
+    (number > 0).then(|| tr!(catalog, "file-system-title", what, number, state))
+}

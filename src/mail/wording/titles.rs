@@ -1,0 +1,609 @@
+//! Writes the subject of a mail: the most serious cause, what it means for clients, and the number
+//! of other problems. Tries several wordings, and uses the most detailed one that fits.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use super::causes::{CauseGroup, partition_active, pending_problems};
+use super::findings::{describe_file_systems, finding_titles};
+use super::impact::is_only_of_file_system;
+use super::phrases;
+use super::selector::Selector as _;
+use crate::config::{CheckName, Severity};
+use crate::facts::{CheckError, CheckErrorKind};
+use crate::i18n::Catalog;
+use crate::mail::Notification;
+use crate::monitor::cluster::Cluster;
+use crate::monitor::effect::{Effect, Restriction};
+use crate::monitor::harm::Harm;
+use crate::monitor::memory::impact::ClientAccess;
+use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::iscsi_fault::IscsiFault;
+use crate::monitor::problems::problem::{MaintenanceStage, ProblemDetail};
+use crate::monitor::{Category, Topic};
+use crate::notify::diff::ProblemRef;
+use crate::notify::queue::MailKind;
+use crate::text::{one_line, sanitize_name, truncate};
+use crate::tr;
+
+/// The maximum length of a subject. Most mailboxes cut longer subjects, and RFC 5322 (section
+/// 2.1.1) recommends lines of at most 78 characters.
+const SUBJECT_CHARS: usize = 78;
+
+/// A subject never has room for more names than this.
+const MAX_NAMES: usize = 20;
+
+/// Longer names of clusters are cut. Their beginning is enough to recognize them.
+const CLUSTER_CHARS: usize = 30;
+
+/// The maximum length of a label in a domain name (RFC 1035, section 2.3.4).
+const LABEL_CHARS: usize = 63;
+
+/// Returns the cluster's name in a form that a domain can contain. The ids of mails end with this
+/// domain.
+///
+/// Do not change the result. During an upgrade, nodes with different releases must give the same
+/// mail the same `Message-ID`.
+pub(crate) fn message_id_domain(cluster: &str) -> String {
+    let label: String = cluster
+        .chars()
+        .map(|c| if c.is_ascii_alphanumeric() { c } else { '-' })
+        .take(LABEL_CHARS)
+        .collect();
+    match label.trim_matches('-') {
+        "" => "cluster".to_owned(),
+        label => label.to_owned(),
+    }
+}
+
+/// Returns the complete subject. Replaces "=?", because mail programs would take it for the start
+/// of an encoded word (RFC 2047, section 2).
+pub(crate) fn format_subject(cluster: &str, headline: &str) -> String {
+    format!("[{cluster}] {headline}").replace("=?", "??")
+}
+
+/// Returns the cluster's name, cut if it is too long, and the first headline that fits beside it.
+/// If none fits, cuts the last headline.
+pub(crate) fn fit_subject(
+    cluster: &str,
+    headlines: impl IntoIterator<Item = String>,
+) -> (String, String) {
+    let cluster = truncate(&sanitize_name(cluster), CLUSTER_CHARS);
+    let room = SUBJECT_CHARS - "[] ".len() - cluster.chars().count();
+    let mut last = String::new();
+    for headline in headlines {
+        last = headline;
+        if last.chars().count() <= room {
+            break;
+        }
+    }
+    (cluster, truncate(&last, room))
+}
+
+pub(crate) fn title(notification: &Notification<'_>, catalog: &Catalog) -> (String, String) {
+    let headlines = match notification.queued.kind {
+        MailKind::Cleared => all_clear_headlines(notification, catalog),
+        MailKind::Raised | MailKind::Updated if !notification.has_only_recoveries() => {
+            alert_headlines(notification, catalog)
+        }
+        MailKind::Updated if notification.diff.is_failure_over() => {
+            all_clear_headlines(notification, catalog)
+        }
+        _ => reminder_headlines(notification, catalog),
+    };
+    fit_subject(notification.name, headlines)
+}
+
+fn alert_headlines(notification: &Notification<'_>, catalog: &Catalog) -> Vec<String> {
+    let lasting = notification.lasting_problems();
+    active_headlines(
+        catalog,
+        notification.cluster,
+        &notification.diff.new,
+        &lasting,
+    )
+}
+
+/// Returns alternative headlines about the current problems, the most detailed first. They name the
+/// most serious new problem, or a known one if no problem is new.
+pub(super) fn active_headlines(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    new: &[ProblemRef<'_>],
+    unresolved: &[ProblemRef<'_>],
+) -> Vec<String> {
+    let (mut wrong, resting) = partition_active(unresolved);
+    if wrong.iter().any(|(_, problem)| !problem.is_acknowledged()) {
+        wrong.retain(|(_, problem)| !problem.is_acknowledged());
+    }
+    let all = CauseGroup::group(&wrong);
+    let new = CauseGroup::group(&partition_active(new).0);
+    // A symptom leads only if no failure explains it, and a mere warning only if nothing harms.
+    let is_harmed = all.iter().any(CauseGroup::is_symptom);
+    let has_failure = all.iter().any(CauseGroup::is_failure);
+    let main = new.iter().find(|cause| {
+        if cause.is_symptom() {
+            !has_failure
+        } else {
+            cause.is_failure() || !is_harmed
+        }
+    });
+    // Count all nodes and OSDs that are down, not only the new ones. Otherwise, the others would
+    // seem to be up again.
+    let main = main.map(|main| {
+        let is_it = |(entity, _): &ProblemRef<'_>| *entity == main.entity;
+        let with_known = all.iter().find(|cause| cause.entities.iter().any(is_it));
+        let is_counted = main.entity.is_node_or_osd();
+        with_known.filter(|_| is_counted).unwrap_or(main)
+    });
+    let Some(main) = main.or(all.first()) else {
+        let resting = CauseGroup::group(&resting);
+        let first = resting.first();
+        return first.map_or(Vec::new(), |cause| solved_titles(catalog, cluster, cause));
+    };
+    let titles = cause_titles(catalog, cluster, main);
+    let effect = effect_clause(catalog, cluster, main, &new);
+    let full: Vec<String> = titles
+        .iter()
+        .map(|title| match &effect {
+            Some(effect) => tr!(catalog, "clauses", first = title, then = effect),
+            None => title.clone(),
+        })
+        .collect();
+    let causes = all.iter().filter(|cause| !cause.is_symptom()).count();
+    let number = causes.saturating_sub(usize::from(!main.is_symptom()));
+    // Without its effect, the subject of a worse mail would repeat that of the last one.
+    let last = if effect.is_some() {
+        Vec::from_iter(effect)
+    } else {
+        titles
+    };
+    full.iter()
+        .filter(|_| number > 0)
+        .map(|title| tr!(catalog, "title-and-others", title, number))
+        .chain(full.iter().cloned())
+        .chain(last)
+        .collect()
+}
+
+/// Returns how clients and data are affected, as an addition to the title. Returns `None` if they
+/// are not affected, if the title already says it, or if the title is about full storage.
+fn effect_clause(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    main: &CauseGroup<'_>,
+    new: &[CauseGroup<'_>],
+) -> Option<String> {
+    let found = &cluster.consequences;
+    let is_outage = match (main.entity, &main.problem.detail) {
+        (_, ProblemDetail::Iscsi(fault)) => fault.is_outage(),
+        (Entity::Gateways(_), detail) => {
+            detail.severity() == Severity::Critical && !new.iter().any(CauseGroup::is_symptom)
+        }
+        _ => false,
+    };
+    if main.restriction() == Some(Restriction::Pools) && found.stranded_groups > 0 {
+        return Some(tr!(catalog, "effect-stranded"));
+    }
+    if main.is_symptom() || is_outage || main.entity.topic() == Topic::Capacity {
+        return None;
+    }
+    if cluster.ceph_client_access() == ClientAccess::NoMonitor {
+        return Some(tr!(catalog, "no-monitor-title"));
+    }
+    // Use the same source as the line "Clients" at the top of the mail, so that the subject cannot
+    // contradict it.
+    let answer = cluster.overall_impact().map(|impact| impact.clients);
+    let harm = cluster.recent_harm.harm;
+    let is_felt = match harm {
+        Harm::None | Harm::Soon => false,
+        Harm::Copies => true,
+        // A title about a missing monitor already says that the cluster stops if one more fails. So
+        // add this only to titles about nodes and OSDs.
+        Harm::LastMonitor => main.entity.is_node_or_osd(),
+        Harm::Waiting | Harm::ReadOnly | Harm::Unreachable => {
+            !answer.is_some_and(ClientAccess::seems_fine)
+        }
+    };
+    if !is_felt {
+        return None;
+    }
+    let is_file_system_news = new.iter().any(|it| it.restriction() == found.file_system())
+        || is_only_of_file_system(cluster, cluster.ceph_client_access());
+    Some(match found.file_system().filter(|_| is_file_system_news) {
+        _ if harm < Harm::ReadOnly => tr!(catalog, "effect", effect = harm.selector()),
+        Some(state) => describe_file_systems(catalog, cluster, state),
+        None if found.has(Restriction::Paused) => tr!(catalog, "health-paused"),
+        None if found.has(Restriction::Everything) => tr!(catalog, "effect-everything"),
+        None if found.stranded_groups > 0 => tr!(catalog, "effect-stranded"),
+        None => tr!(catalog, "effect", effect = harm.selector()),
+    })
+}
+
+/// Returns alternative titles for these problems, the most detailed first.
+pub(super) fn cause_titles(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    cause: &CauseGroup<'_>,
+) -> Vec<String> {
+    match &cause.problem.detail {
+        ProblemDetail::Node(_) => {
+            let title = nodes_down_title(catalog, cluster, cause);
+            let titles = with_names(catalog, title, cause).into_iter();
+            titles.map(|it| with_cause(catalog, cause, it)).collect()
+        }
+        ProblemDetail::Osd(_) => {
+            let titles = osds_down_titles(catalog, cluster, cause);
+            let shortest = titles.last().cloned();
+            let titles = titles.into_iter().map(|it| with_cause(catalog, cause, it));
+            titles.chain(shortest).collect()
+        }
+        ProblemDetail::Storage(_) | ProblemDetail::Full(_) => full_titles(catalog, cluster, cause),
+        ProblemDetail::Health(finding) => finding_titles(catalog, cluster, cause.entity, finding),
+        ProblemDetail::CheckFailed(_) if *cause.entity == Entity::ConsulLeader => {
+            let title = tr!(catalog, "no-leader-title");
+            let gone = phrases::consul_servers_down(cluster).len();
+            cluster
+                .leaderless
+                .as_ref()
+                .map(|all| {
+                    let then = tr!(catalog, "servers-gone", gone, all = all.len());
+                    tr!(catalog, "clauses", first = title.as_str(), then)
+                })
+                .into_iter()
+                .chain([title.clone()])
+                .collect()
+        }
+        ProblemDetail::CheckFailed(_) if *cause.entity == Entity::ConsulWrites => {
+            let title = tr!(catalog, "no-writes-title");
+            let has_disks = !cluster.iscsi.running.is_empty();
+            let then = tr!(catalog, "paths-cannot-move");
+            let longer = has_disks.then(|| tr!(catalog, "clauses", first = title.as_str(), then));
+            longer.into_iter().chain([title]).collect()
+        }
+        ProblemDetail::CheckFailed(why) => vec![failed_check_title(catalog, cause, why)],
+        ProblemDetail::Lost(_) => {
+            let nodes = phrases::list_first(catalog, cause.names(), 3);
+            vec![tr!(catalog, "lost-title", nodes)]
+        }
+        ProblemDetail::Iscsi(fault) => iscsi_disk_lists(catalog, cause)
+            .map(|disks| match fault {
+                IscsiFault::Unserved(_) => tr!(catalog, "iscsi-unserved-title", disks),
+                IscsiFault::Forgotten => tr!(catalog, "iscsi-forgotten-title", disks),
+                IscsiFault::Leaderless => tr!(catalog, "iscsi-leaderless-title", disks),
+                IscsiFault::FewPaths(_) => tr!(catalog, "iscsi-few-paths-title", disks),
+                IscsiFault::FencingOff => tr!(catalog, "fencing-off-title"),
+            })
+            .into(),
+    }
+}
+
+/// Adds to the title what sets these OSDs apart from any that are down.
+fn with_cause(catalog: &Catalog, cause: &CauseGroup<'_>, title: String) -> String {
+    let mut osds = cause.entities.iter().chain(&cause.osds);
+    // A node does not fail because one of its disks has.
+    let is_of_disk = |(_, osd): &&ProblemRef<'_>| osd.cause.disk_error.is_some();
+    let number = cause.entities.iter().filter(is_of_disk).count();
+    if number == cause.entities.len() {
+        tr!(catalog, "title-disk-error", title)
+    } else if osds.any(|(_, it)| it.maintenance == Some(MaintenanceStage::Failed)) {
+        tr!(catalog, "title-not-back", title)
+    } else if number > 0 {
+        tr!(catalog, "title-some-disk-errors", title, number)
+    } else {
+        title
+    }
+}
+
+/// Returns the names in a long and a short form, for example `a, b, c` and `a and 2 more`.
+fn name_lists(catalog: &Catalog, cause: &CauseGroup<'_>) -> [String; 2] {
+    let names = cause.names();
+    let most = if names.len() > MAX_NAMES {
+        1
+    } else {
+        MAX_NAMES
+    };
+    [most, 1].map(|most| phrases::list_first(catalog, &names, most))
+}
+
+fn with_names(catalog: &Catalog, what: String, cause: &CauseGroup<'_>) -> Vec<String> {
+    let [all, first] = name_lists(catalog, cause).map(|names| {
+        let what = what.as_str();
+        tr!(catalog, "title-names", what, names)
+    });
+    vec![all, first, what]
+}
+
+fn iscsi_disk_lists(catalog: &Catalog, cause: &CauseGroup<'_>) -> [String; 2] {
+    let ids = cause.names();
+    [MAX_NAMES, 0].map(|most| phrases::list_iscsi_disks(catalog, &ids, most))
+}
+
+fn nodes_down_title(catalog: &Catalog, cluster: &Cluster, cause: &CauseGroup<'_>) -> String {
+    let number = cause.entities.len();
+    let total = cluster
+        .checks
+        .get(&CheckName::Nodes)
+        .map_or(0, |nodes| nodes.total);
+    if number > 1 && number > total / 2 && total > 0 {
+        let alone = may_be_isolated(cluster).selector();
+        tr!(catalog, "majority-down-title", number, total, alone)
+    } else if let Some(domains) = domains_down_title(catalog, cluster, cause) {
+        tr!(catalog, "domains-down-title", domains)
+    } else {
+        tr!(catalog, "nodes-down-title", number)
+    }
+}
+
+/// Returns the racks or other failure domains that are completely down, for example `rack r1`.
+/// Returns `None` if the problem also affects machines outside them.
+pub(crate) fn domains_down_title(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    cause: &CauseGroup<'_>,
+) -> Option<String> {
+    let nodes: BTreeSet<&Name> = cause
+        .entities
+        .iter()
+        .filter_map(|(entity, _)| entity.node())
+        .collect();
+    let domains = cluster.topology.domains_down(|host| {
+        if nodes.is_empty() {
+            host.up == 0
+        } else {
+            // Ceph may not have noticed yet that the OSDs of these nodes are down, or may not
+            // answer.
+            host.node.as_ref().is_some_and(|node| nodes.contains(node))
+        }
+    });
+    let in_domains: BTreeSet<&Name> = domains.values().flatten().copied().collect();
+    let machines: BTreeSet<&Name> = cause
+        .entities
+        .iter()
+        .filter_map(|(_, problem)| problem.machine.as_ref())
+        .collect();
+    let names = domains.keys().map(|domain| {
+        format!(
+            "{} {}",
+            sanitize_name(&domain.kind),
+            sanitize_name(&domain.name)
+        )
+    });
+    let is_all = !machines.is_empty() && machines == in_domains;
+    is_all.then(|| phrases::list_first(catalog, names, 3))
+}
+
+/// Returns whether the other nodes may only seem to be down, because this node has lost its
+/// network.
+pub(super) fn may_be_isolated(cluster: &Cluster) -> bool {
+    cluster.leaderless.is_some() && may_have_lost_network(cluster)
+}
+
+/// Returns whether this node may have lost its network. The signs are that it reaches no monitor,
+/// or that neither Ceph nor a leader of Consul answers.
+pub(crate) fn may_have_lost_network(cluster: &Cluster) -> bool {
+    match cluster.ceph_client_access() {
+        ClientAccess::NoMonitor => true,
+        ClientAccess::Unknown => cluster.leaderless.is_some(),
+        _ => false,
+    }
+}
+
+fn osds_down_titles(catalog: &Catalog, cluster: &Cluster, cause: &CauseGroup<'_>) -> Vec<String> {
+    let number = cause.entities.len();
+    if let Some(domains) = domains_down_title(catalog, cluster, cause) {
+        return vec![tr!(catalog, "osds-of-domains-down-title", number, domains)];
+    }
+    let hosts = phrases::hosts_of(catalog, &cause.entities);
+    let [on_hosts, on_many] = [MAX_NAMES, 0].map(|most| {
+        let place = phrases::list_hosts(catalog, &hosts, most);
+        tr!(catalog, "osds-down-title", number, place)
+    });
+    let titles = with_names(catalog, on_hosts, cause);
+    titles.into_iter().chain([on_many]).collect()
+}
+
+fn full_titles(catalog: &Catalog, cluster: &Cluster, cause: &CauseGroup<'_>) -> Vec<String> {
+    let mut worst_first = cause.entities.clone();
+    worst_first.sort_by_key(|(_, problem)| Reverse(problem.detail.severity()));
+    let titles: Vec<String> = worst_first
+        .iter()
+        .filter_map(|(entity, problem)| match &problem.detail {
+            ProblemDetail::Full(fullness) => {
+                Some(phrases::describe_fullness(catalog, entity, fullness))
+            }
+            ProblemDetail::Storage(reading) => {
+                let class = cluster.storage_of(entity).and_then(|(class, _)| class);
+                Some(phrases::storage_title(catalog, class, reading))
+            }
+            _ => None,
+        })
+        .collect();
+    let all = titles.join(&tr!(catalog, "note-separator"));
+    let first = titles.into_iter().take(1);
+    [all].into_iter().chain(first).collect()
+}
+
+pub(super) fn failed_check_title(
+    catalog: &Catalog,
+    cause: &CauseGroup<'_>,
+    why: &CheckError,
+) -> String {
+    match why.kind() {
+        CheckErrorKind::NoMonitor => tr!(catalog, "no-monitor-title"),
+        CheckErrorKind::NoManager => tr!(catalog, "no-manager-title"),
+        _ => {
+            let checks = phrases::list_checks(catalog, &cause.entities);
+            tr!(catalog, "unseen-title", checks)
+        }
+    }
+}
+
+/// Returns alternative titles that say what has recovered, the most detailed first. For example,
+/// `node5 is up again`.
+pub(super) fn recovery_titles(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    cause: &CauseGroup<'_>,
+) -> Vec<String> {
+    let is_removed = cause.problem.is_removed();
+    if let Entity::Gateways(kind) = cause.entity {
+        let what = tr!(catalog, "gateways", kind = kind.as_str(), number = 2);
+        return vec![tr!(
+            catalog,
+            "gateways-again",
+            what,
+            removed = is_removed.selector()
+        )];
+    }
+    let (what, of): (&str, Vec<String>) = match (&cause.problem.detail, cause.entity) {
+        (ProblemDetail::Storage(_) | ProblemDetail::Full(_), _) => {
+            if let Some(again) = storage_recovery_title(catalog, cluster, cause) {
+                return vec![again];
+            }
+            let is_some_left = cluster.active(Category::Capacity).next().is_some();
+            let what = if is_some_left { "report" } else { "room" };
+            (what, cause_titles(catalog, cluster, cause))
+        }
+        (ProblemDetail::Node(_) | ProblemDetail::Osd(_), _) => {
+            let what = if is_removed { "removed" } else { "up" };
+            (what, name_lists(catalog, cause).into())
+        }
+        (_, Entity::Disk(_) | Entity::Contact(_)) => {
+            ("report", cause_titles(catalog, cluster, cause))
+        }
+        (ProblemDetail::Iscsi(fault), _) if is_removed && fault.is_outage() => {
+            ("stopped", iscsi_disk_lists(catalog, cause).into())
+        }
+        _ if is_removed => ("report", cause_titles(catalog, cluster, cause)),
+        (ProblemDetail::Health(finding), code) => {
+            let is_of_monitors = matches!(finding.effect, Some(Effect::Monitors { .. }));
+            let what = if is_of_monitors { "quorum" } else { "report" };
+            // Leave out what the problem meant for clients, because that is over, too.
+            let text = one_line(&finding.check.summary);
+            let has_text = !text.is_empty();
+            (what, vec![if has_text { text } else { code.to_string() }])
+        }
+        (ProblemDetail::CheckFailed(_), Entity::ConsulLeader) => ("leader", vec![String::new()]),
+        (ProblemDetail::CheckFailed(_), Entity::ConsulWrites) => ("writes", vec![String::new()]),
+        (ProblemDetail::CheckFailed(why), _) => {
+            let what = match why.kind() {
+                CheckErrorKind::NoMonitor => "monitors",
+                CheckErrorKind::NoManager => "manager",
+                _ => "checks",
+            };
+            (what, vec![phrases::list_checks(catalog, &cause.entities)])
+        }
+        (ProblemDetail::Lost(_), _) => ("lost", name_lists(catalog, cause).into()),
+        (ProblemDetail::Iscsi(fault), _) => {
+            let what = match fault {
+                IscsiFault::FencingOff => "fencing",
+                IscsiFault::FewPaths(_) => "paths",
+                _ => "served",
+            };
+            (what, iscsi_disk_lists(catalog, cause).into())
+        }
+    };
+    let number = cause.entities.len();
+    of.into_iter()
+        .map(|names| tr!(catalog, "again", what, number, names))
+        .collect()
+}
+
+/// Returns the [`recovery_titles`] for a subject, where the good news must come first: a lock
+/// screen shows only the beginning.
+fn solved_titles(catalog: &Catalog, cluster: &Cluster, cause: &CauseGroup<'_>) -> Vec<String> {
+    let has_words_of_its_own = matches!(cause.entity, Entity::Gateways(_))
+        || matches!(cause.problem.detail.effect(), Some(Effect::Monitors { .. }));
+    if cause.problem.detail.finding().is_none()
+        || has_words_of_its_own
+        || cause.problem.is_removed()
+    {
+        return recovery_titles(catalog, cluster, cause);
+    }
+    let effect = match (cause.restriction(), cause.problem.detail.effect()) {
+        (Some(Restriction::Paused | Restriction::WritesPaused), _) => Some("Paused"),
+        (_, Some(it)) if it.is_symptom() || it == Effect::Damaged => Some(it.selector()),
+        _ => None,
+    };
+    let good_news = effect.map(|effect| tr!(catalog, "solved-effect", effect));
+    good_news
+        .into_iter()
+        .chain(cause_titles(catalog, cluster, cause))
+        .map(|title| tr!(catalog, "solved-title", title))
+        .collect()
+}
+
+/// Returns, for example, `storage back to 57 % (below 60 %)`.
+fn storage_recovery_title(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    cause: &CauseGroup<'_>,
+) -> Option<String> {
+    let mut entities = cause.entities.iter();
+    let (class, reading) = entities.find_map(|(entity, _)| cluster.storage_of(entity))?;
+    let storage = phrases::storage_name(catalog, class);
+    let percent = phrases::format_percent(catalog, reading);
+    let limit = phrases::format_threshold(catalog, reading.warn_percent);
+    Some(tr!(catalog, "storage-again", storage, percent, limit))
+}
+
+/// Returns alternative headlines for a mail that reports a recovery while other problems continue.
+/// If nodes or OSDs are up again, the first headline also names them.
+fn reminder_headlines(notification: &Notification<'_>, catalog: &Catalog) -> Vec<String> {
+    let over = CauseGroup::group(&notification.diff.resolved);
+    let names = recovered_cause(&over).map(|up| phrases::list_first(catalog, up.names(), 2));
+    let still = alert_headlines(notification, catalog).into_iter();
+    let still: Vec<String> = still
+        .map(|title| tr!(catalog, "title-still", title))
+        .collect();
+    still
+        .iter()
+        .filter_map(|title| {
+            let names = names.as_deref()?;
+            Some(tr!(catalog, "back-title", title, names))
+        })
+        .chain(still.iter().cloned())
+        .collect()
+}
+
+/// Returns the first nodes or OSDs that are up again. Leaves out those that were removed from the
+/// cluster.
+fn recovered_cause<'a, 'c>(over: &'a [CauseGroup<'c>]) -> Option<&'a CauseGroup<'c>> {
+    over.iter()
+        .filter(|cause| !cause.problem.is_removed())
+        .find(|cause| cause.entity.is_node_or_osd())
+}
+
+fn all_clear_headlines(notification: &Notification<'_>, catalog: &Catalog) -> Vec<String> {
+    let diff = &notification.diff;
+    let cluster = notification.cluster;
+    if let Some(cause) = CauseGroup::group(&diff.eased).first() {
+        let titles = cause_titles(catalog, cluster, cause)
+            .into_iter()
+            .map(|title| tr!(catalog, "eased-title", title));
+        return titles.collect();
+    }
+    let over = CauseGroup::group(&diff.resolved);
+    let mut left = pending_problems(cluster);
+    let is_any_down = left.iter().any(|(_, it)| it.detail.finding().is_none());
+    left.extend(diff.active());
+    let number = CauseGroup::group(&left).len();
+    let up = recovered_cause(&over)
+        .filter(|_| !is_any_down && !notification.is_resolved_before_first_mail());
+    let all = up.map(|up| phrases::check_name(catalog, up.entity.check()));
+    let all = all.map(|what| tr!(catalog, "all-again", what)).into_iter();
+    let first = over.iter().take(1);
+    let titles = all.chain(first.flat_map(|cause| solved_titles(catalog, cluster, cause)));
+    if number == 0 {
+        // A check that was muted is not well, so its title is cut instead.
+        let is_muted =
+            |it: &CauseGroup<'_>| it.problem.is_removed() && it.entity.health_code().is_some();
+        let all_well = (!over.first().is_some_and(is_muted)).then(|| tr!(catalog, "all-well"));
+        return titles.chain(all_well).collect();
+    }
+    titles
+        .chain([tr!(catalog, "heading-over")])
+        .map(|title| tr!(catalog, "title-and-rest", title, number))
+        .collect()
+}

@@ -1,0 +1,116 @@
+//! Works out which clients are restricted and how, and which data is in danger.
+
+use std::collections::BTreeSet;
+
+use super::impact::counting_rows;
+use crate::facts::Health;
+use crate::monitor::codes::{self, leading_number};
+use crate::monitor::diagnosis::Diagnosis;
+use crate::monitor::diagnosis::pg_states::{self, NO_USABLE_COPY, PAUSED, STALE, STUCK};
+use crate::monitor::diagnosis::placement::Placement;
+use crate::monitor::effect::{Outlook, Restriction};
+use crate::monitor::harm::Urgency;
+use crate::monitor::memory::consequences::Consequences;
+use crate::monitor::memory::impact::{ClientAccess, DataRedundancy, Impact};
+
+impl Consequences {
+    /// `ignores` returns whether administrators ignore a health check.
+    pub(super) fn new(
+        health: &Health,
+        ignores: impl Fn(&str) -> bool,
+        impact: Impact,
+        diagnosis: &Diagnosis,
+        was_stranded: bool,
+    ) -> Self {
+        let rows = counting_rows(health, ignores).into_iter();
+        let mut restrictions: BTreeSet<_> = rows.filter_map(|(row, _)| row.restriction).collect();
+        let is_unreachable = impact.clients == ClientAccess::Unreachable;
+        let stuck = pg_states::count(health, &[&STUCK]);
+        if is_unreachable && (stuck > 0 || pg_states::any(health, &[&PAUSED])) {
+            restrictions.insert(Restriction::Pools);
+        }
+        let is_all_stuck = stuck > 0 && stuck == pg_states::count(health, &[]);
+        if is_unreachable && (health.has_no_osd_up || is_all_stuck) {
+            restrictions.insert(Restriction::Everything);
+        }
+        let unfound = health.checks.get("OBJECT_UNFOUND");
+        let unfound = unfound.and_then(|check| leading_number(&check.summary));
+        let mut found = Consequences {
+            restrictions,
+            unfound_objects: unfound.unwrap_or(0),
+            ..Consequences::default()
+        };
+        if health.is_stale {
+            found.pools.in_doubt = diagnosis.pools.in_doubt.clone();
+        } else {
+            found.pools = diagnosis.pools.clone();
+            found.stranded_groups = stranded_groups(health, impact, was_stranded);
+            found.unrepaired_groups = pg_states::count(health, &[&["failed_repair"]]);
+            found.moving_groups = pg_states::count(health, &[&["backfilling", "recovering"]]);
+        }
+        if impact.lacks_copies() || impact.data == DataRedundancy::Restoring {
+            found.placement = placement_or_doubt(health, diagnosis.placement.as_ref());
+        }
+        found
+    }
+
+    /// Returns how urgent the state of the pools is. Data on its last copy cannot wait for days.
+    pub(crate) fn urgency(&self) -> Urgency {
+        let worst = self.pools.worst.as_ref();
+        if self.pools.in_doubt.count > 0 {
+            Urgency::Now
+        } else if worst.is_some_and(|it| it.spare_for_data() == Some(0)) {
+            Urgency::Today
+        } else {
+            Urgency::No
+        }
+    }
+
+    /// Corrects a judgement that trusts Ceph to restore copies although it cannot. The worst state
+    /// wins: one group without a copy outranks a thousand that heal.
+    pub(super) fn correct(&self, data: DataRedundancy) -> DataRedundancy {
+        use DataRedundancy::{Awaited, Damaged, Missing, Restoring};
+        let is_stuck = self.outlook().is_some_and(Outlook::is_certainly_stuck);
+        match data {
+            Damaged => Damaged,
+            _ if self.stranded_groups > 0 => Missing,
+            Awaited | Restoring if is_stuck => Missing,
+            other => other,
+        }
+    }
+}
+
+/// Removing the dead OSDs brings no copy back, so stale groups stay stranded if they were.
+fn stranded_groups(health: &Health, impact: Impact, was_stranded: bool) -> u64 {
+    // The states lag behind OSDs that have just come back.
+    if impact.data == DataRedundancy::Undecided && health.osds_down == 0 {
+        return 0;
+    }
+    // No OSD reports on a stale group. If that is true of all groups while OSDs are up, the fault
+    // is the manager's or the network's.
+    let is_all_stale = pg_states::count(health, &[&STALE]) == pg_states::count(health, &[]);
+    let are_stale_groups_stranded = (health.osds_down > 0 || was_stranded)
+        && impact.clients == ClientAccess::Unreachable
+        && (health.has_no_osd_up || !is_all_stale);
+    if are_stale_groups_stranded {
+        pg_states::count(health, &[&[&NO_USABLE_COPY[..], &STALE].concat()])
+    } else {
+        pg_states::count(health, &[&NO_USABLE_COPY])
+    }
+}
+
+/// Returns what Ceph's maps show, or else what its health checks suggest. Muting a check does not
+/// change what Ceph will do, so muted ones count.
+fn placement_or_doubt(health: &Health, placement: Option<&Placement>) -> Option<Placement> {
+    let foretold = health
+        .checks
+        .iter()
+        .filter_map(|(code, check)| codes::find(code, check)?.outlook)
+        .filter(|outlook| *outlook != Outlook::NeverOut || health.awaited_osds > 0)
+        .max_by_key(|outlook| outlook.is_certainly_stuck());
+    match placement {
+        Some(known) if known.outlook.is_certainly_stuck() => Some(known.clone()),
+        _ if foretold.is_some_and(Outlook::is_certainly_stuck) => foretold.map(Placement::from),
+        _ => placement.cloned().or(foretold.map(Placement::from)),
+    }
+}

@@ -1,0 +1,137 @@
+//! The checks, one for each subject. Each turns answers into problems. This file has what they have
+//! in common.
+
+pub(crate) mod capacity;
+pub(crate) mod health;
+pub(crate) mod hold;
+pub(crate) mod nodes;
+pub(crate) mod osds;
+pub(crate) mod other;
+pub(crate) mod silenced;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use jiff::Timestamp;
+
+use super::Category;
+use super::cluster::{CheckResult, CheckState, Cluster};
+use super::memory::forecast::UsageHistory;
+use super::memory::topology::OsdLiveness;
+use super::problems::entity::{Entity, Name};
+use super::problems::incident::CategoryObservation;
+use super::problems::problem::{Problem, ProblemDetail, scope};
+use crate::config::{CheckName, Checks, Notify};
+use crate::facts::{CheckError, OsdId};
+
+#[derive(Debug, Clone, Copy)]
+pub struct EvaluationRules<'a> {
+    pub checks: &'a Checks,
+    pub notify: &'a Notify,
+    /// The value of the setting `consul.nodes_prefix`. Used only in error messages.
+    pub nodes_prefix: &'a str,
+}
+
+impl EvaluationRules<'_> {
+    pub(super) fn ignores(&self, code: &str) -> bool {
+        let rules = self.checks.health.as_ref();
+        rules.is_some_and(|rules| rules.scope.ignore.contains(code))
+    }
+}
+
+pub(super) struct Evaluation<'a> {
+    pub(super) before: BTreeMap<CheckName, CheckResult>,
+    pub(super) cluster: &'a mut Cluster,
+    pub(super) rules: EvaluationRules<'a>,
+    pub(super) now: Timestamp,
+    /// Set if the previous pass found placement groups without a usable copy.
+    pub(super) had_stranded_data: bool,
+    /// The machines on which OSDs are up; `None` if Ceph did not answer.
+    pub(super) osd_liveness: Option<OsdLiveness>,
+    /// Problems of [`Category::Other`] that this pass has found so far, such as checks that cannot
+    /// run.
+    pub(super) other_problems: BTreeMap<Entity, ProblemDetail>,
+    /// Nodes that failed too recently to be reported.
+    pub(super) early_nodes: BTreeSet<Name>,
+    /// Nodes that were down lately, and when they came back.
+    pub(super) returned_nodes: BTreeMap<Name, Timestamp>,
+    /// OSDs that have never started.
+    pub(super) new_osds: BTreeSet<OsdId>,
+}
+
+impl Evaluation<'_> {
+    pub(super) fn run_check<T>(
+        &mut self,
+        name: CheckName,
+        seen: Option<Result<T, CheckError>>,
+        find: impl FnOnce(&mut Self, T) -> Result<CheckResult, CheckError>,
+    ) {
+        let Some(seen) = seen.filter(|_| self.rules.checks.is_enabled(name)) else {
+            return self.forget_check(name);
+        };
+        let before = self.before.get(&name).cloned();
+        let found = seen.and_then(|seen| find(self, seen));
+        let mut outcome = found.unwrap_or_else(|cause| {
+            let reason = ProblemDetail::CheckFailed(cause.clone());
+            self.other_problems.insert(Entity::Check(name), reason);
+            CheckResult {
+                state: CheckState::Unknown,
+                error: Some(cause.into()),
+                ..before.clone().unwrap_or_default()
+            }
+        });
+        let is_announced = |(_, problem): (&Entity, &Problem)| problem.is_announced();
+        let is_alert = self
+            .cluster
+            .unresolved(Category::from_check(name))
+            .any(is_announced);
+        if outcome.state == CheckState::Ok && is_alert {
+            outcome.state = CheckState::Alert;
+        }
+        let same = before.filter(|before| before.state == outcome.state);
+        outcome.since = same.map_or(self.now, |same| same.since);
+        self.cluster.checks.insert(name, outcome);
+    }
+
+    fn forget_check(&mut self, check: CheckName) {
+        let category = Category::from_check(check);
+        if let Some(topic_state) = self.cluster.topics.get_mut(&category.topic()) {
+            topic_state
+                .problems
+                .retain(|entity, _| entity.category() != category);
+        }
+        match check {
+            CheckName::Capacity => {
+                (self.cluster.storage, self.cluster.class) = (None, None);
+                self.cluster.samples = UsageHistory::default();
+                self.cluster.classes.clear();
+                self.cluster.fullest_pools.clear();
+            }
+            CheckName::Nodes => {
+                self.cluster.leaderless = None;
+                self.cluster.topology.nodes_up.clear();
+            }
+            CheckName::Health => {
+                self.cluster.gateways.clear();
+                self.cluster.unmailed_warnings.clear();
+            }
+            CheckName::Osds => self.cluster.topology.host_names.clear(),
+        }
+    }
+
+    /// Updates the problems that belong to `category`, and lets mails report those that have lasted
+    /// long enough.
+    fn update_problems(&mut self, category: Category, seen: CategoryObservation<'_>) {
+        let now = self.now;
+        let revision = self.cluster.revision;
+        let topic = category.topic();
+        let mut topic_state = self.cluster.topics.remove(&topic).unwrap_or_default();
+        let ignores_flapping = !self.rules.notify.flapping;
+        topic_state.observe(category, seen, ignores_flapping, revision, now);
+        topic_state.announce(category, revision, now, |entity, problem| {
+            self.suppression(entity, problem)
+        });
+        let warnings = &mut self.cluster.warnings_announced;
+        scope::record_announced(warnings, topic_state.active(), revision, now);
+        self.cluster.topics.insert(topic, topic_state);
+    }
+}

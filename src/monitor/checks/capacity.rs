@@ -1,0 +1,279 @@
+//! Finds the storage, device classes and pools that are too full.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::{Evaluation, EvaluationRules};
+use crate::config::{CheckName, Severity};
+use crate::facts::{CheckError, Health, SpaceUsage, Usage};
+use crate::monitor::cluster::{CheckResult, DeviceClass};
+use crate::monitor::diagnosis::Diagnosis;
+use crate::monitor::harm::Urgency;
+use crate::monitor::memory::forecast::UsageHistory;
+use crate::monitor::memory::shrinkage::Shrinkage;
+use crate::monitor::problems::entity::{Entity, Name, any_of};
+use crate::monitor::problems::finding::Fullness;
+use crate::monitor::problems::incident::CategoryObservation;
+use crate::monitor::problems::problem::ProblemDetail;
+use crate::monitor::problems::usage::{
+    FULL_POOL_PERCENT, UsageLevel, UsageReading, check_plausible,
+};
+use crate::monitor::{Category, age, codes};
+
+/// While OSDs are down, a manager that has just taken over does not count them, so the cluster
+/// seems smaller. Wait at most this long for the OSDs to return, and then use the smaller size.
+const LONGEST_WAIT: Duration = Duration::from_secs(1800);
+
+/// A pool that has used this much of its quota needs somebody today.
+const PRESSING_QUOTA_PERCENT: f64 = 95.0;
+
+/// Returns which OSDs and pools Ceph calls nearly full, too full to take copies from other OSDs, or
+/// full.
+///
+/// A full OSD has all three problems. So if a little data is deleted, only the problem "full" ends.
+fn full_problems(
+    health: &Health,
+    rules: EvaluationRules<'_>,
+    diagnosis: &Diagnosis,
+) -> BTreeMap<Entity, ProblemDetail> {
+    let said = |code: &str| {
+        let counts = health.is_wanted(code, |it| rules.ignores(it));
+        let check = health.checks.get(code).filter(|_| counts)?;
+        let urgency = codes::find(code, check).map_or(Urgency::No, |row| row.urgency);
+        let details = diagnosis.details.get(code).cloned().unwrap_or_default();
+        Some((check.summary.clone(), urgency, details))
+    };
+    let full = said("OSD_FULL");
+    let backfill_full = full.clone().or_else(|| said("OSD_BACKFILLFULL"));
+    let nearly_full = backfill_full.clone().or_else(|| said("OSD_NEARFULL"));
+    let pool = said("POOL_FULL");
+    let full_pool = pool
+        .clone()
+        .filter(|(_, urgency, _)| *urgency == Urgency::Now);
+    let nearly_full_pools = [pool, said("POOL_NEAR_FULL")];
+    let mut stages = BTreeMap::new();
+    for (stage, osds, pools) in [
+        (Entity::Full, full, [full_pool, None]),
+        (Entity::BackfillFull, backfill_full, [None, None]),
+        (Entity::NearlyFull, nearly_full, nearly_full_pools),
+    ] {
+        let is_quota = osds.is_none();
+        let checks = osds.into_iter().chain(pools.into_iter().flatten());
+        let (ceph_messages, urgencies, details): (Vec<_>, Vec<_>, Vec<_>) = checks.collect();
+        let fullness = Fullness {
+            is_read_only: stage == Entity::Full,
+            is_quota,
+            ceph_messages,
+            quota: None,
+            details: details.concat(),
+            is_pressing: urgencies.into_iter().any(|it| it > Urgency::No),
+        };
+        if !fullness.ceph_messages.is_empty() {
+            stages.insert(stage, ProblemDetail::Full(fullness));
+        }
+    }
+    stages
+}
+
+/// Returns the three fullest pools. A pool with a quota is as full as its quota, if that is more.
+fn fullest_pools(space: &SpaceUsage) -> Vec<(String, u32)> {
+    let use_of = |(name, percent): (&String, &f64)| {
+        let of_quota = space.quotas.get(name).map_or(0.0, |it| it.percent());
+        #[expect(clippy::cast_possible_truncation, reason = "whole percent are enough")]
+        let whole = percent.max(of_quota).round() as i64;
+        (name.clone(), u32::try_from(whole).unwrap_or(0))
+    };
+    let mut pools: Vec<(String, u32)> = space.pools.iter().map(use_of).collect();
+    pools.retain(|(_, percent)| *percent > 0);
+    pools.sort_by_key(|(_, percent)| std::cmp::Reverse(*percent));
+    pools.truncate(3);
+    pools
+}
+
+impl Evaluation<'_> {
+    pub(crate) fn evaluate_capacity(
+        &mut self,
+        usage: Usage,
+        space: Result<SpaceUsage, CheckError>,
+        health: Option<&Health>,
+    ) -> Result<CheckResult, CheckError> {
+        let awaits_osds = health.is_some_and(|health| health.awaited_osds > 0);
+        let read = check_plausible(usage).map_err(CheckError::from);
+        let is_evaluated =
+            read.is_ok() && self.update_readings(usage, space.as_ref().ok(), awaits_osds);
+        if let Some(space) = space.as_ref().ok().filter(|_| is_evaluated) {
+            self.cluster.fullest_pools = fullest_pools(space);
+        }
+        let mut wrong = health
+            .map(|health| full_problems(health, self.rules, &self.cluster.diagnosis))
+            .unwrap_or_default();
+        let knows_full = !wrong.is_empty();
+        // Do not report pools while an OSD is full. Ceph then reports every pool on it as full,
+        // even an empty one.
+        let sees_pools = is_evaluated && !wrong.contains_key(&Entity::Full);
+        if is_evaluated {
+            wrong.extend(self.full_storages());
+        }
+        if let Ok(space) = &space
+            && sees_pools
+        {
+            wrong.extend(self.full_pools(space));
+        }
+        let is_unwanted = |code: &str| {
+            let ignores = |it: &str| self.rules.ignores(it);
+            health.map_or(ignores(code), |it| !it.is_wanted(code, ignores))
+        };
+        let sees_quotas = read.is_ok() && space.is_ok();
+        if let Ok(space) = &space
+            && sees_quotas
+            && !is_unwanted("POOL_FULL")
+            && !is_unwanted("POOL_NEAR_FULL")
+        {
+            wrong.extend(self.pools_near_quota(space));
+        }
+        let seen = CategoryObservation {
+            problems: wrong,
+            is_unobserved: &|entity| match entity {
+                Entity::Storage | Entity::Class(_) => !is_evaluated,
+                Entity::Pool(_) => !sees_pools,
+                Entity::Quota(_) => !sees_quotas,
+                Entity::Full | Entity::BackfillFull | Entity::NearlyFull => health.is_none(),
+                Entity::Node(_) | Entity::Osd(_) | any_of!(Health) | any_of!(Other) => true,
+            },
+            is_removed: &|_| false,
+        };
+        self.update_problems(Category::Capacity, seen);
+        let error = read.and(space.map(|_| ())).err();
+        if let Some(cause) = error.clone().filter(|_| !is_evaluated) {
+            // Without a manager, the used space is unknown, so the check cannot run. But if the
+            // monitors know which OSDs are full, report these as well.
+            if !knows_full {
+                return Err(cause);
+            }
+            let capacity = Entity::Check(CheckName::Capacity);
+            self.other_problems
+                .insert(capacity, ProblemDetail::CheckFailed(cause));
+        }
+        Ok(CheckResult {
+            error: error.map(String::from),
+            ..CheckResult::default()
+        })
+    }
+
+    fn full_storages(&self) -> impl Iterator<Item = (Entity, ProblemDetail)> {
+        self.cluster
+            .storages()
+            .into_iter()
+            .filter(|(_, reading)| reading.level != UsageLevel::Ok)
+            .map(|(class, reading)| {
+                let entity = class.cloned().map_or(Entity::Storage, Entity::Class);
+                (entity, ProblemDetail::Storage(*reading))
+            })
+    }
+
+    /// Returns whether `percent` has reached the `limit`. Once it had, it must fall below it by
+    /// `checks.capacity.clear_margin_percent`.
+    fn has_reached(&self, percent: f64, limit: f64, had_reached: bool) -> bool {
+        let limits = self.rules.checks.capacity.as_ref().filter(|_| had_reached);
+        percent >= limit - limits.map_or(0.0, |it| it.clear_margin_percent)
+    }
+
+    fn full_pools(&self, space: &SpaceUsage) -> impl Iterator<Item = (Entity, ProblemDetail)> {
+        space.pools.iter().filter_map(|(pool, percent)| {
+            let entity = Entity::Pool(pool.into());
+            let was_full = self.cluster.is_active(&entity);
+            let fullness = Fullness {
+                ceph_messages: vec![format!("{entity} {} % full", percent.floor())],
+                ..Fullness::default()
+            };
+            self.has_reached(*percent, FULL_POOL_PERCENT, was_full)
+                .then_some((entity, ProblemDetail::Full(fullness)))
+        })
+    }
+
+    fn pools_near_quota(
+        &self,
+        space: &SpaceUsage,
+    ) -> impl Iterator<Item = (Entity, ProblemDetail)> {
+        space.quotas.iter().filter_map(|(pool, quota)| {
+            let entity = Entity::Quota(pool.into());
+            let before = self.cluster.problem(&entity).filter(|it| it.is_active());
+            let was_pressing = before.is_some_and(|it| it.detail.severity() == Severity::Critical);
+            let quota = quota.or_last_exact(before.and_then(|it| match &it.detail {
+                ProblemDetail::Full(fullness) => fullness.quota,
+                _ => None,
+            }));
+            let percent = quota.percent();
+            let fullness = Fullness {
+                is_read_only: false,
+                ceph_messages: vec![format!("{entity} {} % used", percent.floor())],
+                is_quota: true,
+                quota: Some(quota),
+                details: Vec::new(),
+                is_pressing: self.has_reached(percent, PRESSING_QUOTA_PERCENT, was_pressing),
+            };
+            self.has_reached(percent, FULL_POOL_PERCENT, before.is_some())
+                .then_some((entity, ProblemDetail::Full(fullness)))
+        })
+    }
+
+    /// Judges the whole storage, and each device class if there are several. Returns `false` if
+    /// Ceph's figures do not allow this.
+    ///
+    /// `awaits_osds` is set if OSDs are down that may return. If the cluster then seems smaller, it
+    /// may only lack these OSDs, so the smaller size is not used until they return or
+    /// [`LONGEST_WAIT`] has passed.
+    fn update_readings(
+        &mut self,
+        usage: Usage,
+        space: Option<&SpaceUsage>,
+        awaits_osds: bool,
+    ) -> bool {
+        let Some(limits) = &self.rules.checks.capacity else {
+            return false;
+        };
+        let cluster = &mut *self.cluster;
+        let now = self.now;
+        let used = usage.used_bytes;
+        let total = usage.total_bytes;
+        let before = cluster.storage;
+        let size_before = cluster.size.or(before.map(|last| last.total_bytes));
+        let shrinkage = Shrinkage::detect(total, size_before, cluster.shrinkage.take(), now);
+        cluster.shrinkage = shrinkage.filter(|shrinkage| {
+            let waits = awaits_osds && age(shrinkage.since, now) < LONGEST_WAIT;
+            waits || !shrinkage.is_confirmed(now)
+        });
+        // With several device classes, the figures of the whole cluster are not enough: one class
+        // may be full while others have room.
+        if cluster.shrinkage.is_some() || (space.is_none() && !cluster.classes.is_empty()) {
+            return false;
+        }
+        cluster.size = Some(total);
+        cluster.samples.record(used, total, now);
+        let before = before.filter(|_| cluster.class.is_none());
+        cluster.storage = Some(UsageReading::new((used, total), before, limits));
+        cluster.class = None;
+        let mut last_classes = std::mem::take(&mut cluster.classes);
+        let classes = space.map(|space| &space.classes);
+        let classes = classes.filter(|classes| classes.len() > 1);
+        for (name, bytes) in classes.into_iter().flatten() {
+            let name = Name::from(name);
+            let last = last_classes.remove(&name);
+            let last_reading = last.as_ref().map(|last| last.reading);
+            let mut samples = last.map_or(UsageHistory::default(), |last| last.samples);
+            samples.record(bytes.0, bytes.1, now);
+            let reading = UsageReading::new(*bytes, last_reading, limits);
+            let class = DeviceClass { reading, samples };
+            cluster.classes.insert(name, class);
+        }
+        let percent = |class: &DeviceClass| class.reading.percent;
+        let fullest = cluster
+            .classes
+            .iter()
+            .max_by(|(_, one), (_, other)| percent(one).total_cmp(&percent(other)));
+        if let Some((name, class)) = fullest {
+            (cluster.class, cluster.storage) = (Some(name.clone()), Some(class.reading));
+        }
+        true
+    }
+}

@@ -1,0 +1,189 @@
+//! Turns what others report into problems: Ceph's health checks, gateways and crashes, the SMART
+//! data of disks, and PetaSAN's replication jobs.
+
+pub(crate) mod coverage;
+pub(crate) mod crashes;
+pub(crate) mod gateways;
+pub(crate) mod replication;
+pub(crate) mod selection;
+pub(crate) mod smart;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use self::selection::select_findings;
+use self::smart::{SMART, failing_disks, has_no_smart_answer};
+use super::Evaluation;
+use crate::facts::{CheckError, Disks, Evidence, FailedReplication, Health};
+use crate::monitor::cluster::{CheckResult, Cluster};
+use crate::monitor::codes::{self, Concern, Coverage, RECENT_CRASH, Source};
+use crate::monitor::effect::Effect;
+use crate::monitor::harm::Urgency;
+use crate::monitor::problems::entity::{Entity, Name, any_of};
+use crate::monitor::problems::finding::Finding;
+use crate::monitor::problems::incident::CategoryObservation;
+use crate::monitor::problems::problem::{Problem, ProblemDetail};
+use crate::monitor::{Category, age};
+
+const MAX_UNMAILED: usize = 20;
+
+/// Returns whether Ceph may drop this health check now although the problem continues.
+fn is_hidden(
+    (entity, problem): (&Entity, &Problem),
+    cluster: &Cluster,
+    health: &Health,
+    left_out: &BTreeSet<String>,
+) -> bool {
+    let (Some(code), Some(finding)) = (entity.health_code(), problem.detail.finding()) else {
+        return false;
+    };
+    let row = finding.row(entity).filter(|_| problem.is_announced());
+    let mut successors = row
+        .iter()
+        .flat_map(|it| it.worse.iter().chain(it.hidden_by));
+    // A check that is left out, or that was there first, is about something else.
+    let has_taken_over = |successor: &&str| {
+        let known = cluster.problem(&Entity::Health((*successor).into()));
+        health.checks.contains_key(*successor)
+            && !left_out.contains(*successor)
+            && known.is_none_or(|it| !it.is_active() || it.since >= problem.since)
+    };
+    let is_replaced = !health.checks.contains_key(code) && successors.any(has_taken_over);
+    is_replaced || (health.is_stale && codes::source(code) != Source::Monitors)
+}
+
+impl Evaluation<'_> {
+    /// Returns the problem of a health check, with the details that no other alert covers.
+    fn with_details(&self, entity: Entity, mut finding: Finding) -> (Entity, ProblemDetail) {
+        let details = &self.cluster.diagnosis.details;
+        let lines = entity.health_code().and_then(|code| details.get(code));
+        let lines = lines.into_iter().flatten();
+        finding.details = lines
+            .filter(|line| !self.is_daemon_reported(line))
+            .cloned()
+            .collect();
+        if self.does_hang(&entity, &finding) {
+            (finding.effect, finding.urgency) = (Some(Effect::Waiting), Some(Urgency::Now));
+        }
+        (entity, ProblemDetail::Health(finding))
+    }
+
+    /// Returns whether slow requests have waited so long that they stop their clients.
+    fn does_hang(&self, entity: &Entity, finding: &Finding) -> bool {
+        let Some(limit) = finding.row(entity).and_then(|row| row.hangs_after) else {
+            return false;
+        };
+        let known = self.cluster.problem(entity).filter(|it| !it.is_resolved());
+        finding.details.iter().any(|line| codes::is_blocked(line))
+            || known.is_some_and(|it| {
+                it.detail.effect() == Some(Effect::Waiting)
+                    || (it.is_active() && age(it.last_onset(), self.now) >= limit)
+            })
+    }
+
+    /// Lets one more mail say that data which was out of reach has no usable copy at all.
+    fn report_stranded_data(&mut self) {
+        let cluster = &mut *self.cluster;
+        let topic_state = cluster.topics.get_mut(&Category::Health.topic());
+        let entity = Entity::Health("PG_AVAILABILITY".into());
+        if let Some(problem) = topic_state.and_then(|it| it.problems.get_mut(&entity))
+            && cluster.consequences.stranded_groups > 0
+            && !self.had_stranded_data
+            && problem.renewed == 0
+        {
+            problem.renew(cluster.revision);
+        }
+    }
+
+    pub(crate) fn evaluate_health(
+        &mut self,
+        health: Health,
+        evidence: &Evidence,
+        disks: Option<Disks>,
+        jobs: Option<BTreeMap<String, FailedReplication>>,
+    ) -> Result<CheckResult, CheckError> {
+        let Some(rules) = &self.rules.checks.health else {
+            return Ok(CheckResult::default());
+        };
+        let ignore = &rules.scope.ignore;
+        self.report_stranded_data();
+        let retired = self.update_gateways(&health);
+        let others = self.other_checks(&health);
+        let (findings, left_out) = select_findings(&health, &rules.scope, &others);
+        let crashes = self.new_crashes(&health, evidence, left_out.contains(RECENT_CRASH));
+        let gateways = self.cluster.gateways.iter();
+        let mut wrong: BTreeMap<Entity, ProblemDetail> = findings
+            .into_iter()
+            .map(|(code, it)| (Entity::Health(Name(code)), it))
+            .chain(crashes.map(|it| (Entity::Crashes, it)))
+            .chain(
+                gateways
+                    .filter_map(|(kind, it)| Some((Entity::Gateways(*kind), it.finding(*kind)?))),
+            )
+            .map(|(entity, finding)| self.with_details(entity, finding))
+            .collect();
+        let hidden: BTreeSet<Entity> = self
+            .cluster
+            .topic(Category::Health.topic())
+            .into_iter()
+            .flat_map(|it| &it.problems)
+            .filter(|(entity, problem)| match entity {
+                // Gateways that are no longer expected must not count as being back.
+                Entity::Gateways(_) => problem.is_removed(),
+                _ => {
+                    problem.is_active()
+                        && is_hidden((entity, problem), self.cluster, &health, &left_out)
+                }
+            })
+            .map(|(entity, _)| entity.clone())
+            .collect();
+        wrong.extend(
+            jobs.map(|jobs| self.newly_failed_jobs(jobs))
+                .unwrap_or_default(),
+        );
+        wrong.extend(disks.iter().flat_map(failing_disks));
+        let seen = CategoryObservation {
+            problems: wrong,
+            is_unobserved: &|entity| match entity {
+                Entity::Job(_) | Entity::Crashes => true,
+                Entity::Disk(disk) => {
+                    !ignore.contains(SMART) && has_no_smart_answer(disks.as_ref(), disk)
+                }
+                Entity::Health(_) | Entity::Gateways(_) => hidden.contains(entity),
+                Entity::Node(_) | Entity::Osd(_) | any_of!(Capacity) | any_of!(Other) => true,
+            },
+            // Ceph still reports the health checks in `left_out`, but petanotify does not. They
+            // count as removed, so that no mail calls them solved. There is one exception: a check
+            // that mails reported, and that nobody muted or ignores. Ceph now rates it as less
+            // severe, so it counts as solved.
+            is_removed: &|entity| {
+                let code = &entity.key().0;
+                let is_unwanted = !health.is_wanted(code, |it| ignore.contains(it));
+                let is_left_out = left_out.contains(code);
+                // An earlier release may have reported it.
+                let is_only_quoted = codes::is_only_quoted(code);
+                retired.contains(entity)
+                    || (is_left_out
+                        && (is_unwanted || is_only_quoted || !others.announced.contains(code)))
+            },
+        };
+        self.update_problems(Category::Health, seen);
+        let is_down = self.cluster.concerns().contains(&Concern::Osds);
+        let is_covered = |code: &str| {
+            let row = health.checks.get(code).and_then(|it| codes::find(code, it));
+            row.is_some_and(|it| match it.covered_by {
+                Some(Coverage::CapacityCheck) => others.capacity,
+                Some(_) => is_down,
+                None => false,
+            })
+        };
+        let unmailed = left_out.iter().filter(|code| !is_covered(code));
+        self.cluster.unmailed_warnings = unmailed
+            .filter_map(|code| Some((code.clone(), health.checks.get(code)?.summary.clone())))
+            .take(MAX_UNMAILED)
+            .collect();
+        Ok(CheckResult {
+            left_out: left_out.into_iter().collect(),
+            ..CheckResult::default()
+        })
+    }
+}

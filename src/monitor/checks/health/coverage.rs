@@ -1,0 +1,106 @@
+//! Works out which of Ceph's health checks other alerts already cover.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use super::selection::OtherChecks;
+use crate::config::CheckName;
+use crate::facts::{GatewayKind, Health};
+use crate::monitor::checks::Evaluation;
+use crate::monitor::codes::{Concern, leading_number};
+use crate::monitor::diagnosis::FailedDaemon;
+use crate::monitor::harm::Harm;
+use crate::monitor::memory::gateways::GatewayService;
+use crate::monitor::memory::impact::Impact;
+use crate::monitor::problems::entity::Name;
+use crate::monitor::problems::problem::ProblemDetail;
+use crate::monitor::{Category, age};
+use crate::text::machine_name;
+
+const FAILED_DAEMON: &str = "CEPHADM_FAILED_DAEMON";
+
+/// cephadm notices a failed daemon, and ceph-crash posts a report, within 10 minutes. What appears
+/// much longer after an OSD has failed is about something else.
+pub(super) const REPORT_LAG: Duration = Duration::from_secs(30 * 60);
+
+impl Evaluation<'_> {
+    pub(super) fn other_checks(&self, health: &Health) -> OtherChecks {
+        let cluster = &*self.cluster;
+        let checks = self.rules.checks;
+        let known = cluster.unresolved(Category::Health);
+        let announced = known.filter(|(_, problem)| problem.is_announced());
+        let down = || {
+            cluster
+                .unresolved(Category::Osds)
+                .map(|(_, osd)| &osd.detail)
+        };
+        let hosts: BTreeSet<&str> = down().filter_map(ProblemDetail::host).collect();
+        let mut monitors = cluster.topology.monitors_down.keys().peekable();
+        let mut concerns = cluster.concerns();
+        // Fewer problems suppress a warning than quote it. Otherwise, an OSD that has been down for
+        // weeks would suppress warnings, and slow requests would suppress their own alert.
+        let mut down_now = cluster
+            .active(Category::Osds)
+            .chain(cluster.active(Category::Nodes));
+        if !down_now.any(|(_, it)| age(it.last_onset(), self.now) < REPORT_LAG) {
+            concerns.remove(&Concern::Osds);
+        }
+        if cluster
+            .impact
+            .map(Impact::harm)
+            .max(Some(cluster.recent_harm.harm))
+            < Some(Harm::Waiting)
+        {
+            concerns.remove(&Concern::Clients);
+        }
+        if cluster.topology.monitors_down.is_empty() {
+            concerns.remove(&Concern::Monitors);
+        }
+        OtherChecks {
+            daemons: self.are_failed_daemons_reported(health),
+            concerns,
+            announced: announced.map(|(entity, _)| entity.key().0).collect(),
+            capacity: checks.capacity.is_some(),
+            osds: checks.osds.is_some(),
+            osds_down: down().count(),
+            hosts_down: hosts.len(),
+            monitors: monitors.peek().is_some()
+                && monitors.all(|it| cluster.is_monitor_machine_down(it)),
+            lack_copies: cluster.is_recovery_overdue(self.now),
+        }
+    }
+
+    /// Returns whether other alerts cover every daemon that cephadm calls failed.
+    fn are_failed_daemons_reported(&self, health: &Health) -> bool {
+        let cluster = &*self.cluster;
+        if let Some(lines) = cluster.diagnosis.details.get(FAILED_DAEMON) {
+            return lines.iter().all(|line| self.is_daemon_reported(line));
+        }
+        // Without their names, only count them.
+        let last = self.before.get(&CheckName::Health);
+        let was_covered = last.is_some_and(|it| it.left_out.iter().any(|it| it == FAILED_DAEMON));
+        let osds = cluster.unresolved(Category::Osds).filter(|(_, osd)| {
+            osd.detail.osd().is_some_and(|it| !it.is_destroyed())
+                && (was_covered || age(osd.last_onset(), self.now) < REPORT_LAG)
+        });
+        let gateways = cluster.gateways.values().flat_map(GatewayService::missing);
+        let reported = osds.count() + gateways.count();
+        let failed = health.checks.get(FAILED_DAEMON);
+        let failed = failed.and_then(|check| leading_number(&check.summary));
+        failed.is_some_and(|failed| usize::try_from(failed).is_ok_and(|it| it <= reported))
+    }
+
+    /// Returns whether another alert covers the daemon in this line of `ceph health detail`.
+    pub(super) fn is_daemon_reported(&self, line: &str) -> bool {
+        let cluster = &*self.cluster;
+        FailedDaemon::parse(line).is_some_and(|daemon| {
+            let (kind, id) = daemon.kind_and_id();
+            let service = GatewayKind::from_service(kind).and_then(|it| cluster.gateways.get(&it));
+            let is_its_node = |node: &Name| machine_name(&node.0) == machine_name(daemon.host);
+            let mut nodes = cluster.active(Category::Nodes);
+            service.is_some_and(|it| it.missing().next().is_some())
+                || (kind == "mon" && cluster.topology.monitors_down.contains_key(&id.into()))
+                || nodes.any(|(entity, _)| entity.node().is_some_and(is_its_node))
+        })
+    }
+}

@@ -1,0 +1,47 @@
+//! Follows the gateways, and stops expecting those that an administrator has given up.
+
+use std::collections::BTreeSet;
+
+use crate::facts::Health;
+use crate::monitor::Category;
+use crate::monitor::checks::Evaluation;
+use crate::monitor::memory::gateways::{self, GATEWAYS};
+use crate::monitor::problems::entity::Entity;
+use crate::monitor::problems::finding::Finding;
+use crate::monitor::problems::problem::{Problem, ProblemDetail};
+
+/// Returns whether an administrator has acknowledged the problem, and it is no worse now.
+fn is_accepted(problem: &Problem, now: Finding) -> bool {
+    let severity = ProblemDetail::Health(now).severity();
+    problem.is_acknowledged() && problem.acknowledged >= Some(severity)
+}
+
+impl Evaluation<'_> {
+    /// Updates the known gateways. Returns the kinds that are no longer expected, because an
+    /// administrator has acknowledged their alert.
+    pub(super) fn update_gateways(&mut self, health: &Health) -> BTreeSet<Entity> {
+        let cluster = &mut *self.cluster;
+        let mut retired = BTreeSet::new();
+        let is_ignored = self.rules.ignores(GATEWAYS);
+        // Without a manager, nobody updates the service map.
+        if let Some(running) = health.gateways.clone().filter(|_| !health.is_stale) {
+            gateways::observe(&mut cluster.gateways, running);
+        }
+        let topic_state = cluster.topics.get_mut(&Category::Health.topic());
+        for (entity, problem) in topic_state.into_iter().flat_map(|it| &mut it.problems) {
+            if let Entity::Gateways(kind) = entity
+                && let Some(service) = cluster.gateways.get_mut(kind)
+                && let Some(finding) = service.finding(*kind)
+                && (is_ignored || is_accepted(problem, finding))
+            {
+                service.expect_only_the_running();
+                problem.acknowledged = None;
+                retired.insert(entity.clone());
+            }
+        }
+        if is_ignored {
+            cluster.gateways.clear();
+        }
+        retired
+    }
+}

@@ -1,0 +1,42 @@
+//! Finds the disks that predict their own failure.
+
+use crate::facts::{Disk, Disks};
+use crate::monitor::effect::Effect;
+use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::finding::Finding;
+use crate::monitor::problems::problem::ProblemDetail;
+
+pub(super) fn failing_disks(disks: &Disks) -> impl Iterator<Item = (Entity, ProblemDetail)> {
+    disks
+        .failing
+        .iter()
+        .filter(|(_, is_failing)| **is_failing)
+        .map(|(disk, _)| {
+            let place = disks.known.get(disk).cloned().unwrap_or_default();
+            let mut summary = place.places.join(", ");
+            if !place.daemons.is_empty() {
+                summary += &format!(" ({})", place.daemons.join(", "));
+            }
+            let found = Disk {
+                id: Some(disk.clone()),
+                slot: place.slot,
+                bytes: place.bytes,
+                ..Disk::default()
+            };
+            let detail = ProblemDetail::Health(Finding {
+                disk: Some(Box::new(found)),
+                ..Finding::error(summary, Effect::Disk)
+            });
+            (Entity::Disk(disk.into()), detail)
+        })
+}
+
+pub(super) fn has_no_smart_answer(disks: Option<&Disks>, disk: &Name) -> bool {
+    disks.is_none_or(|disks| {
+        disks.known.contains_key(&disk.0) && !disks.failing.contains_key(&disk.0)
+    })
+}
+
+/// Administrators write this name into `checks.health.ignore` if they want no alerts about disks
+/// that may fail soon.
+pub(crate) const SMART: &str = "SMART";

@@ -1,0 +1,176 @@
+//! Decides when mails may report a problem: once it has lasted, and unless it is silenced.
+
+use std::time::Duration;
+
+use super::Evaluation;
+use crate::config::Hold;
+use crate::monitor::codes::Mailed;
+use crate::monitor::effect::Effect;
+use crate::monitor::problems::entity::{ContactKind, Entity, Name};
+use crate::monitor::problems::iscsi_fault::IscsiFault;
+use crate::monitor::problems::problem::{Problem, ProblemDetail, Suppression, scope};
+use crate::monitor::{Category, age};
+
+/// Wait this long before reporting that a new OSD is down, because a host may get a dozen new OSDs
+/// at once. After the whole cluster was switched on, this applies to all nodes and OSDs.
+pub(crate) const STARTUP_GRACE: Duration = Duration::from_secs(600);
+
+/// Report missing iSCSI paths only after this time, because every restart of a node removes some
+/// paths for a few minutes.
+const FEW_PATHS_HOLD: Duration = Duration::from_secs(3600);
+
+/// Report a gateway that clients can do without only after this time, because a reboot removes it
+/// for some minutes.
+const FEW_GATEWAYS_HOLD: Duration = Duration::from_secs(15 * 60);
+
+/// Report that fencing is off only after this time, because administrators may switch it off for a
+/// day of maintenance.
+const FENCING_OFF_HOLD: Duration = Duration::from_secs(24 * 3600);
+
+/// Report an unreachable mail server only after this time, because it may just be restarting.
+const CHANNEL_DOWN_HOLD: Duration = Duration::from_secs(15 * 60);
+
+const UNREACHABLE_RECIPIENT_HOLD: Duration = Duration::from_secs(24 * 3600);
+
+/// If PetaSAN runs iSCSI disks, report after this time that Consul has no leader, even if
+/// `notify.blind_after` is longer. Electing a new leader takes only seconds, and PetaSAN stops its
+/// disks if there is none.
+const LEADER_ELECTION_HOLD: Duration = Duration::from_secs(120);
+
+impl Evaluation<'_> {
+    /// Returns the reason why mails do not report a problem yet, or `None` if they can report it.
+    pub(super) fn suppression(&self, entity: &Entity, problem: &Problem) -> Option<Suppression> {
+        let silences = &self.cluster.silences;
+        if self
+            .cluster
+            .is_silenced(silences, entity, problem, &self.rules.checks.hosts)
+        {
+            return Some(Suppression::Silenced);
+        }
+        if problem.is_announced() {
+            return None;
+        }
+        let warnings = &self.cluster.warnings_announced;
+        if self.rules.notify.flapping && scope::is_repetition(warnings, entity, problem) {
+            return Some(Suppression::Early);
+        }
+        let hold = self.required_hold(entity, problem);
+        let time = hold.time.unwrap_or(Duration::ZERO);
+        let has_lasted = problem.passes >= hold.passes && age(problem.since, self.now) >= time;
+        // Report a node or disk that fails again and again, even if each failure is short. But do
+        // not report a check that only sometimes cannot run, because the passes between still
+        // notice problems. A warning with a hold time of its own must also last that long.
+        let flaps = entity.category() != Category::Other
+            && self.hold_of_code(entity, problem).is_none()
+            && problem.flap_count().is_some();
+        let counts = has_lasted || flaps || entity.is_polled_rarely();
+        (!counts || self.may_return_by_itself(entity, problem)).then_some(Suppression::Early)
+    }
+
+    /// Returns whether it is too early to report an OSD, because it will probably return by itself.
+    /// That is so during maintenance, shortly after its node failed, and while the OSD is starting.
+    fn may_return_by_itself(&self, entity: &Entity, problem: &Problem) -> bool {
+        let Some(id) = entity.osd() else {
+            return false;
+        };
+        let cluster = &self.cluster;
+        let now = self.now;
+        let is_new = self.new_osds.contains(&id) || cluster.switched_on.is_some();
+        let noout = cluster.noout_since.zip(self.rules.checks.hold_while_noout);
+        let host = problem.detail.host();
+        let machine = host.map(|host| cluster.topology.machine_of(host));
+        noout.is_some_and(|(since, longest)| age(since, now) < longest)
+            || machine.is_some_and(|machine| {
+                self.early_nodes.contains(&machine) || self.is_in_grace(&machine, problem)
+            })
+            || (is_new && age(problem.since, now) < STARTUP_GRACE)
+    }
+
+    /// Returns whether `checks.osds.host_grace` or `return_grace` holds back an OSD of this
+    /// machine.
+    fn is_in_grace(&self, machine: &Name, osd: &Problem) -> bool {
+        let cluster = &self.cluster;
+        let checks = self.rules.checks;
+        let is_within = |grace: Option<Duration>, since| {
+            grace.is_some_and(|grace| age(since, self.now) < grace)
+        };
+        let host = osd.detail.host().map(Name::from);
+        let host = host.and_then(|host| cluster.topology.hosts.get(&host));
+        let may_be_dying =
+            host.is_some_and(|host| host.up == 0) && cluster.topology.nodes_up.contains(machine);
+        let returned = self.returned_nodes.get(machine).copied();
+        (may_be_dying && is_within(checks.host_grace, osd.since))
+            || returned.is_some_and(|returned| is_within(checks.return_grace, returned))
+    }
+
+    /// Returns how long a problem must last before mails report it.
+    fn required_hold(&self, entity: &Entity, problem: &Problem) -> Hold {
+        let cluster = &self.cluster;
+        let checks = self.rules.checks;
+        let blind_after = self.rules.notify.blind_after;
+        // After the whole cluster was switched on, its nodes start one after the other. So wait for
+        // the slowest.
+        let to_start = cluster.switched_on.map(|_| STARTUP_GRACE);
+        let (time, setting) = match entity {
+            Entity::Node(_) => (to_start, checks.nodes),
+            Entity::Osd(_) => (None, checks.osds),
+            // Send a separate mail about an unreachable recipient only after a day. Other mails
+            // mention the recipient after an hour.
+            Entity::Contact(name) => match ContactKind::from_name(&name.0) {
+                ContactKind::Recipient => (Some(UNREACHABLE_RECIPIENT_HOLD), None),
+                ContactKind::Channel => (Some(CHANNEL_DOWN_HOLD), None),
+            },
+            Entity::Health(_)
+            | Entity::Disk(_)
+            | Entity::Job(_)
+            | Entity::Gateways(_)
+            | Entity::Crashes => {
+                let rules = checks.health.as_ref();
+                (self.hold_of_code(entity, problem), rules.map(|it| it.hold))
+            }
+            Entity::IscsiPaths => (Some(FEW_PATHS_HOLD), None),
+            Entity::Fencing => (Some(FENCING_OFF_HOLD), None),
+            Entity::IscsiDisk(_)
+                if problem.detail == ProblemDetail::Iscsi(IscsiFault::Leaderless) =>
+            {
+                (None, None)
+            }
+            Entity::IscsiDisk(_) => (to_start, Some(cluster.iscsi.hold())),
+            Entity::ConsulLeader if !cluster.iscsi.running.is_empty() => {
+                (Some(blind_after.min(LEADER_ELECTION_HOLD)), None)
+            }
+            Entity::Check(_)
+            | Entity::ConsulLeader
+            | Entity::ConsulWrites
+            | Entity::ConsulAgent(_) => (Some(blind_after), None),
+            Entity::Storage
+            | Entity::Class(_)
+            | Entity::Full
+            | Entity::BackfillFull
+            | Entity::NearlyFull
+            | Entity::Pool(_)
+            | Entity::Quota(_) => (None, None),
+        };
+        let hold = setting.unwrap_or_default();
+        Hold {
+            time: hold.time.max(time),
+            ..hold
+        }
+    }
+
+    /// Returns how long this health check must last beyond `checks.health.hold`, if at all.
+    fn hold_of_code(&self, entity: &Entity, problem: &Problem) -> Option<Duration> {
+        let finding = problem.detail.finding()?;
+        if let Entity::Gateways(_) = entity {
+            return (!finding.is_critical()).then_some(FEW_GATEWAYS_HOLD);
+        }
+        let level = self.rules.checks.health.as_ref()?.scope.level;
+        // A check that reaches `checks.health.level` needs no hold, unless it comes from cephadm,
+        // whose reports may be out of date.
+        let is_wanted = finding.check.severity >= level && finding.effect != Some(Effect::Daemon);
+        match finding.row(entity)?.mailed {
+            Mailed::After(hold) if !is_wanted && !hold.is_zero() => Some(hold),
+            _ => None,
+        }
+    }
+}

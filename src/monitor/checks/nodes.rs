@@ -1,0 +1,163 @@
+//! Finds the nodes that are down, and whether Consul itself works.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Evaluation;
+use crate::config::CheckName;
+use crate::facts::{Absence, CheckError, Membership, Presence};
+use crate::monitor::Category;
+use crate::monitor::cluster::CheckResult;
+use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::incident::CategoryObservation;
+use crate::monitor::problems::problem::ProblemDetail;
+use crate::text::{count, list_first, machine_name, natural_cmp, sanitize_name};
+
+impl Evaluation<'_> {
+    pub(crate) fn evaluate_nodes(
+        &mut self,
+        membership: Membership,
+        stall: Option<String>,
+    ) -> Result<CheckResult, CheckError> {
+        if let Some(error) = stall.filter(|_| membership.leaderless.is_none()) {
+            let detail = ProblemDetail::CheckFailed(error.into());
+            self.other_problems.insert(Entity::ConsulWrites, detail);
+        }
+        self.update_consul_leader(membership.leaderless);
+        let prefix = self.rules.nodes_prefix;
+        let before = self.before.get(&CheckName::Nodes);
+        let known = before.map_or(0, |before| before.total);
+        let mut nodes = membership.nodes;
+        let mut broken = membership.unreadable;
+        let mut error = broken.remove(prefix);
+        if error.is_some() {
+            nodes = self.nodes_from_last_pass(nodes);
+        } else {
+            error = describe_unreadable_nodes(&nodes, &broken, prefix, known)?;
+        }
+        // If the value of a key cannot be read, take the node's name from the end of the key.
+        // Without the name, a node that is down would look as if it had been removed from the
+        // cluster.
+        let unobserved: BTreeSet<Name> = broken
+            .keys()
+            .filter_map(|key| key.rsplit('/').next())
+            .filter(|name| !nodes.contains_key(*name))
+            .map(Name::from)
+            .collect();
+        let total = nodes.len();
+        let mut up = BTreeSet::new();
+        let mut wrong = BTreeMap::new();
+        for (name, presence) in nodes {
+            let name = Name(name);
+            match presence {
+                Presence::Alive => _ = up.insert(name),
+                Presence::Down(absence) if self.is_alive_without_agent(&name) => {
+                    let agent = Entity::ConsulAgent(name.clone());
+                    self.other_problems
+                        .insert(agent, ProblemDetail::Lost(absence));
+                    up.insert(name);
+                }
+                Presence::Down(absence) => {
+                    wrong.insert(Entity::Node(name), ProblemDetail::Node(absence));
+                }
+            }
+        }
+        let seen = CategoryObservation {
+            problems: wrong,
+            is_unobserved: &|entity| entity.node().is_some_and(|node| unobserved.contains(node)),
+            is_removed: &|entity| entity.node().is_none_or(|node| !up.contains(node)),
+        };
+        self.update_problems(Category::Nodes, seen);
+        self.cluster.topology.nodes_up = up;
+        Ok(CheckResult {
+            total,
+            error,
+            ..CheckResult::default()
+        })
+    }
+
+    /// Returns the nodes that petanotify knew in the previous pass, because Consul cannot list them
+    /// now. `members` shows which of them are alive.
+    fn nodes_from_last_pass(
+        &self,
+        members: BTreeMap<String, Presence>,
+    ) -> BTreeMap<String, Presence> {
+        let down = self.cluster.active(Category::Nodes);
+        let known: BTreeMap<String, Presence> = down
+            .filter_map(|(entity, _)| entity.node())
+            .chain(&self.cluster.topology.nodes_up)
+            .map(|node| {
+                let member = members
+                    .iter()
+                    .find(|(name, _)| machine_name(name) == machine_name(&node.0));
+                let presence = member.map_or(Presence::Down(Absence::Missing), |(_, it)| *it);
+                (node.0.clone(), presence)
+            })
+            .collect();
+        if known.is_empty() { members } else { known }
+    }
+
+    fn update_consul_leader(&mut self, leaderless: Option<BTreeMap<String, Presence>>) {
+        self.cluster.leaderless = leaderless.map(|servers| {
+            servers
+                .into_iter()
+                .map(|(name, is)| (Name(name), is))
+                .collect()
+        });
+        if let Some(servers) = &self.cluster.leaderless {
+            let gone = servers.values().filter(|is| **is != Presence::Alive);
+            let cause = format!("{} of {} servers are gone", gone.count(), servers.len());
+            self.other_problems.insert(
+                Entity::ConsulLeader,
+                ProblemDetail::CheckFailed(cause.into()),
+            );
+        }
+    }
+
+    /// Returns whether a node that Consul has lost is still alive. It is alive if an OSD on it is
+    /// up.
+    ///
+    /// If Ceph cannot tell, the node counts as alive only if at least two earlier passes found it
+    /// alive. One pass is not enough, because the machine may just have been dying.
+    fn is_alive_without_agent(&self, node: &Name) -> bool {
+        let osd_liveness = self.osd_liveness.as_ref();
+        let says = osd_liveness.and_then(|osd_liveness| osd_liveness.is_machine_alive(node));
+        let before = self.cluster.problem(&Entity::ConsulAgent(node.clone()));
+        let did_live = before.is_some_and(|agent| agent.is_active() && agent.passes > 1);
+        says.unwrap_or(did_live)
+    }
+}
+
+/// Returns a message that names the unreadable entries in the list of nodes, or `None` if all can
+/// be read. Returns an error if no entry can be read, or if the list is empty. `known` is the
+/// number of nodes in the previous pass.
+pub(crate) fn describe_unreadable_nodes(
+    nodes: &BTreeMap<String, Presence>,
+    broken: &BTreeMap<String, String>,
+    prefix: &str,
+    known: usize,
+) -> Result<Option<String>, String> {
+    let mut entries: Vec<_> = broken.iter().collect();
+    entries.sort_by(|(one, _), (other, _)| natural_cmp(one, other));
+    let entries = entries
+        .iter()
+        .map(|(key, why)| format!("{}: {why}", sanitize_name(key)));
+    let entries = list_first(entries, 5);
+    match (nodes.len(), broken.len()) {
+        (0, 0) if known > 0 => Err(format!(
+            "Consul holds no key below {prefix} any more, where {known} nodes were listed before; \
+             has it lost its data, or do its ACLs hide the keys from the token? look with: consul kv get -recurse {prefix}"
+        )),
+        (0, 0) => Err(format!(
+            "Consul holds no key below {prefix}: no node is known; is this a PetaSAN cluster? \
+             else set consul.nodes_prefix, or checks.nodes.enabled = false"
+        )),
+        (0, many) => Err(format!(
+            "none of the {many} entries below {prefix} in Consul can be read: {entries}"
+        )),
+        (_, 0) => Ok(None),
+        (_, many) => Ok(Some(format!(
+            "{} not watched, because Consul's entry cannot be read: {entries}",
+            count(many, "node")
+        ))),
+    }
+}

@@ -1,0 +1,59 @@
+//! Finds the OSDs that are down.
+
+mod causes;
+mod maintenance;
+
+use super::Evaluation;
+use crate::facts::{CheckError, Evidence, OsdTree};
+use crate::monitor::Category;
+use crate::monitor::cluster::CheckResult;
+use crate::monitor::diagnosis::osd_evidence::OsdEvidence;
+use crate::monitor::problems::entity::Entity;
+use crate::monitor::problems::incident::CategoryObservation;
+use crate::monitor::problems::problem::{ProblemDetail, Suppression};
+
+impl Evaluation<'_> {
+    pub(crate) fn evaluate_osds(
+        &mut self,
+        tree: OsdTree,
+        evidence: &Evidence,
+    ) -> Result<CheckResult, CheckError> {
+        let mut nodes = self.cluster.topology.nodes_up.clone();
+        for (entity, node) in self.cluster.active(Category::Nodes) {
+            nodes.extend(entity.node().cloned());
+            if node.suppressed == Some(Suppression::Early) {
+                self.early_nodes.extend(entity.node().cloned());
+            }
+        }
+        let returned = self
+            .cluster
+            .topic(Category::Nodes.topic())
+            .into_iter()
+            .flat_map(|topic_state| &topic_state.problems)
+            .filter_map(|(entity, problem)| {
+                Some((entity.node()?.clone(), problem.recovered_at()?))
+            });
+        self.returned_nodes = returned.collect();
+        let hosts = &self.rules.checks.hosts;
+        let topology = &mut self.cluster.topology;
+        self.new_osds = topology.update(&tree, nodes.iter(), hosts);
+        let total = tree.up.len() + tree.down.len();
+        let evidence = OsdEvidence::new(evidence, &tree);
+        let down = tree
+            .down
+            .into_iter()
+            .map(|(id, osd)| (Entity::Osd(id), ProblemDetail::Osd(osd)));
+        let seen = CategoryObservation {
+            problems: down.collect(),
+            is_unobserved: &|_| false,
+            is_removed: &|entity| entity.osd().is_none_or(|id| !tree.up.contains(&id)),
+        };
+        self.update_problems(Category::Osds, seen);
+        self.follow_maintenance();
+        self.learn_causes(&evidence);
+        Ok(CheckResult {
+            total,
+            ..CheckResult::default()
+        })
+    }
+}

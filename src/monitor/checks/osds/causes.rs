@@ -1,0 +1,38 @@
+//! Records what the further questions have shown about OSDs that are down. What is learnt after the
+//! alert is worth one more mail if it changes what the administrator must do, or when.
+
+use crate::facts::OsdId;
+use crate::monitor::Category;
+use crate::monitor::checks::Evaluation;
+use crate::monitor::diagnosis::osd_evidence::{OsdEvidence, wrongly_blaming};
+
+impl Evaluation<'_> {
+    pub(super) fn learn_causes(&mut self, evidence: &OsdEvidence<'_>) {
+        let revision = self.cluster.revision;
+        for (id, problem) in self.cluster.osds_down_mut() {
+            let had_disk_error = problem.cause.disk_error.is_some();
+            let onset = problem.last_onset();
+            evidence.add_to(&mut problem.cause, id, onset);
+            // An OSD that crashes again and again has the same error each time.
+            let is_repeated = problem.renewed > 0 && problem.onsets.len() > 1;
+            if !had_disk_error && problem.cause.disk_error.is_some() && !is_repeated {
+                problem.renew(revision);
+            }
+        }
+        let reported = self.cluster.active(Category::Osds);
+        let reported: Vec<OsdId> = reported
+            .filter(|(_, it)| it.is_announced() && it.cause.disk_error.is_some())
+            .filter_map(|(entity, _)| entity.osd())
+            .collect();
+        self.cluster.crashes.disk_errors.extend(reported);
+        let down = self.cluster.active(Category::Osds);
+        let down =
+            down.filter_map(|(entity, it)| Some((entity.osd()?, (&it.cause, it.last_onset()))));
+        let acquitted = wrongly_blaming(&down.collect());
+        for (id, problem) in self.cluster.osds_down_mut() {
+            if acquitted.contains(&id) {
+                (problem.cause.shared_disk, problem.cause.shared_by) = (None, Vec::new());
+            }
+        }
+    }
+}

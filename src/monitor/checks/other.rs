@@ -1,0 +1,120 @@
+//! Finds what belongs to no check of its own: PetaSAN's iSCSI disks, checks that cannot run, and
+//! servers or recipients that accept no alerts.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Evaluation;
+use crate::config::CheckName;
+use crate::facts::{self, CheckError};
+use crate::monitor::effect::Effect;
+use crate::monitor::harm::RECOVERY_HOLD;
+use crate::monitor::memory::iscsi;
+use crate::monitor::problems::entity::{Entity, Name, any_of};
+use crate::monitor::problems::finding::Finding;
+use crate::monitor::problems::incident::CategoryObservation;
+use crate::monitor::problems::iscsi_fault::IscsiFault;
+use crate::monitor::problems::problem::{Problem, ProblemDetail};
+use crate::monitor::{Category, age};
+
+impl Evaluation<'_> {
+    pub(crate) fn evaluate_other_category(
+        &mut self,
+        iscsi: Option<Result<facts::Iscsi, CheckError>>,
+        contacts: Option<BTreeMap<Name, String>>,
+    ) {
+        let sees_consul = !self
+            .other_problems
+            .contains_key(&Entity::Check(CheckName::Nodes))
+            || self.other_problems.contains_key(&Entity::ConsulLeader);
+        let sees_iscsi = sees_consul && self.evaluate_iscsi(iscsi);
+        let checks: BTreeSet<CheckName> = self.cluster.checks.keys().copied().collect();
+        let nodes_up = self.cluster.topology.nodes_up.clone();
+        let stopped = self.stopped_disks();
+        let is_leaderless = self.cluster.leaderless.is_some();
+        let is_anybody_reachable = contacts.is_some();
+        for (name, why) in contacts.into_iter().flatten() {
+            let detail = ProblemDetail::Health(Finding::error(why, Effect::Contact));
+            self.other_problems.insert(Entity::Contact(name), detail);
+        }
+        let seen = CategoryObservation {
+            problems: std::mem::take(&mut self.other_problems),
+            is_unobserved: &|entity| match entity {
+                Entity::IscsiDisk(_) | Entity::IscsiPaths | Entity::Fencing => !sees_iscsi,
+                Entity::Check(_) => false,
+                // Without a leader, Consul accepts no writes either.
+                Entity::ConsulWrites => !sees_consul || is_leaderless,
+                Entity::Contact(_) => !is_anybody_reachable,
+                Entity::ConsulLeader | Entity::ConsulAgent(_) => !sees_consul,
+                Entity::Node(_) | Entity::Osd(_) | any_of!(Capacity) | any_of!(Health) => true,
+            },
+            is_removed: &|entity| match entity {
+                // If the whole node is down or was removed, its agent is no longer a problem of its
+                // own.
+                Entity::ConsulAgent(node) => !nodes_up.contains(node),
+                Entity::Check(check) => !checks.contains(check),
+                Entity::Contact(_) => false,
+                Entity::IscsiDisk(_) if stopped.contains(entity) => true,
+                Entity::ConsulLeader
+                | Entity::ConsulWrites
+                | Entity::IscsiDisk(_)
+                | Entity::IscsiPaths
+                | Entity::Fencing => !checks.contains(&CheckName::Nodes),
+                Entity::Node(_) | Entity::Osd(_) | any_of!(Capacity) | any_of!(Health) => false,
+            },
+        };
+        self.update_problems(Category::Other, seen);
+    }
+
+    /// Returns the disks that an administrator stopped at least [`RECOVERY_HOLD`] ago. A disk that
+    /// is started again before that still has the same problem.
+    fn stopped_disks(&self) -> BTreeSet<Entity> {
+        let mut stopped = BTreeSet::new();
+        let outage = self.cluster.topic(Category::Other.topic()).into_iter();
+        for (entity, problem) in outage.flat_map(|topic_state| &topic_state.problems) {
+            let is_calm = problem
+                .recovered_at()
+                .is_some_and(|well| age(well, self.now) >= RECOVERY_HOLD);
+            if let Entity::IscsiDisk(id) = entity
+                && is_calm
+                && !self.cluster.iscsi.running.contains_key(id)
+            {
+                stopped.insert(entity.clone());
+            }
+        }
+        stopped
+    }
+
+    /// Judges the iSCSI disks. Returns `false` if their state is unknown.
+    fn evaluate_iscsi(&mut self, seen: Option<Result<facts::Iscsi, CheckError>>) -> bool {
+        let cluster = &mut *self.cluster;
+        let now = self.now;
+        if cluster.leaderless.is_some() {
+            // Without a leader, Consul's locks do not show which disks are served. But PetaSAN
+            // stops all disks after some minutes, so report all of them then.
+            let leader = cluster.problem(&Entity::ConsulLeader);
+            let since = leader
+                .filter(|leader| leader.is_active())
+                .map(Problem::last_onset);
+            if since.is_some_and(|since| age(since, now) >= iscsi::WITHOUT_LEADER) {
+                for id in cluster.iscsi.running.keys() {
+                    let fault = ProblemDetail::Iscsi(IscsiFault::Leaderless);
+                    self.other_problems
+                        .insert(Entity::IscsiDisk(id.clone()), fault);
+                }
+            }
+            return false;
+        }
+        let Some(Ok(seen)) = seen else {
+            let has_disks = !cluster.iscsi.running.is_empty();
+            cluster.iscsi.is_unknown = seen.is_some() || has_disks;
+            return false;
+        };
+        cluster.iscsi.is_unknown = false;
+        let nodes_up = &cluster.topology.nodes_up;
+        for (entity, fault) in cluster.iscsi.evaluate(&seen, nodes_up, now) {
+            self.other_problems
+                .insert(entity, ProblemDetail::Iscsi(fault));
+        }
+        true
+    }
+}

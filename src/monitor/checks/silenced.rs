@@ -1,0 +1,132 @@
+//! Decides which problems a [silence](crate::monitor::problems::silence) covers.
+
+use std::collections::{BTreeSet, HashSet};
+
+use crate::config::{CheckName, Hosts};
+use crate::monitor::cluster::Cluster;
+use crate::monitor::effect::Effect;
+use crate::monitor::harm::Urgency;
+use crate::monitor::memory::gateways::GatewayService;
+use crate::monitor::problems::entity::Entity;
+use crate::monitor::problems::finding::{Finding, MAX_DETAILS};
+use crate::monitor::problems::incident::TopicState;
+use crate::monitor::problems::problem::{Problem, Suppression};
+use crate::monitor::problems::silence::Silence;
+use crate::monitor::{Category, codes};
+use crate::text::machine_name;
+
+impl Cluster {
+    pub(crate) fn is_silenced(
+        &self,
+        silences: &[Silence],
+        entity: &Entity,
+        problem: &Problem,
+        hosts: &Hosts,
+    ) -> bool {
+        let scopes = || silences.iter().map(|silence| &silence.scope);
+        let is_named = scopes().any(|scope| match entity {
+            Entity::Node(node) | Entity::ConsulAgent(node) => scope.covers_node(&node.0),
+            Entity::Osd(id) => scope.covers_osd(*id, problem.detail.host(), hosts),
+            Entity::Storage
+            | Entity::Class(_)
+            | Entity::Full
+            | Entity::BackfillFull
+            | Entity::NearlyFull
+            | Entity::Pool(_)
+            | Entity::Quota(_)
+            | Entity::Health(_)
+            | Entity::Disk(_)
+            | Entity::Job(_)
+            | Entity::Gateways(_)
+            | Entity::Crashes
+            | Entity::Check(_)
+            | Entity::ConsulLeader
+            | Entity::ConsulWrites
+            | Entity::IscsiDisk(_)
+            | Entity::IscsiPaths
+            | Entity::Fencing
+            | Entity::Contact(_) => scope.covers_check(entity.check()),
+        });
+        let is_at_rest = |name: &str| {
+            scopes().any(|scope| {
+                scope.includes_check(CheckName::Health)
+                    && (scope.names_host(name) || scope.names_host(hosts.node_of(name)))
+            })
+        };
+        let finding = problem.detail.finding().filter(|_| !silences.is_empty());
+        is_named || finding.is_some_and(|it| self.is_only_about(entity, it, &is_at_rest))
+    }
+
+    /// Returns whether a health check concerns nothing but daemons on the machines that
+    /// `is_at_rest` accepts, and harms no client.
+    fn is_only_about(
+        &self,
+        entity: &Entity,
+        finding: &Finding,
+        is_at_rest: &dyn Fn(&str) -> bool,
+    ) -> bool {
+        let is_harmful = finding.urgency() == Urgency::Now
+            || finding
+                .effect
+                .is_some_and(|it| it.is_symptom() || it == Effect::Damaged);
+        let monitors = &self.topology.monitors_down;
+        match (entity, finding.effect) {
+            _ if is_harmful => false,
+            (Entity::Health(_), Some(Effect::Monitors { down, .. })) if monitors.len() == down => {
+                is_each(monitors.keys(), |name| is_at_rest(&name.0))
+            }
+            (Entity::Gateways(kind), _) => {
+                let missing = self
+                    .gateways
+                    .get(kind)
+                    .into_iter()
+                    .flat_map(GatewayService::missing);
+                is_each(missing, |it| it.host.as_deref().is_some_and(is_at_rest))
+            }
+            (Entity::Health(code), _) if codes::is_of_unnamed_spare(&code.0) => {
+                let osds = self
+                    .active(Category::Osds)
+                    .filter_map(|(_, it)| it.detail.host());
+                let nodes = self.active(Category::Nodes).filter_map(|(it, _)| it.node());
+                let mut down = nodes.chain(monitors.keys()).map(|it| &*it.0).chain(osds);
+                down.any(is_at_rest)
+            }
+            // A list that was cut may go on with other machines.
+            (Entity::Health(_), _) if finding.details.len() < MAX_DETAILS => {
+                let machines: HashSet<String> =
+                    self.machines().map(|it| machine_name(&it.0)).collect();
+                is_each(&finding.details, |line| {
+                    let words = line.split(|c: char| !c.is_alphanumeric() && !"-_".contains(c));
+                    let named =
+                        words.filter(|it| is_at_rest(it) || machines.contains(&machine_name(it)));
+                    is_each(named, is_at_rest)
+                })
+            }
+            _ => false,
+        }
+    }
+}
+
+/// Like [`Iterator::all`], but `false` if there are none.
+fn is_each<T>(items: impl IntoIterator<Item = T>, is_so: impl FnMut(T) -> bool) -> bool {
+    let mut items = items.into_iter().peekable();
+    items.peek().is_some() && items.all(is_so)
+}
+
+impl Cluster {
+    /// Applies silences that an administrator added during this pass. They came too late for
+    /// [`Cluster::evaluate`].
+    pub(crate) fn apply_silences(&mut self, hosts: &Hosts) {
+        let unresolved = self.topics.values().flat_map(TopicState::unresolved);
+        let covered: BTreeSet<Entity> = unresolved
+            .filter(|(entity, it)| self.is_silenced(&self.silences, entity, it, hosts))
+            .map(|(entity, _)| entity.clone())
+            .collect();
+        let topic_states = self.topics.values_mut();
+        for (entity, problem) in topic_states.flat_map(|topic_state| &mut topic_state.problems) {
+            if covered.contains(entity) {
+                problem.suppressed.get_or_insert(Suppression::Silenced);
+            }
+        }
+    }
+}

@@ -1,0 +1,266 @@
+//! Works out whether Ceph can restore the copies of OSDs that are down.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::facts::{Choice, CrushMap, OsdId, OsdMap, OsdTree, Pool};
+use crate::monitor::effect::Outlook;
+use crate::monitor::problems::entity::Name;
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Placement {
+    pub outlook: Outlook,
+    /// The first pool that cannot be restored.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pool: Option<Name>,
+    /// The type of the pool's failure domain, such as `host`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub domain: Option<Name>,
+    /// The first OSD, bucket or device class whose `noout` is in the way.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub flagged: Option<Name>,
+}
+
+impl From<Outlook> for Placement {
+    fn from(outlook: Outlook) -> Self {
+        Placement {
+            outlook,
+            pool: None,
+            domain: None,
+            flagged: None,
+        }
+    }
+}
+
+/// Ceph's default for the number of copies, each on another host (`osd_pool_default_size`).
+const DEFAULT_SIZE: usize = 3;
+
+/// Judges by the hosts alone, and by the sizes of the pools if they are known.
+pub(super) fn guess(tree: &OsdTree, map: Option<&OsdMap>) -> Option<Placement> {
+    let up = tree.hosts.values().filter(|host| host.up > 0).count();
+    let lacks_hosts = |size: usize| up < size && size <= tree.hosts.len();
+    let is_short = map.map_or(lacks_hosts(DEFAULT_SIZE), |map| {
+        map.pools.values().any(|pool| lacks_hosts(pool.size))
+    });
+    is_short.then(|| Outlook::PerhapsNoPlace.into())
+}
+
+/// Returns `None` if the maps do not fit together, for example because a rule was just added.
+pub(super) fn outlook(map: &OsdMap, crush: &CrushMap) -> Option<Placement> {
+    let maps = Maps { osds: map, crush };
+    let mut seen = BTreeSet::new();
+    let mut single_copy = None;
+    for pool in map.pools.values() {
+        if !seen.insert((pool.crush_rule, pool.size)) {
+            continue;
+        }
+        let rule = crush.rules.get(&pool.crush_rule)?;
+        let mut osds = rule.iter().flat_map(|it| maps.osds_below(it.root));
+        if !osds.any(|id| map.osds.get(&id).is_some_and(|osd| !osd.is_up)) {
+            continue;
+        }
+        let stuck = |outlook| Placement {
+            outlook,
+            pool: Some(pool.name.as_str().into()),
+            domain: rule
+                .iter()
+                .flat_map(|it| &it.choices)
+                .rfind(|choice| choice.kind != OSD)
+                .map(|choice| choice.kind.as_str().into()),
+            flagged: None,
+        };
+        let places = rule
+            .iter()
+            .map(|it| maps.places(it.root, &it.choices, pool));
+        if pool.size == 1 {
+            let mut below = rule.iter().flat_map(|it| maps.osds_below(it.root));
+            let is_hit = below.any(|id| maps.is_awaited(id));
+            single_copy = single_copy.or(is_hit.then(|| stuck(Outlook::SingleCopy)));
+        } else if places.sum::<usize>() < pool.size {
+            return Some(stuck(Outlook::NoPlace));
+        }
+    }
+    let noout = maps.first_noout_in_the_way().map(|name| Placement {
+        flagged: Some(name),
+        ..Outlook::Noout.into()
+    });
+    Some(single_copy.or(noout).unwrap_or(Outlook::Restores.into()))
+}
+
+/// Returns the OSDs on which a rule may place data.
+pub(super) fn osds_of_rule(map: &OsdMap, crush: &CrushMap, rule: i64) -> Option<BTreeSet<OsdId>> {
+    let maps = Maps { osds: map, crush };
+    let selections = crush.rules.get(&rule)?.iter();
+    Some(selections.flat_map(|it| maps.osds_below(it.root)).collect())
+}
+
+/// Returns how many failure domains of a rule have an OSD that is down and still `in`.
+pub(super) fn domains_hit(map: &OsdMap, crush: &CrushMap, rule: i64) -> usize {
+    let maps = Maps { osds: map, crush };
+    let selections = crush.rules.get(&rule).into_iter().flatten();
+    let domains = selections.flat_map(|it| {
+        let mut kinds = it.choices.iter().map(|choice| choice.kind.as_str());
+        maps.items_below(it.root, kinds.next_back().unwrap_or(OSD))
+    });
+    let is_hit = |domain: &i64| maps.osds_below(*domain).any(|id| maps.is_awaited(id));
+    domains.filter(is_hit).count()
+}
+
+/// The type of the leaves of the CRUSH tree.
+const OSD: &str = "osd";
+
+struct Maps<'a> {
+    osds: &'a OsdMap,
+    crush: &'a CrushMap,
+}
+
+impl Maps<'_> {
+    /// Returns the topmost items of this `kind` in the tree below `root`.
+    fn items_below(&self, root: i64, kind: &str) -> BTreeSet<i64> {
+        let mut found = BTreeSet::new();
+        // A damaged map may contain a cycle.
+        let mut visited = BTreeSet::new();
+        let mut next = vec![root];
+        while let Some(id) = next.pop() {
+            match self.crush.buckets.get(&id) {
+                Some(bucket) if bucket.kind == kind => _ = found.insert(id),
+                Some(bucket) if visited.insert(id) => next.extend(&bucket.items),
+                None if kind == OSD && id >= 0 => _ = found.insert(id),
+                _ => {}
+            }
+        }
+        found
+    }
+
+    fn osds_below(&self, root: i64) -> impl Iterator<Item = OsdId> {
+        self.items_below(root, OSD).into_iter().map(OsdId)
+    }
+
+    fn is_awaited(&self, id: OsdId) -> bool {
+        let osd = self.osds.osds.get(&id);
+        osd.is_some_and(|osd| osd.is_in && !osd.is_up)
+    }
+
+    /// Returns how many copies these steps of a rule can place below `root`, at best.
+    fn places(&self, root: i64, choices: &[Choice], pool: &Pool) -> usize {
+        let Some((choice, rest)) = choices.split_first() else {
+            let mut osds = self
+                .osds_below(root)
+                .filter_map(|id| self.osds.osds.get(&id));
+            return usize::from(osds.any(|osd| osd.is_up && osd.is_in));
+        };
+        let magnitude = usize::try_from(choice.number.unsigned_abs()).unwrap_or(usize::MAX);
+        let wanted = if choice.number > 0 {
+            magnitude
+        } else {
+            pool.size.saturating_sub(magnitude)
+        };
+        let items = self.items_below(root, &choice.kind).into_iter();
+        let mut places: Vec<usize> = items.map(|item| self.places(item, rest, pool)).collect();
+        places.sort_unstable();
+        places.into_iter().rev().take(wanted).sum()
+    }
+
+    fn first_noout_in_the_way(&self) -> Option<Name> {
+        let groups = &self.osds.noout_groups;
+        let own = self.osds.osds.iter().filter(|(_, osd)| osd.has_noout);
+        let classes = self.crush.classes.iter();
+        let by_class = classes.filter(|(_, class)| groups.contains(*class));
+        let buckets = self.crush.buckets.iter();
+        let by_bucket = buckets
+            .filter(|(_, bucket)| groups.contains(&bucket.name))
+            .flat_map(|(id, bucket)| self.osds_below(*id).map(|osd| (osd, bucket.name.clone())));
+        own.map(|(id, _)| (*id, id.to_string()))
+            .chain(by_class.map(|(id, class)| (*id, class.clone())))
+            .chain(by_bucket)
+            .find_map(|(id, name)| self.is_awaited(id).then(|| name.into()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::facts::{Bucket, MappedOsd, Selection};
+
+    /// Returns two racks with `hosts` hosts in all. Host `h0` has osd.0 and osd.1, and so on.
+    fn maps(hosts: i64, size: usize, steps: &[(i64, &str)], down: &[i64]) -> (OsdMap, CrushMap) {
+        let bucket = |name: &str, kind: &str, items: Vec<i64>| Bucket {
+            name: name.to_owned(),
+            kind: kind.to_owned(),
+            items,
+        };
+        let rack = |rest| {
+            (0..hosts)
+                .filter(move |it| it % 2 == rest)
+                .map(|it| -10 - it)
+        };
+        let mut crush = CrushMap::default();
+        crush.buckets.extend([
+            (-1, bucket("default", "root", vec![-2, -3])),
+            (-2, bucket("even", "rack", rack(0).collect())),
+            (-3, bucket("odd", "rack", rack(1).collect())),
+        ]);
+        for host in 0..hosts {
+            let item = bucket(&format!("h{host}"), "host", vec![2 * host, 2 * host + 1]);
+            crush.buckets.insert(-10 - host, item);
+        }
+        let choices = steps.iter().map(|(number, kind)| Choice {
+            number: *number,
+            kind: (*kind).to_owned(),
+        });
+        let choices = choices.collect();
+        crush.rules.insert(0, vec![Selection { root: -1, choices }]);
+        let osd = |id| MappedOsd {
+            is_up: !down.contains(&id),
+            is_in: true,
+            ..MappedOsd::default()
+        };
+        let pool = Pool {
+            name: "vms".to_owned(),
+            size,
+            ..Pool::default()
+        };
+        let map = OsdMap {
+            pools: [(1, pool)].into(),
+            osds: (0..2 * hosts).map(|id| (OsdId(id), osd(id))).collect(),
+            ..OsdMap::default()
+        };
+        (map, crush)
+    }
+
+    #[test]
+    fn copies_need_a_place_that_the_rule_allows() {
+        use Outlook::{NoPlace, Restores, SingleCopy};
+        let by_host = &[(0, "host")][..];
+        let stretched = &[(0, "rack"), (2, "host")][..];
+        for (hosts, size, steps, down, expected) in [
+            (3, 3, by_host, &[0, 1][..], NoPlace),
+            (3, 3, by_host, &[0], Restores),
+            (4, 3, by_host, &[0, 1], Restores),
+            (6, 6, by_host, &[0, 1], NoPlace),
+            (3, 3, &[(0, "osd")], &[0, 1], Restores),
+            (4, 4, stretched, &[0, 1], NoPlace),
+            (6, 4, stretched, &[0, 1], Restores),
+            (6, 2, &[(0, "rack")], &[0, 1, 4, 5, 8, 9], NoPlace),
+            (4, 1, by_host, &[0], SingleCopy),
+        ] {
+            let (map, crush) = maps(hosts, size, steps, down);
+            let outlook = outlook(&map, &crush).map(|it| it.outlook);
+            assert_eq!(outlook, Some(expected), "{hosts} {size} {steps:?} {down:?}");
+        }
+    }
+
+    #[test]
+    fn noout_counts_only_where_an_osd_is_down() {
+        for (group, expected) in [("h0", Outlook::Noout), ("h1", Outlook::Restores)] {
+            let (mut map, crush) = maps(4, 3, &[(0, "host")], &[0]);
+            map.noout_groups.insert(group.to_owned());
+            assert_eq!(
+                outlook(&map, &crush).map(|it| it.outlook),
+                Some(expected),
+                "{group}"
+            );
+        }
+    }
+}

@@ -1,0 +1,57 @@
+//! The further questions to Ceph, and when they are repeated.
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::facts::OsdId;
+use crate::monitor::age;
+
+/// A little less than the time between two passes.
+const MIN_INTERVAL: Duration = Duration::from_secs(50);
+
+const MAX_INTERVAL: Duration = Duration::from_secs(3600);
+
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Inquiry {
+    /// A hash of what is wrong; `None` if nothing is.
+    pub(crate) situation: Option<u64>,
+    /// Set if the schedule asks for all questions. Crash reports are asked for more often.
+    pub(crate) is_due: bool,
+    pub questions: Questions,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Questions {
+    pub details: bool,
+    pub osd_map: bool,
+    pub crush_map: bool,
+    pub groups: bool,
+    pub log: bool,
+    pub crashes: bool,
+    pub disks: bool,
+    pub metadata: Vec<OsdId>,
+}
+
+impl Questions {
+    pub(crate) fn is_empty(&self) -> bool {
+        *self == Questions::default()
+    }
+}
+
+/// When the questions about a situation were asked.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InquirySchedule {
+    pub(crate) situation: u64,
+    pub first: Timestamp,
+    pub last: Timestamp,
+}
+
+impl InquirySchedule {
+    /// Each interval is half as long as the situation has lasted: minute 0, 1, 2, 3, 5, 8, 12, 18.
+    pub(crate) fn is_due(self, now: Timestamp) -> bool {
+        let interval = (age(self.first, self.last) / 2).clamp(MIN_INTERVAL, MAX_INTERVAL);
+        age(self.last, now) >= interval
+    }
+}

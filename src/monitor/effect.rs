@@ -1,0 +1,183 @@
+//! What a problem can mean for clients and data.
+
+use serde::{Deserialize, Serialize};
+
+use super::harm::Harm;
+
+/// What a problem means for clients and data.
+///
+/// If you add a variant, also add a text for it to the message `effect` in every language
+/// (src/i18n). Otherwise, mails use the default text, "alerts may not arrive".
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Effect {
+    /// Clients wait, because they cannot reach part of the data.
+    Unreachable,
+    /// A file system is offline, in whole or in part.
+    FileSystem,
+    /// Clients can read but not write, for example because OSDs are full.
+    ReadOnly,
+    /// Requests of clients have been waiting for minutes.
+    Waiting,
+    /// Data, or the metadata of a file system, is damaged.
+    Damaged,
+    /// Copies are missing, and Ceph does not restore them.
+    Copies,
+    /// A monitor will soon stop, because its disk is almost full.
+    MonitorDisk,
+    /// The disk of a monitor is filling up, which usually takes weeks.
+    LowMonitorDisk,
+    /// A disk will probably fail soon.
+    Disk,
+    /// A disk is slow.
+    SlowDisk,
+    /// Hardware such as a power supply is broken.
+    Hardware,
+    /// A daemon has failed that no other check covers, or cephadm cannot reach a host. Clients may
+    /// depend on the daemon, for example on a gateway.
+    Daemon,
+    /// A replication job failed, so the copy in another cluster is out of date.
+    Replication,
+    /// A mail server, webhook or recipient accepts no alerts.
+    Contact,
+    /// Some monitors are down. The cluster stops unless more than half of them are up.
+    Monitors { down: usize, all: usize },
+}
+
+/// How the rules treat a problem with an [`Effect`].
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Traits {
+    /// The lines "Clients" and "Data" describe it.
+    pub is_answered: bool,
+    /// Ceph's summary begins with the number of things that have failed.
+    pub is_counted: bool,
+    pub is_of_monitors: bool,
+    /// A daemon's crash may be the reason, and then needs no mail of its own.
+    pub explains_crashes: bool,
+}
+
+impl Effect {
+    pub(crate) fn traits(self) -> Traits {
+        let none = Traits::default();
+        let answered = Traits {
+            is_answered: true,
+            ..none
+        };
+        match self {
+            Effect::Unreachable
+            | Effect::ReadOnly
+            | Effect::Waiting
+            | Effect::Damaged
+            | Effect::Copies => answered,
+            Effect::FileSystem => Traits {
+                is_counted: true,
+                explains_crashes: true,
+                ..answered
+            },
+            Effect::Monitors { .. } => Traits {
+                is_of_monitors: true,
+                explains_crashes: true,
+                ..answered
+            },
+            Effect::MonitorDisk | Effect::LowMonitorDisk => Traits {
+                is_of_monitors: true,
+                ..none
+            },
+            Effect::Daemon => Traits {
+                is_counted: true,
+                ..none
+            },
+            Effect::Disk
+            | Effect::SlowDisk
+            | Effect::Hardware
+            | Effect::Replication
+            | Effect::Contact => none,
+        }
+    }
+
+    pub(crate) fn harm(self) -> Harm {
+        match self {
+            Effect::Unreachable | Effect::FileSystem => Harm::Unreachable,
+            Effect::ReadOnly => Harm::ReadOnly,
+            Effect::Waiting => Harm::Waiting,
+            Effect::MonitorDisk => Harm::Soon,
+            Effect::Monitors { down, all } if spare_monitors(down, all) == 0 => Harm::LastMonitor,
+            Effect::Copies => Harm::Copies,
+            Effect::Damaged
+            | Effect::LowMonitorDisk
+            | Effect::Disk
+            | Effect::SlowDisk
+            | Effect::Hardware
+            | Effect::Daemon
+            | Effect::Replication
+            | Effect::Contact
+            | Effect::Monitors { .. } => Harm::None,
+        }
+    }
+
+    /// Returns whether this describes a consequence for clients or data, and not its cause.
+    pub(crate) fn is_symptom(self) -> bool {
+        !matches!(self.harm(), Harm::None | Harm::LastMonitor | Harm::Soon)
+    }
+}
+
+pub(crate) fn spare_monitors(down: usize, all: usize) -> usize {
+    all.saturating_sub(down).saturating_sub(all / 2 + 1)
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Restriction {
+    /// An administrator has stopped all reads and writes.
+    Paused,
+    WritesPaused,
+    /// No data at all is within reach.
+    Everything,
+    /// Some placement groups or objects are out of reach.
+    Pools,
+    Full,
+    FileSystemOffline,
+    /// A part of a file system is unavailable, or all of it while it recovers.
+    FileSystemDegraded,
+    FileSystemReadOnly,
+    /// Requests take more than 30 s, but are not known to hang.
+    SlowRequests,
+    /// Clients may be unable to connect to some OSDs, which Ceph's other figures would not show.
+    Unverified,
+}
+
+impl Restriction {
+    /// From the worst to the least.
+    pub(crate) const OF_FILE_SYSTEMS: [Restriction; 3] = [
+        Restriction::FileSystemOffline,
+        Restriction::FileSystemDegraded,
+        Restriction::FileSystemReadOnly,
+    ];
+}
+
+/// Whether Ceph will restore missing copies by itself. The variants that begin with `Perhaps` are
+/// doubts, for when Ceph's maps could not be read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Outlook {
+    /// Every pool has a place for its copies, and nothing keeps the OSDs `in`.
+    Restores,
+    /// Too few hosts, or other failure domains, are left for a pool.
+    NoPlace,
+    /// A pool with one copy may have data on an OSD that is down.
+    SingleCopy,
+    /// `noout` is set on an OSD that is down, or on its host or device class.
+    Noout,
+    /// Ceph marks no OSD `out`, because `mon_osd_down_out_interval` is 0.
+    NeverOut,
+    PerhapsNoPlace,
+    PerhapsSingleCopy,
+    PerhapsNoout,
+}
+
+impl Outlook {
+    pub(crate) fn is_certainly_stuck(self) -> bool {
+        use Outlook::{NeverOut, NoPlace, Noout, SingleCopy};
+        matches!(self, NoPlace | SingleCopy | Noout | NeverOut)
+    }
+}

@@ -1,0 +1,12 @@
+//! What the checks and the assessment remember from one pass to the next, as parts of
+//! [`Cluster`](super::cluster::Cluster).
+
+pub(crate) mod consequences;
+pub(crate) mod crashes;
+pub(crate) mod forecast;
+pub(crate) mod gateways;
+pub(crate) mod impact;
+pub(crate) mod iscsi;
+pub(crate) mod shrinkage;
+pub(crate) mod smart;
+pub(crate) mod topology;

@@ -1,0 +1,64 @@
+//! The particulars behind an [`Impact`](super::impact::Impact): which clients are restricted and
+//! how, and which data is in danger.
+//!
+//! Earlier releases parse the enums of `Impact`, so finer distinctions are stored apart.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::monitor::diagnosis::margins::PoolMargins;
+use crate::monitor::diagnosis::placement::Placement;
+use crate::monitor::effect::{Outlook, Restriction};
+use crate::stored::is_default;
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Consequences {
+    #[serde(skip_serializing_if = "is_default")]
+    pub restrictions: BTreeSet<Restriction>,
+    /// Placement groups without a usable copy on an OSD that is up.
+    #[serde(skip_serializing_if = "is_default")]
+    pub stranded_groups: u64,
+    /// Objects that Ceph knows of, but finds on no OSD that is up.
+    #[serde(skip_serializing_if = "is_default")]
+    pub unfound_objects: u64,
+    /// Damaged placement groups that `ceph pg repair` could not mend.
+    #[serde(skip_serializing_if = "is_default")]
+    pub unrepaired_groups: u64,
+    /// Placement groups whose data Ceph is moving. That can slow clients down.
+    #[serde(skip_serializing_if = "is_default")]
+    pub moving_groups: u64,
+    /// `None` if no copy is missing, or if nothing is known about their restoring.
+    #[serde(skip_serializing_if = "is_default")]
+    pub placement: Option<Placement>,
+    #[serde(skip_serializing_if = "is_default")]
+    pub pools: PoolMargins,
+    /// The most likely time until all copies are restored. Half or double is as possible.
+    #[serde(skip_serializing_if = "is_default")]
+    pub repair_seconds: Option<u64>,
+}
+
+impl Consequences {
+    pub(crate) fn has(&self, restriction: Restriction) -> bool {
+        self.restrictions.contains(&restriction)
+    }
+
+    /// Returns the worst thing that is wrong with a file system.
+    pub(crate) fn file_system(&self) -> Option<Restriction> {
+        let mut worst_first = Restriction::OF_FILE_SYSTEMS.into_iter();
+        worst_first.find(|it| self.has(*it))
+    }
+
+    /// Returns whether some data exists at most on OSDs that are down or were removed.
+    pub(crate) fn is_data_stranded(&self) -> bool {
+        let worst = self.pools.worst.as_ref();
+        self.stranded_groups > 0
+            || self.unfound_objects > 0
+            || worst.is_some_and(|it| it.spare_for_data().is_none())
+    }
+
+    pub(crate) fn outlook(&self) -> Option<Outlook> {
+        self.placement.as_ref().map(|it| it.outlook)
+    }
+}

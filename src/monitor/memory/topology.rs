@@ -1,0 +1,235 @@
+//! Records which machines the cluster has, and what runs on them.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::config::Hosts;
+use crate::facts::{Domain, DownOsd, OsdId, OsdTree};
+use crate::monitor::problems::entity::Name;
+use crate::monitor::problems::silence::OsdRange;
+use crate::text::{machine_name, strip_device_class};
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Topology {
+    pub nodes_up: BTreeSet<Name>,
+    /// The CRUSH hosts. Empty while no node and no OSD is down.
+    pub hosts: BTreeMap<Name, KnownHost>,
+    /// The names of the CRUSH hosts, even while `hosts` is empty.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub host_names: BTreeSet<Name>,
+    /// All monitors. The list is updated only while none is down, because Ceph's quorum lacks
+    /// monitors that are down. By default, a monitor has the name of its machine.
+    pub monitors: BTreeSet<Name>,
+    /// Monitors that are missing in Ceph's quorum, and since when.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub monitors_down: BTreeMap<Name, Timestamp>,
+    /// OSDs that have been up at least once. OSDs that existed in petanotify's first pass count as
+    /// well.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub osds: Vec<OsdRange>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct KnownHost {
+    pub up: u32,
+    /// The CRUSH buckets above this host, such as its rack. The nearest comes first, and the root
+    /// is left out.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub domains: Vec<Domain>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node: Option<Name>,
+}
+
+impl Topology {
+    /// Records the machines and OSDs of the cluster. Returns the OSDs that have never started.
+    /// `nodes` contains all known nodes.
+    pub(crate) fn update<'a>(
+        &mut self,
+        tree: &OsdTree,
+        nodes: impl Iterator<Item = &'a Name>,
+        hosts: &Hosts,
+    ) -> BTreeSet<OsdId> {
+        // Consul and Ceph may write the name of a machine differently, such as `node3` and
+        // `NODE3.example.org`. So compare short names in lower case.
+        let mut machines: HashMap<String, Option<&Name>> = HashMap::new();
+        for node in nodes {
+            let known = machines.entry(machine_name(&node.0)).or_insert(Some(node));
+            // If several nodes have the same short name, it does not identify any of them.
+            *known = known.filter(|known| *known == node);
+        }
+        let node_of = |host: &str| {
+            let host = machine_name(hosts.node_of(host));
+            let known = |name: &str| machines.get(name).copied().flatten();
+            known(&host).or_else(|| known(strip_device_class(&host)))
+        };
+        let seen = tree.hosts.iter().map(|(name, host)| {
+            let host = KnownHost {
+                up: host.up,
+                domains: host.domains.clone(),
+                node: node_of(name).cloned(),
+            };
+            (Name::from(name), host)
+        });
+        self.hosts = seen.collect();
+        self.host_names = self.hosts.keys().cloned().collect();
+        // In petanotify's first pass, all OSDs in the CRUSH tree count as known, even those that
+        // are down.
+        let is_first = self.osds.is_empty();
+        let is_known = |(id, osd): &(&OsdId, &DownOsd)| {
+            if is_first {
+                !osd.stray
+            } else {
+                self.osds.iter().any(|range| range.covers(**id))
+            }
+        };
+        let (known, new): (Vec<_>, Vec<_>) = tree.down.iter().partition(is_known);
+        let known: BTreeSet<OsdId> = known.into_iter().map(|(id, _)| *id).collect();
+        self.osds = OsdRange::from_ids(known.union(&tree.up).copied());
+        new.into_iter().map(|(id, _)| *id).collect()
+    }
+
+    pub(crate) fn machine_of(&self, host: &str) -> Name {
+        let name = Name::from(host);
+        let node = self.hosts.get(&name).and_then(|known| known.node.clone());
+        node.unwrap_or(name)
+    }
+
+    /// Returns the machines on which no OSD is up. One machine may have several CRUSH hosts.
+    pub(crate) fn machines_without_osds_up(&self) -> HashSet<&Name> {
+        let machines = self
+            .hosts
+            .iter()
+            .map(|(name, host)| (host.node.as_ref().unwrap_or(name), host.up));
+        let mut dark: HashSet<&Name> = machines
+            .clone()
+            .filter(|(_, up)| *up == 0)
+            .map(|(machine, _)| machine)
+            .collect();
+        for (machine, _) in machines.filter(|(_, up)| *up > 0) {
+            dark.remove(machine);
+        }
+        dark
+    }
+
+    pub(crate) fn update_monitors(
+        &mut self,
+        quorum: &BTreeSet<String>,
+        is_any_down: bool,
+        now: Timestamp,
+    ) {
+        let quorum: BTreeSet<Name> = quorum.iter().map(Name::from).collect();
+        if !is_any_down {
+            self.monitors.clone_from(&quorum);
+        }
+        let before = std::mem::take(&mut self.monitors_down);
+        for monitor in self.monitors.difference(&quorum) {
+            let since = before.get(monitor).copied().unwrap_or(now);
+            self.monitors_down.insert(monitor.clone(), since);
+        }
+    }
+
+    /// Returns whether too many OSDs are down for Ceph to restore all copies.
+    ///
+    /// By default, Ceph does not restore the copies of a whole rack
+    /// (`mon_osd_down_out_subtree_limit`), or of more than a quarter of all OSDs
+    /// (`mon_osd_min_in_ratio`). It waits for these OSDs to return.
+    pub(crate) fn is_too_much_down_to_recover(&self) -> bool {
+        let up: i64 = self.hosts.values().map(|host| i64::from(host.up)).sum();
+        let all: i64 = self.osds.iter().map(|it| it.last - it.first + 1).sum();
+        // Ignore a chassis that is down. It is smaller than a rack, so Ceph restores its copies.
+        let dark = self.domains_without_host_up(|host| host.up == 0);
+        let is_rack_down = dark.keys().any(|domain| domain.kind != "chassis");
+        // Ceph takes out one OSD after the other while at least three quarters are in. So it can
+        // take out a quarter of them, and one more.
+        is_rack_down || all - up > all / 4 + 1
+    }
+
+    /// Returns racks and other failure domains that are completely down, with their machines.
+    ///
+    /// If a whole data centre is down, returns the data centre instead of its racks. Leaves out
+    /// domains with a single machine.
+    pub(crate) fn domains_down(
+        &self,
+        is_down: impl Fn(&KnownHost) -> bool,
+    ) -> BTreeMap<&Domain, BTreeSet<&Name>> {
+        let mut dark = self.domains_without_host_up(is_down);
+        dark.retain(|_, machines| machines.len() > 1);
+        let largest: BTreeSet<&Domain> = self
+            .hosts
+            .values()
+            .filter_map(|host| {
+                host.domains
+                    .iter()
+                    .rev()
+                    .find(|domain| dark.contains_key(domain))
+            })
+            .collect();
+        dark.retain(|domain, _| largest.contains(domain));
+        dark
+    }
+
+    /// Returns racks and other failure domains in which all hosts are down, with their machines.
+    fn domains_without_host_up(
+        &self,
+        is_down: impl Fn(&KnownHost) -> bool,
+    ) -> BTreeMap<&Domain, BTreeSet<&Name>> {
+        let mut dark: BTreeMap<&Domain, BTreeSet<&Name>> = BTreeMap::new();
+        for (name, host) in &self.hosts {
+            for domain in &host.domains {
+                let machines = dark.entry(domain).or_default();
+                machines.insert(host.node.as_ref().unwrap_or(name));
+            }
+        }
+        for host in self.hosts.values().filter(|host| !is_down(host)) {
+            for domain in &host.domains {
+                dark.remove(domain);
+            }
+        }
+        dark
+    }
+}
+
+/// If OSDs are up on at least this many machines, Ceph notices within half a minute when one
+/// machine fails. Ceph needs reports from two other machines for this
+/// (`mon_osd_min_down_reporters`).
+const MIN_REPORTING_MACHINES: usize = 3;
+
+#[derive(Debug, Default)]
+pub(crate) struct OsdLiveness {
+    up: HashSet<String>,
+    /// Set if Ceph notices within half a minute when a machine fails.
+    is_sure: bool,
+}
+
+impl OsdLiveness {
+    /// Records on which machines OSDs are up. `has_nodown` is set if Ceph may report dead OSDs as
+    /// up, because of the flag `nodown`.
+    pub(crate) fn new(tree: &OsdTree, hosts: &Hosts, has_nodown: bool) -> Self {
+        let mut up = HashSet::new();
+        let mut machines = HashSet::new();
+        for (name, _) in tree.hosts.iter().filter(|(_, host)| host.up > 0) {
+            let name = machine_name(hosts.node_of(name));
+            let short = strip_device_class(&name).to_owned();
+            // The hosts `node3-ssd` and `node3-hdd` are normally one machine, `node3`. But if there
+            // is also a host `node3`, they are different machines.
+            let is_another = short != name && tree.hosts.contains_key(&short);
+            machines.insert(if is_another { name.clone() } else { short });
+            up.insert(name);
+        }
+        up.extend(machines.iter().cloned());
+        OsdLiveness {
+            up,
+            is_sure: machines.len() >= MIN_REPORTING_MACHINES && !has_nodown,
+        }
+    }
+
+    /// Returns whether an OSD on `node` is up. Returns `None` if that is uncertain, because Ceph
+    /// may report OSDs as up for minutes after their machine has failed.
+    pub(crate) fn is_machine_alive(&self, node: &Name) -> Option<bool> {
+        let is_up = self.up.contains(&machine_name(&node.0));
+        (self.is_sure || !is_up).then_some(is_up)
+    }
+}

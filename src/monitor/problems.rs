@@ -1,0 +1,10 @@
+//! What can be wrong, how long it has been so, and which incident it belongs to.
+
+pub mod entity;
+pub(crate) mod finding;
+pub mod incident;
+pub(crate) mod iscsi_fault;
+pub(crate) mod osd_cause;
+pub mod problem;
+pub mod silence;
+pub mod usage;

@@ -1,0 +1,148 @@
+//! What Ceph, a disk or PetaSAN reports, as a problem keeps it.
+
+use serde::{Deserialize, Serialize};
+
+use super::entity::Entity;
+use super::osd_cause::OsdCause;
+use crate::facts::{Disk, HealthCheck, HealthSeverity, OsdId, Quota};
+use crate::monitor::codes::{self, Mailed, Row};
+use crate::monitor::effect::Effect;
+use crate::monitor::harm::Urgency;
+use crate::stored::{deserialize_or_default, is_default};
+
+/// The number of lines of `ceph health detail` that are kept for each check. Ceph prints up to 50.
+pub(crate) const MAX_DETAILS: usize = 10;
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Finding {
+    #[serde(flatten)]
+    pub check: HealthCheck,
+    #[serde(flatten, with = "stored_effect")]
+    pub effect: Option<Effect>,
+    /// `None` if the code is unknown, or if an earlier release stored the finding. The effect then
+    /// decides.
+    #[serde(
+        default,
+        deserialize_with = "deserialize_or_default",
+        skip_serializing_if = "is_default"
+    )]
+    pub urgency: Option<Urgency>,
+    /// Set for a warning that can wait and that belongs to no failure. It holds no all-clear back.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub is_side_issue: bool,
+    /// The first lines of `ceph health detail`.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub details: Vec<String>,
+    /// The disk that may fail soon.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub disk: Option<Box<Disk>>,
+    /// An OSD that crashed with a disk error, and runs again.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub disk_error: Option<Box<(OsdId, OsdCause)>>,
+}
+
+impl Finding {
+    pub(crate) fn new(check: HealthCheck, effect: Option<Effect>) -> Self {
+        Finding {
+            check,
+            effect,
+            urgency: None,
+            is_side_issue: false,
+            details: Vec::new(),
+            disk: None,
+            disk_error: None,
+        }
+    }
+
+    pub(crate) fn error(summary: String, effect: Effect) -> Self {
+        let severity = HealthSeverity::Error;
+        Finding::new(HealthCheck { severity, summary }, Some(effect))
+    }
+
+    pub(crate) fn from_row(check: HealthCheck, row: &Row) -> Self {
+        let effect = row.effect(&check);
+        Finding {
+            urgency: Some(row.urgency),
+            is_side_issue: row.is_side_issue(),
+            ..Finding::new(check, effect)
+        }
+    }
+
+    /// Returns what the table of codes says, if this is one of Ceph's health checks.
+    pub(crate) fn row(&self, entity: &Entity) -> Option<&'static Row> {
+        let row = codes::find(entity.health_code()?, &self.check)?;
+        (row.mailed != Mailed::OnceStuck || self.effect.is_some()).then_some(row)
+    }
+
+    pub(crate) fn urgency(&self) -> Urgency {
+        self.urgency.unwrap_or(match self.effect {
+            Some(Effect::Damaged) => Urgency::Now,
+            Some(effect) => effect.harm().urgency(),
+            None => Urgency::No,
+        })
+    }
+
+    pub(crate) fn is_critical(&self) -> bool {
+        self.effect == Some(Effect::Damaged) || self.urgency() == Urgency::Now
+    }
+}
+
+/// Stores effects so that petanotify 1.0 can read them, because nodes with different releases share
+/// the state during an upgrade.
+///
+/// Release 1.0 knows only three effects, and rejects any other in the field `effect`. So all others
+/// are stored in the field `means`, which release 1.0 ignores.
+mod stored_effect {
+    use serde::{Deserializer, Serializer};
+
+    use super::{Deserialize, Effect, Serialize};
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(rename_all = "snake_case")]
+    enum Stored {
+        Effect(Effect),
+        Means(Effect),
+    }
+
+    pub(super) fn serialize<S: Serializer>(
+        effect: &Option<Effect>,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        use Effect::{Monitors, ReadOnly, Unreachable};
+        effect
+            .map(|effect| match effect {
+                Unreachable | ReadOnly | Monitors { .. } => Stored::Effect(effect),
+                _ => Stored::Means(effect),
+            })
+            .serialize(serializer)
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<Option<Effect>, D::Error> {
+        let stored = Option::<Stored>::deserialize(deserializer)?;
+        Ok(stored.map(|(Stored::Effect(effect) | Stored::Means(effect))| effect))
+    }
+}
+
+/// OSDs and pools that are too full by Ceph's own limits. A single full OSD stops all writes to its
+/// pools, even if other OSDs have room.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Fullness {
+    pub is_read_only: bool,
+    /// Ceph's messages about these OSDs and pools, such as `1 full osd(s)`.
+    #[serde(rename = "said")]
+    pub ceph_messages: Vec<String>,
+    /// Set if no OSD is too full, but pools have reached their quotas or come near them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_quota: bool,
+    /// The quota that a single pool has come near.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub quota: Option<Quota>,
+    /// Set if somebody should act today, although Ceph still accepts writes.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub is_pressing: bool,
+    /// The first lines of `ceph health detail`, which name the OSDs and pools.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub details: Vec<String>,
+}

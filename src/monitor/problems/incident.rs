@@ -1,0 +1,436 @@
+//! An incident contains all problems of one topic. It begins with the first problem that mails may
+//! report, and ends when all is well and all recipients know that.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::entity::Entity;
+use super::problem::{
+    FLAP_THRESHOLD, FLAP_WINDOW, Problem, ProblemDetail, ProblemState, Suppression,
+};
+use crate::config::Severity;
+use crate::monitor::{Category, Topic, age};
+
+/// Mails list an event, such as a failed replication job, for two hours. By then, every recipient
+/// has got a mail that lists it, because the limit on mails delays a mail by at most one hour.
+const EVENT_RETENTION: Duration = Duration::from_secs(2 * 3600);
+
+/// If a recipient still needs a mail, events such as failed replication jobs are kept for at least
+/// this long, and until a mail has reported them.
+const UNREPORTED_EVENT_RETENTION: Duration = Duration::from_secs(24 * 3600);
+
+/// An administrator's promise to take care of an incident, or of the problems that one check found
+/// (`petanotify ack`).
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Ack {
+    pub at: Timestamp,
+    pub why: Option<String>,
+    pub by: Option<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Incident {
+    /// The topic and the time at which the incident began, for example `outage-20261123T021400Z`.
+    pub id: String,
+    pub began: Timestamp,
+    pub acks: BTreeMap<Category, Ack>,
+    /// The ids of parts that began as incidents of their own in release 1.1 or earlier. Mails,
+    /// pagers and scripts know these ids, so they stay.
+    inherited_ids: BTreeMap<Category, String>,
+}
+
+impl Incident {
+    pub(crate) fn new(topic: Topic, now: Timestamp) -> Self {
+        Incident {
+            id: format!("{topic}-{}", now.strftime("%Y%m%dT%H%M%SZ")),
+            began: now,
+            acks: BTreeMap::new(),
+            inherited_ids: BTreeMap::new(),
+        }
+    }
+
+    /// Returns the id for one part of the incident, for example `osds-20261123T021400Z`.
+    /// `petanotify ack` accepts this id.
+    pub(crate) fn id_of(&self, category: Category) -> String {
+        self.inherited_ids
+            .get(&category)
+            .cloned()
+            .unwrap_or_else(|| self.derived_id(category))
+    }
+
+    /// Returns whether any release calls this part of the incident by this id.
+    pub(crate) fn has_id(&self, category: Category, id: &str) -> bool {
+        id == self.id_of(category) || id == self.derived_id(category)
+    }
+
+    fn derived_id(&self, category: Category) -> String {
+        let (_, time) = self.id.split_once('-').unwrap_or(("", &self.id));
+        format!("{category}-{time}")
+    }
+
+    pub(crate) fn last_ack(&self) -> Option<&Ack> {
+        self.acks.values().max_by_key(|ack| ack.at)
+    }
+}
+
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct TopicState {
+    /// `None` while all is well and all recipients know that.
+    pub incident: Option<Incident>,
+    /// Number of incidents so far. It distinguishes two incidents that began in the same second and
+    /// therefore have the same id.
+    pub incidents: u32,
+    pub problems: BTreeMap<Entity, Problem>,
+    /// Times at which a problem appeared while all was well, oldest first. If there are three of
+    /// them within two hours, the incident stays open for longer ([`TopicState::is_flapping`]).
+    pub begun: Vec<Timestamp>,
+    /// When the last recipient was notified of the end of the previous incident.
+    pub ended: Option<Timestamp>,
+}
+
+pub(crate) struct CategoryObservation<'a> {
+    pub problems: BTreeMap<Entity, ProblemDetail>,
+    /// Returns whether something could not be checked in this pass. Its problem then stays as it
+    /// was.
+    pub is_unobserved: &'a dyn Fn(&Entity) -> bool,
+    /// Returns whether something disappeared without having recovered, for example because a node
+    /// was removed from the cluster.
+    pub is_removed: &'a dyn Fn(&Entity) -> bool,
+}
+
+impl TopicState {
+    /// Updates the problems that belong to `category`. Problems that often return usually stay open
+    /// for longer. If `ignores_flapping` is set, because `notify.flapping.enabled` is off, they end
+    /// as early as all others.
+    pub(crate) fn observe(
+        &mut self,
+        category: Category,
+        seen: CategoryObservation<'_>,
+        ignores_flapping: bool,
+        revision: u64,
+        now: Timestamp,
+    ) {
+        let is_flapping = self.is_flapping(now);
+        let mut problems = seen.problems;
+        for (entity, problem) in &mut self.problems {
+            problem.clamp_times(now);
+            if entity.category() != category
+                || (!problems.contains_key(entity) && (seen.is_unobserved)(entity))
+            {
+                continue;
+            }
+            // First end the problem if it has been gone for long enough. Otherwise, a failure weeks
+            // later would continue the old problem.
+            let hold = problem.recovery_hold(is_flapping, ignores_flapping);
+            problem.resolve_if_stable(hold, revision, now);
+            match problems.remove(entity) {
+                Some(detail) if entity.is_event() => {
+                    problem.record_recurrence(detail, revision, now)
+                }
+                Some(detail) => problem.record_failure(entity, detail, revision, now),
+                None => problem.record_recovery((seen.is_removed)(entity), revision, now),
+            }
+        }
+        for (entity, detail) in problems {
+            self.problems.insert(entity, Problem::new(detail, now));
+        }
+    }
+
+    pub(crate) fn announce(
+        &mut self,
+        category: Category,
+        revision: u64,
+        now: Timestamp,
+        suppressed: impl Fn(&Entity, &Problem) -> Option<Suppression>,
+    ) {
+        // An incident remains until its all-clear has been sent. A problem that appears between its
+        // last problem and the all-clear begins a new incident.
+        let mut is_open = self.severity().is_some();
+        let mut is_any_wrong = self
+            .problems
+            .values()
+            .any(|p| matches!(p.state, ProblemState::Firing(_)));
+        for (entity, problem) in &mut self.problems {
+            if entity.category() != category || problem.is_resolved() {
+                continue;
+            }
+            problem.suppressed = suppressed(entity, problem);
+            if !problem.announce(revision) {
+                continue;
+            }
+            if !is_any_wrong {
+                is_any_wrong = true;
+                self.begun.retain(|then| age(*then, now) <= FLAP_WINDOW);
+                self.begun.push(now);
+            }
+            if !is_open {
+                is_open = true;
+                self.incidents = self.incidents.wrapping_add(1);
+                self.incident = Some(Incident::new(category.topic(), now));
+            }
+        }
+    }
+
+    /// Returns whether failures follow each other so closely that the incident must stay open after
+    /// a few good minutes.
+    pub(crate) fn is_flapping(&self, now: Timestamp) -> bool {
+        let last = self.begun.last();
+        self.begun.len() >= FLAP_THRESHOLD
+            && last.is_some_and(|last| age(*last, now) <= FLAP_WINDOW)
+    }
+
+    /// Returns when the problems that have disappeared count as over, unless they return.
+    pub(crate) fn recovery_end(
+        &self,
+        category: Category,
+        ignores_flapping: bool,
+        now: Timestamp,
+    ) -> Option<Timestamp> {
+        let problems = self.announced().filter(|(it, _)| it.category() == category);
+        let ends = problems.filter_map(|(_, problem)| {
+            let hold = problem.recovery_hold(self.is_flapping(now), ignores_flapping);
+            problem.recovered_at()?.checked_add(hold).ok()
+        });
+        ends.max()
+    }
+
+    pub fn announced(&self) -> impl Iterator<Item = (&Entity, &Problem)> + Clone {
+        self.problems.iter().filter(|(_, p)| p.is_announced())
+    }
+
+    /// Returns all problems that exist now, whether mails report them or not.
+    pub fn active(&self) -> impl Iterator<Item = (&Entity, &Problem)> + Clone {
+        self.problems.iter().filter(|(_, p)| p.is_active())
+    }
+
+    /// Returns all problems that exist now or ended only minutes ago, whether mails report them or
+    /// not.
+    pub(crate) fn unresolved(&self) -> impl Iterator<Item = (&Entity, &Problem)> + Clone {
+        self.problems.iter().filter(|(_, p)| !p.is_resolved())
+    }
+
+    /// Returns the severity of the worst problem that mails report; `None` if there is none.
+    /// Problems that have just ended count only if no other problem is left.
+    pub fn severity(&self) -> Option<Severity> {
+        self.announced()
+            .map(|(_, p)| (p.is_active(), p.severity))
+            .max()
+            .map(|(_, severity)| severity)
+    }
+
+    pub fn last_change(&self) -> u64 {
+        self.problems.values().map(|p| p.changed).max().unwrap_or(0)
+    }
+
+    pub(crate) fn is_active(&self, entity: &Entity) -> bool {
+        self.problems.get(entity).is_some_and(Problem::is_active)
+    }
+
+    /// Marks the problems of these parts as acknowledged. If `ack` is `None`, removes the marks.
+    ///
+    /// Skips problems that changed after `revision`, because the administrator did not know of the
+    /// change.
+    pub fn acknowledge(&mut self, categories: &[Category], ack: Option<&Ack>, revision: u64) {
+        for (entity, problem) in &mut self.problems {
+            if !categories.contains(&entity.category()) {
+                continue;
+            }
+            if ack.is_none() {
+                problem.acknowledged = None;
+            } else if problem.changed <= revision {
+                problem.acknowledged = problem.announced_severity();
+            }
+        }
+        let Some(incident) = &mut self.incident else {
+            return;
+        };
+        for category in categories {
+            match ack {
+                Some(ack) => _ = incident.acks.insert(*category, ack.clone()),
+                None => _ = incident.acks.remove(category),
+            }
+        }
+    }
+
+    /// Removes old events, such as failed replication jobs. Unlike other problems, an event never
+    /// ends, so it would stay forever.
+    ///
+    /// `is_queued` is set if a recipient still needs a mail about this topic. `is_known` returns
+    /// whether a mail has reported an event.
+    pub(crate) fn expire_one_off_problems(
+        &mut self,
+        is_queued: bool,
+        is_known: impl Fn(&Entity) -> bool,
+        now: Timestamp,
+    ) {
+        self.problems.retain(|entity, problem| {
+            let age = age(problem.since, now);
+            let is_over = if is_queued {
+                age >= UNREPORTED_EVENT_RETENTION && is_known(entity)
+            } else {
+                age >= EVENT_RETENTION
+            };
+            !entity.is_event() || !is_over
+        });
+    }
+
+    /// Ends the incident. `notified` is the time at which the last recipient was notified of the
+    /// end.
+    pub(crate) fn end_incident(&mut self, notified: Option<Timestamp>, now: Timestamp) {
+        self.incident = None;
+        self.ended = notified.max(self.ended);
+        self.problems.retain(|_, problem| {
+            (problem.changed, problem.eased, problem.acknowledged) = (0, 0, None);
+            let last = problem.onsets.last();
+            !problem.is_resolved() || last.is_some_and(|then| age(*then, now) < FLAP_WINDOW)
+        });
+    }
+}
+
+/// Stores incidents in the form that petanotify 1.0 and 1.1 can read, in which each [`Category`]
+/// has its own incident.
+pub(crate) mod stored {
+    use serde::{Deserializer, Serializer};
+
+    use super::*;
+    use crate::monitor::problems::entity::Name;
+    use crate::stored::is_default;
+
+    #[derive(Serialize, Deserialize)]
+    struct Stored<P, M> {
+        incident: Option<StoredIncident>,
+        #[serde(default, skip_serializing_if = "is_default")]
+        incidents: u32,
+        problems: BTreeMap<Name, P>,
+        /// Problems of kinds that petanotify 1.1 does not know. Each release skips unknown kinds
+        /// here, so that later releases can add more.
+        #[serde(default = "BTreeMap::new", skip_serializing_if = "BTreeMap::is_empty")]
+        more: BTreeMap<Name, M>,
+        #[serde(default, skip_serializing_if = "is_default")]
+        unrest: Onsets,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        ended: Option<Timestamp>,
+    }
+
+    #[derive(Clone, Serialize, Deserialize)]
+    struct StoredIncident {
+        id: String,
+        began: Timestamp,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        ack: Option<Ack>,
+    }
+
+    #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+    #[serde(default)]
+    struct Onsets {
+        times: Vec<Timestamp>,
+    }
+
+    pub(crate) fn serialize<S: Serializer>(
+        topics: &BTreeMap<Topic, TopicState>,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        let mut categories = BTreeMap::new();
+        for (topic, topic_state) in topics {
+            let mut problems: BTreeMap<Category, [BTreeMap<Name, &Problem>; 2]> = BTreeMap::new();
+            for (entity, problem) in &topic_state.problems {
+                let kinds = problems.entry(entity.category()).or_default();
+                kinds[usize::from(!entity.is_known_to_1_1())].insert(entity.key(), problem);
+            }
+            // If there are no problems, write one part nevertheless, because it also stores the
+            // data of the whole topic.
+            if problems.is_empty() {
+                problems.extend(
+                    topic
+                        .categories()
+                        .next()
+                        .map(|category| (category, Default::default())),
+                );
+            }
+            for (category, [known_kinds, more]) in problems {
+                let incident = topic_state
+                    .incident
+                    .as_ref()
+                    .map(|incident| StoredIncident {
+                        id: incident.id_of(category),
+                        began: incident.began,
+                        ack: incident.acks.get(&category).cloned(),
+                    });
+                let stored = Stored {
+                    incident,
+                    incidents: topic_state.incidents,
+                    problems: known_kinds,
+                    more,
+                    unrest: Onsets {
+                        times: topic_state.begun.clone(),
+                    },
+                    ended: topic_state.ended,
+                };
+                categories.insert(category, stored);
+            }
+        }
+        categories.serialize(serializer)
+    }
+
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<BTreeMap<Topic, TopicState>, D::Error> {
+        type Read = Stored<Problem, serde_json::Value>;
+        let mut topics: BTreeMap<Topic, TopicState> = BTreeMap::new();
+        for (category, stored) in BTreeMap::<Category, Read>::deserialize(deserializer)? {
+            let topic_state = topics.entry(category.topic()).or_default();
+            let more = stored
+                .more
+                .into_iter()
+                .filter_map(|(key, it)| Some((key, serde_json::from_value(it).ok()?)));
+            for (key, problem) in stored.problems.into_iter().chain(more) {
+                // Skip problems of kinds that only a later release knows.
+                if let Some(entity) = Entity::from_key(category, &key.0) {
+                    topic_state.problems.insert(entity, problem);
+                }
+            }
+            topic_state.begun.extend(stored.unrest.times);
+            topic_state.incidents = topic_state.incidents.max(stored.incidents);
+            topic_state.ended = topic_state.ended.max(stored.ended);
+            if let Some(found) = stored.incident {
+                merge_stored_incident(&mut topic_state.incident, category, found);
+            }
+        }
+        for topic_state in topics.values_mut() {
+            if let Some(incident) = &mut topic_state.incident {
+                let mut ids = std::mem::take(&mut incident.inherited_ids);
+                ids.retain(|category, id| *id != incident.derived_id(*category));
+                incident.inherited_ids = ids;
+            }
+            topic_state.begun.sort();
+            topic_state.begun.dedup();
+        }
+        Ok(topics)
+    }
+
+    /// Merges the stored incident of one part into the incident of the whole topic. The topic's
+    /// incident takes its id and its beginning from the part that began first.
+    fn merge_stored_incident(
+        incident: &mut Option<Incident>,
+        category: Category,
+        found: StoredIncident,
+    ) {
+        let (_, time) = found.id.split_once('-').unwrap_or(("", &found.id));
+        let id = format!("{}-{time}", category.topic());
+        let whole = incident.get_or_insert_with(|| Incident {
+            id: id.clone(),
+            began: found.began,
+            acks: BTreeMap::new(),
+            inherited_ids: BTreeMap::new(),
+        });
+        // Parts with inherited ids are stored with the same beginning, but the id has their own.
+        if (found.began, &id) < (whole.began, &whole.id) {
+            (whole.id, whole.began) = (id, found.began);
+        }
+        whole.inherited_ids.insert(category, found.id);
+        whole.acks.extend(found.ack.map(|ack| (category, ack)));
+    }
+}

@@ -1,0 +1,74 @@
+//! Why an OSD is down, and which disk it is.
+//!
+//! Ceph 14 and 16 keep only 50 lines of their log, so the evidence may be gone within a minute.
+//! What is once known therefore stays until the OSD is up again.
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::facts::{Disk, DiskRole, OsdId, Stop};
+use crate::stored::is_default;
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct OsdCause {
+    #[serde(skip_serializing_if = "is_default")]
+    pub stop: Option<Stop>,
+    /// Only a report proves a crash. A missing one proves nothing.
+    #[serde(skip_serializing_if = "is_default")]
+    pub crashed_at: Option<Timestamp>,
+    /// The disk whose I/O error caused the crash.
+    #[serde(skip_serializing_if = "is_default")]
+    pub disk_error: Option<DiskRole>,
+    /// The OSD's disks at its last start; `None` until Ceph has answered.
+    #[serde(skip_serializing_if = "is_default")]
+    pub disks: Option<Vec<Disk>>,
+    /// A disk that several OSDs use. All of them are down, while others on the host are up.
+    #[serde(skip_serializing_if = "is_default")]
+    pub shared_disk: Option<Disk>,
+    /// All OSDs on `shared_disk`.
+    #[serde(skip_serializing_if = "is_default")]
+    pub shared_by: Vec<OsdId>,
+    /// The epoch of the OSD's last start. It shows a start that no pass has seen.
+    #[serde(skip_serializing_if = "is_default")]
+    pub up_from: Option<u64>,
+}
+
+/// The most precise thing that is known about an OSD that is down, from the least to the most
+/// telling.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Reason {
+    Unknown,
+    Stopped(Stop),
+    Crashed,
+    DiskError(DiskRole),
+}
+
+impl OsdCause {
+    pub(crate) fn reason(&self) -> Reason {
+        match (self.disk_error, self.crashed_at, self.stop) {
+            (Some(role), ..) => Reason::DiskError(role),
+            (None, Some(_), _) => Reason::Crashed,
+            (None, None, Some(stop)) => Reason::Stopped(stop),
+            (None, None, None) => Reason::Unknown,
+        }
+    }
+
+    /// Returns whether a crash report could still add something.
+    pub(crate) fn awaits_report(&self) -> bool {
+        self.stop != Some(Stop::Orderly) && self.crashed_at.is_none()
+    }
+
+    /// Returns the disk to look at: the one with the error, or else the one with the data. Returns
+    /// all if Ceph does not say which that is.
+    pub(crate) fn suspect_disks(&self) -> Vec<&Disk> {
+        let disks = || self.disks.iter().flatten();
+        let role = self.disk_error.unwrap_or(DiskRole::Data);
+        let found: Vec<&Disk> = disks().filter(|disk| disk.role == role).collect();
+        if found.is_empty() {
+            disks().collect()
+        } else {
+            found
+        }
+    }
+}

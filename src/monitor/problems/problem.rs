@@ -1,0 +1,564 @@
+//! A problem is something that is wrong, or was until recently: a node that is down, a full pool, a
+//! check that cannot run.
+
+pub(crate) mod scope;
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use self::scope::AnnouncedScope;
+use super::entity::{Entity, Name};
+use super::finding::{Finding, Fullness};
+use super::iscsi_fault::IscsiFault;
+use super::osd_cause::OsdCause;
+use super::usage::{UsageLevel, UsageReading};
+use crate::config::Severity;
+use crate::facts::{Absence, CheckError, CheckErrorKind, DownOsd};
+use crate::monitor::age;
+use crate::monitor::codes::leading_number;
+use crate::monitor::effect::Effect;
+use crate::monitor::harm::RECOVERY_HOLD;
+use crate::stored::{deserialize_or_default, is_default};
+
+/// A problem that appears this often within [`FLAP_WINDOW`] will probably return, so it ends only
+/// after [`FLAPPING_RECOVERY_HOLD`]. An upgrade with its reboot causes only one or two failures.
+pub(crate) const FLAP_THRESHOLD: usize = 3;
+
+pub(crate) const FLAP_WINDOW: Duration = Duration::from_secs(2 * 3600);
+
+/// A problem that often returns must be gone for this long before it counts as over. For all
+/// others, [`RECOVERY_HOLD`] is enough.
+pub(crate) const FLAPPING_RECOVERY_HOLD: Duration = Duration::from_secs(3600);
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "StoredProblemState", into = "StoredProblemState")]
+pub enum ProblemState {
+    /// The problem exists, but mails do not report it yet. [`Problem::suppressed`] says why.
+    Pending,
+    /// The problem exists, and mails report it with this severity.
+    Firing(Severity),
+    /// The problem disappeared at this time, but may return. Mails still mention it until
+    /// [`RECOVERY_HOLD`] or [`FLAPPING_RECOVERY_HOLD`] has passed.
+    Recovering(Timestamp),
+    /// The problem is over. It disappeared at this time.
+    Resolved(Timestamp),
+    /// The node, OSD or disk was removed from the cluster at this time, and did not recover.
+    Removed(Timestamp),
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum ProblemDetail {
+    Storage(UsageReading),
+    Node(Absence),
+    Osd(DownOsd),
+    /// A problem that Ceph, a disk (SMART) or PetaSAN reports.
+    Health(Finding),
+    /// OSDs or pools are too full by Ceph's own limits.
+    Full(Fullness),
+    /// A check cannot run, or Consul has no leader.
+    #[serde(rename = "unseen")]
+    CheckFailed(CheckError),
+    /// Consul has lost the agent on a node, but OSDs on the node are up.
+    Lost(Absence),
+    Iscsi(IscsiFault),
+}
+
+impl ProblemDetail {
+    /// Returns the severity of this problem alone. Other problems can raise it, see
+    /// [`Problem::severity`].
+    pub(crate) fn severity(&self) -> Severity {
+        let is_critical = match self {
+            ProblemDetail::Storage(reading) => reading.level == UsageLevel::Critical,
+            ProblemDetail::Health(finding) => finding.is_critical(),
+            ProblemDetail::Full(fullness) => {
+                fullness.is_read_only || (fullness.is_pressing && fullness.quota.is_some())
+            }
+            // While a check cannot run, nobody notices new failures, so this is critical.
+            ProblemDetail::CheckFailed(_) => true,
+            ProblemDetail::Iscsi(fault) => fault.is_outage(),
+            ProblemDetail::Node(_) | ProblemDetail::Osd(_) | ProblemDetail::Lost(_) => false,
+        };
+        if is_critical {
+            Severity::Critical
+        } else {
+            Severity::Warning
+        }
+    }
+
+    /// Returns whether this problem probably follows from another failure. Recipients get no mail
+    /// about it if an earlier mail reported at least as much harm.
+    pub(crate) fn is_symptom(&self) -> bool {
+        match self {
+            ProblemDetail::Health(finding) => finding.effect.is_some_and(Effect::is_symptom),
+            ProblemDetail::CheckFailed(error) => error.kind() == CheckErrorKind::NoMonitor,
+            _ => false,
+        }
+    }
+
+    pub(crate) fn finding(&self) -> Option<&Finding> {
+        match self {
+            ProblemDetail::Health(finding) => Some(finding),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn effect(&self) -> Option<Effect> {
+        self.finding()?.effect
+    }
+
+    /// Returns the first lines of `ceph health detail` about this problem.
+    pub(crate) fn details(&self) -> &[String] {
+        match self {
+            ProblemDetail::Health(finding) => &finding.details,
+            ProblemDetail::Full(fullness) => &fullness.details,
+            _ => &[],
+        }
+    }
+
+    /// Returns whether another file system or daemon has failed, a missing gateway has returned, or
+    /// a pool has just reached its quota.
+    fn counts_more_than(&self, before: &ProblemDetail) -> bool {
+        match (self, before) {
+            (ProblemDetail::Health(now), ProblemDetail::Health(then)) => {
+                now.effect.is_some_and(|it| it.traits().is_counted)
+                    && leading_number(&now.check.summary) > leading_number(&then.check.summary)
+            }
+            (ProblemDetail::Full(now), ProblemDetail::Full(then)) => {
+                let is_reached = |it: &Fullness| it.quota.is_some_and(|it| it.used >= it.limit);
+                is_reached(now) && !is_reached(then)
+            }
+            _ => false,
+        }
+    }
+
+    /// Returns whether this is a warning that can wait and that belongs to no failure.
+    pub(crate) fn is_side_issue(&self) -> bool {
+        self.finding().is_some_and(|it| it.is_side_issue)
+    }
+
+    pub fn osd(&self) -> Option<&DownOsd> {
+        match self {
+            ProblemDetail::Osd(osd) => Some(osd),
+            _ => None,
+        }
+    }
+
+    /// Returns the CRUSH host of the OSD if this problem is an OSD that is down.
+    pub(crate) fn host(&self) -> Option<&str> {
+        self.osd()?.host.as_deref()
+    }
+}
+
+/// Why mails do not report a problem yet.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Suppression {
+    Silenced,
+    /// It is too early for a mail, because the problem may still end by itself.
+    Early,
+}
+
+/// The stage of the maintenance during which an OSD went down.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum MaintenanceStage {
+    /// `noout` is set.
+    Running,
+    /// `noout` was lifted this many passes ago.
+    Lifted(u32),
+    /// The OSD has stayed away.
+    Failed,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Problem {
+    #[serde(flatten)]
+    pub state: ProblemState,
+    /// When petanotify first saw the problem. This time stays the same if the problem disappears
+    /// for a few minutes and returns.
+    pub since: Timestamp,
+    pub passes: u32,
+    /// Times at which the problem appeared or returned within [`FLAP_WINDOW`], oldest first.
+    #[serde(rename = "went_wrong")]
+    pub onsets: Vec<Timestamp>,
+    /// The severity in view of all other problems. For example, an OSD that is down is critical
+    /// only if clients suffer.
+    #[serde(default, skip_serializing_if = "Severity::is_warning")]
+    pub severity: Severity,
+    /// The number of the pass in which the problem was last announced, got worse or ended
+    /// ([`Cluster::revision`](crate::monitor::cluster::Cluster::revision)). 0 if that has not
+    /// happened in this incident.
+    #[serde(rename = "news")]
+    pub changed: u64,
+    /// The number of the pass in which the problem last became less severe
+    /// ([`Cluster::revision`](crate::monitor::cluster::Cluster::revision)). 0 if that has not
+    /// happened.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub eased: u64,
+    /// The number of the pass that learnt something worth another mail, although the severity is
+    /// the same. 0 if none has.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub renewed: u64,
+    /// Empty until the problem is announced, and after an earlier release has written the state.
+    #[serde(
+        default,
+        skip_serializing_if = "is_default",
+        deserialize_with = "deserialize_or_default"
+    )]
+    pub scope: AnnouncedScope,
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "deserialize_or_default"
+    )]
+    pub maintenance: Option<MaintenanceStage>,
+    /// Why an OSD is down. Empty for other problems.
+    #[serde(
+        default,
+        skip_serializing_if = "is_default",
+        deserialize_with = "deserialize_or_default"
+    )]
+    pub cause: OsdCause,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub acknowledged: Option<Severity>,
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "deserialize_or_default"
+    )]
+    pub suppressed: Option<Suppression>,
+    /// The machine that is down, or the machine of an OSD that is down. `None` for other problems,
+    /// or if the machine is unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub machine: Option<Name>,
+    /// Set if the problem belongs to a cluster that a new one has replaced. It stays removed,
+    /// although the new cluster may have a healthy OSD of the same name.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub is_abandoned: bool,
+    #[serde(rename = "what")]
+    pub detail: ProblemDetail,
+}
+
+impl Problem {
+    pub(super) fn new(detail: ProblemDetail, now: Timestamp) -> Self {
+        Problem {
+            state: ProblemState::Pending,
+            since: now,
+            passes: 1,
+            onsets: vec![now],
+            severity: detail.severity(),
+            changed: 0,
+            eased: 0,
+            renewed: 0,
+            scope: AnnouncedScope::default(),
+            maintenance: None,
+            cause: OsdCause::default(),
+            acknowledged: None,
+            suppressed: None,
+            machine: None,
+            is_abandoned: false,
+            detail,
+        }
+    }
+
+    pub(crate) fn is_active(&self) -> bool {
+        matches!(self.state, ProblemState::Pending | ProblemState::Firing(_))
+    }
+
+    /// Returns whether mails report this problem. They still mention a problem for some minutes
+    /// after it has disappeared, because it may return ([`ProblemState::Recovering`]).
+    pub(crate) fn is_announced(&self) -> bool {
+        matches!(
+            self.state,
+            ProblemState::Firing(_) | ProblemState::Recovering(_)
+        )
+    }
+
+    pub(crate) fn is_resolved(&self) -> bool {
+        matches!(
+            self.state,
+            ProblemState::Resolved(_) | ProblemState::Removed(_)
+        )
+    }
+
+    pub(crate) fn is_removed(&self) -> bool {
+        matches!(self.state, ProblemState::Removed(_))
+    }
+
+    pub(crate) fn recovered_at(&self) -> Option<Timestamp> {
+        match self.state {
+            ProblemState::Pending | ProblemState::Firing(_) => None,
+            ProblemState::Recovering(since)
+            | ProblemState::Resolved(since)
+            | ProblemState::Removed(since) => Some(since),
+        }
+    }
+
+    pub(crate) fn announced_severity(&self) -> Option<Severity> {
+        match self.state {
+            ProblemState::Firing(severity) => Some(severity),
+            ProblemState::Recovering(_) => Some(self.detail.severity()),
+            ProblemState::Pending | ProblemState::Resolved(_) | ProblemState::Removed(_) => None,
+        }
+    }
+
+    /// Returns whether an administrator has acknowledged the problem. The acknowledgement does not
+    /// count if the problem has become more severe.
+    pub(crate) fn is_acknowledged(&self) -> bool {
+        self.is_announced() && self.acknowledged >= self.announced_severity()
+    }
+
+    pub(crate) fn last_onset(&self) -> Timestamp {
+        self.onsets.last().copied().unwrap_or(self.since)
+    }
+
+    /// Returns how often the problem appeared within two hours ([`FLAP_WINDOW`]); `None` if that
+    /// was less than [`FLAP_THRESHOLD`] times.
+    ///
+    /// Counts back from the time at which the problem last disappeared. If it still exists, counts
+    /// back from the time at which it last appeared.
+    pub(crate) fn flap_count(&self) -> Option<usize> {
+        let end = self.recovered_at().unwrap_or(self.last_onset());
+        let recent = |then: &&Timestamp| age(**then, end) <= FLAP_WINDOW;
+        let times = self.onsets.iter().filter(recent).count();
+        (times >= FLAP_THRESHOLD).then_some(times)
+    }
+
+    /// Moves times that lie in the future to `now`. They come from another node whose clock was
+    /// ahead. Otherwise, the problem would count as too recent for a mail until the clock reaches
+    /// these times.
+    pub(super) fn clamp_times(&mut self, now: Timestamp) {
+        self.since = self.since.min(now);
+        if let ProblemState::Recovering(well) = &mut self.state {
+            *well = now.min(*well);
+        }
+    }
+
+    pub(super) fn record_failure(
+        &mut self,
+        entity: &Entity,
+        detail: ProblemDetail,
+        revision: u64,
+        now: Timestamp,
+    ) {
+        if !self.is_active() {
+            self.onsets.retain(|then| age(*then, now) <= FLAP_WINDOW);
+            self.onsets.push(now);
+            self.cause = OsdCause::default();
+        }
+        match self.state {
+            // The problem was gone only for a few minutes, so continue it instead of starting a new
+            // one.
+            ProblemState::Recovering(_) => {
+                self.state = ProblemState::Firing(self.detail.severity())
+            }
+            ProblemState::Resolved(_) | ProblemState::Removed(_) => {
+                (self.since, self.passes, self.renewed) = (now, 0, 0);
+                self.maintenance = None;
+                self.scope = AnnouncedScope::default();
+                if std::mem::take(&mut self.is_abandoned) {
+                    (self.acknowledged, self.machine) = (None, None);
+                }
+                self.state = ProblemState::Pending;
+            }
+            ProblemState::Pending | ProblemState::Firing(_) => {}
+        }
+        if self.is_announced() {
+            if is_default(&self.scope) {
+                self.scope = AnnouncedScope::of(entity, &self.detail);
+            }
+            let has_grown = self.scope.has_grown(entity, &detail, age(self.since, now));
+            if has_grown || detail.counts_more_than(&self.detail) {
+                self.scope.include(entity, &detail);
+                self.renew(revision);
+            }
+        }
+        self.passes = self.passes.saturating_add(1);
+        self.detail = detail;
+    }
+
+    /// Lets recipients who know of the problem get one more mail about it.
+    pub(crate) fn renew(&mut self, revision: u64) {
+        if matches!(self.state, ProblemState::Firing(_)) {
+            (self.changed, self.renewed) = (revision, revision);
+            // The administrator acknowledged less than is known now.
+            self.acknowledged = None;
+        }
+    }
+
+    /// Records that an event, such as a failed replication job, happened again. Recipients get
+    /// another mail, even if they know of the previous event.
+    pub(super) fn record_recurrence(
+        &mut self,
+        detail: ProblemDetail,
+        revision: u64,
+        now: Timestamp,
+    ) {
+        (self.since, self.onsets) = (now, vec![now]);
+        (self.changed, self.detail) = (revision, detail);
+        if self.is_resolved() {
+            self.state = ProblemState::Pending;
+        }
+    }
+
+    pub(super) fn record_recovery(&mut self, is_removed: bool, revision: u64, now: Timestamp) {
+        let is_removed = is_removed || self.is_abandoned;
+        let since = self.recovered_at().unwrap_or(now);
+        let was_announced = self.is_announced();
+        if was_announced && !is_removed {
+            self.state = ProblemState::Recovering(since);
+            return;
+        }
+        self.suppressed = None;
+        self.state = ProblemState::Resolved(since);
+        if is_removed {
+            self.onsets.clear();
+            self.state = ProblemState::Removed(since);
+        }
+        if was_announced {
+            self.changed = revision;
+        }
+    }
+
+    pub(crate) fn abandon(&mut self, revision: u64, now: Timestamp) {
+        if !self.is_resolved() {
+            self.is_abandoned = true;
+            self.record_recovery(true, revision, now);
+        }
+    }
+
+    /// Returns how long the problem must be gone before it counts as over. `is_topic_flapping` is
+    /// set if failures in its topic follow each other closely, and `ignores_flapping` if
+    /// `notify.flapping.enabled` is off.
+    pub(super) fn recovery_hold(
+        &self,
+        is_topic_flapping: bool,
+        ignores_flapping: bool,
+    ) -> Duration {
+        if !ignores_flapping && (is_topic_flapping || self.flap_count().is_some()) {
+            FLAPPING_RECOVERY_HOLD
+        } else {
+            RECOVERY_HOLD
+        }
+    }
+
+    /// Ends the problem if it has been gone for `hold`.
+    pub(super) fn resolve_if_stable(&mut self, hold: Duration, revision: u64, now: Timestamp) {
+        if let ProblemState::Recovering(well) = self.state
+            && age(well, now) >= hold
+        {
+            self.resolve(well, revision);
+        }
+    }
+
+    pub(crate) fn resolve(&mut self, since: Timestamp, revision: u64) {
+        self.state = ProblemState::Resolved(since);
+        self.suppressed = None;
+        self.changed = revision;
+    }
+
+    /// Lets mails report the problem with its current severity, unless it is suppressed. Returns
+    /// whether the problem is new or got worse.
+    ///
+    /// A lower severity is always recorded. Otherwise, no mail would report that the problem gets
+    /// worse again.
+    pub(super) fn announce(&mut self, revision: u64) -> bool {
+        let before = match self.state {
+            ProblemState::Pending => None,
+            ProblemState::Firing(before) => Some(before),
+            ProblemState::Recovering(_) | ProblemState::Resolved(_) | ProblemState::Removed(_) => {
+                return false;
+            }
+        };
+        let severity = self.detail.severity();
+        let is_worse = Some(severity) > before && self.suppressed.is_none();
+        if is_worse {
+            self.changed = revision;
+        } else if Some(severity) < before {
+            self.eased = revision;
+        } else {
+            return false;
+        }
+        self.state = ProblemState::Firing(severity);
+        is_worse
+    }
+}
+
+/// [`ProblemState`] in the form that petanotify 1.0 and 1.1 can read. These releases may read it,
+/// because nodes share one state during an upgrade, and administrators may return to an earlier
+/// release.
+#[derive(Serialize, Deserialize)]
+struct StoredProblemState {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    well_since: Option<Timestamp>,
+    /// Set while the problem exists, and for some minutes after it has disappeared
+    /// ([`ProblemState::Recovering`]).
+    lasts: bool,
+    #[serde(default, skip_serializing_if = "is_default")]
+    removed: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    reported: Option<Severity>,
+}
+
+impl From<ProblemState> for StoredProblemState {
+    fn from(life: ProblemState) -> Self {
+        let (well_since, reported) = match life {
+            ProblemState::Pending => (None, None),
+            ProblemState::Firing(severity) => (None, Some(severity)),
+            ProblemState::Recovering(since) => (Some(since), Some(Severity::default())),
+            ProblemState::Resolved(since) | ProblemState::Removed(since) => (Some(since), None),
+        };
+        StoredProblemState {
+            well_since,
+            lasts: well_since.is_none() || reported.is_some(),
+            removed: matches!(life, ProblemState::Removed(_)),
+            reported,
+        }
+    }
+}
+
+impl From<StoredProblemState> for ProblemState {
+    fn from(stored: StoredProblemState) -> Self {
+        match (stored.well_since, stored.reported) {
+            (None, None) => ProblemState::Pending,
+            (None, Some(severity)) => ProblemState::Firing(severity),
+            (Some(since), _) if stored.removed => ProblemState::Removed(since),
+            (Some(since), Some(_)) if stored.lasts => ProblemState::Recovering(since),
+            (Some(since), _) => ProblemState::Resolved(since),
+        }
+    }
+}
+
+/// Failures on one machine within this time count as one failure.
+///
+/// Ceph may need 15 minutes to notice dead OSDs if too few others are left to report them
+/// (`mon_osd_report_timeout`). petanotify sees them up to a minute later.
+pub(crate) const SAME_FAILURE_WINDOW: Duration = Duration::from_secs(16 * 60);
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use super::*;
+
+    #[test]
+    fn problem_states_round_trip() {
+        let then = Timestamp::from_second(1_800_000_000).unwrap();
+        for life in [
+            ProblemState::Pending,
+            ProblemState::Firing(Severity::Warning),
+            ProblemState::Firing(Severity::Critical),
+            ProblemState::Recovering(then),
+            ProblemState::Resolved(then),
+            ProblemState::Removed(then),
+        ] {
+            let mut problem = Problem::new(ProblemDetail::Node(Absence::Failed), then);
+            problem.state = life;
+            let text = serde_json::to_string(&problem).unwrap();
+            assert_eq!(serde_json::from_str::<Problem>(&text).unwrap(), problem);
+        }
+    }
+}

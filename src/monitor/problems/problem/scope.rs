@@ -1,0 +1,304 @@
+//! Tells a repetition of a warning from news. Only a repetition is held back: the same warning
+//! about the same daemons or disks, no more numerous and no more severe.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::{Problem, ProblemDetail};
+use crate::facts::HealthSeverity;
+use crate::monitor::age;
+use crate::monitor::codes::{Mailed, subjects};
+use crate::monitor::effect::Effect;
+use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::finding::MAX_DETAILS;
+use crate::stored::is_default;
+
+/// A rolling restart takes one monitor down after the other. Another one is news after this time.
+const MOVE_HOLD: Duration = Duration::from_secs(600);
+
+/// Limits the size of the state, whatever Ceph prints.
+const MAX_MEASURES: usize = 100;
+
+/// One respect in which a warning can grow.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Measure {
+    /// Is 1 while the warning is about this daemon, host or pool.
+    Name(String),
+    /// The number of names.
+    Names,
+    /// The number of parts of this kind, such as OSDs.
+    Parts(&'static str),
+    /// Another number, such as that of placement groups. 0 if the summary has none.
+    Figure,
+    /// Is 1 while Ceph calls the check an error.
+    Error,
+    Urgency,
+}
+
+impl Measure {
+    /// Returns the name in the state. Only that of [`Measure::Name`] has a dot.
+    fn key(&self) -> &str {
+        match self {
+            Measure::Name(name) => name,
+            Measure::Names => "names",
+            Measure::Parts(kind) => kind,
+            Measure::Figure => "figure",
+            Measure::Error => "error",
+            Measure::Urgency => "urgency",
+        }
+    }
+}
+
+/// How far a warning reaches in one pass.
+#[derive(Debug, Default)]
+struct Scope {
+    measures: BTreeMap<Measure, u64>,
+    /// Set if the details are cut off. Which names they show is then a matter of chance.
+    is_sample: bool,
+}
+
+impl Scope {
+    /// Is empty for a problem that has only one subject.
+    fn of(entity: &Entity, detail: &ProblemDetail) -> Scope {
+        match (entity, detail) {
+            (Entity::Health(_) | Entity::Gateways(_), ProblemDetail::Health(finding)) => {
+                let summary = &finding.check.summary;
+                let mut scope = Scope::read(std::slice::from_ref(summary), &finding.details);
+                let measures = &mut scope.measures;
+                if let Entity::Gateways(_) = entity {
+                    measures.extend(missing_gateways(summary));
+                }
+                if finding.check.severity == HealthSeverity::Error {
+                    measures.insert(Measure::Error, 1);
+                }
+                measures.extend(finding.urgency.map(|it| (Measure::Urgency, it as u64 + 1)));
+                scope
+            }
+            (Entity::NearlyFull | Entity::BackfillFull, ProblemDetail::Full(fullness)) => {
+                Scope::read(&fullness.ceph_messages, &fullness.details)
+            }
+            _ => Scope::default(),
+        }
+    }
+
+    fn read(summaries: &[String], details: &[String]) -> Scope {
+        let lines = summaries.iter().chain(details);
+        let names = lines.flat_map(|it| subjects::names(it)).take(MAX_MEASURES);
+        let names: BTreeSet<String> = names.collect();
+        let counts = summaries.iter().filter_map(|it| subjects::count(it));
+        let counts = counts.map(|(it, part)| (part.map_or(Measure::Figure, Measure::Parts), it));
+        let measures = [(Measure::Figure, 0), (Measure::Names, names.len() as u64)]
+            .into_iter()
+            .chain(names.into_iter().map(|name| (Measure::Name(name), 1)))
+            .chain(counts);
+        Scope {
+            measures: measures.collect(),
+            is_sample: details.len() >= MAX_DETAILS,
+        }
+    }
+
+    fn has_names(&self) -> bool {
+        self.measures.keys().any(|it| is_name(it.key()))
+    }
+}
+
+fn is_name(key: &str) -> bool {
+    key.contains('.')
+}
+
+/// Reads petanotify's own "1 of 3 rgw daemons run".
+fn missing_gateways(summary: &str) -> Option<(Measure, u64)> {
+    let mut numbers = summary.split(' ').filter_map(|it| it.parse::<u64>().ok());
+    let (running, expected) = numbers.next().zip(numbers.next())?;
+    Some((Measure::Parts("gateway"), expected.saturating_sub(running)))
+}
+
+/// Returns whether this is a warning whose repetition is held back for [`WARNING_PAUSE`].
+fn can_pause(entity: &Entity, problem: &Problem) -> bool {
+    match &problem.detail {
+        ProblemDetail::Health(finding) => {
+            finding.is_side_issue
+                && finding.check.severity < HealthSeverity::Error
+                && !entity.is_event()
+        }
+        ProblemDetail::Full(fullness) => *entity == Entity::NearlyFull && !fullness.is_pressing,
+        _ => false,
+    }
+}
+
+/// The warnings that can wait and were announced within [`WARNING_PAUSE`].
+///
+/// Each has an entry under its key, which release 1.3 reads, and one for each measure, such as
+/// `MON_DISK_LOW: mon.a=1`. Release 1.3 keeps these, and lets them expire.
+pub(crate) type AnnouncedWarnings = BTreeMap<Name, Timestamp>;
+
+/// Begins the pause of the warnings that the pass with this `revision` has announced.
+pub(crate) fn record_announced<'a>(
+    announced: &mut AnnouncedWarnings,
+    problems: impl Iterator<Item = (&'a Entity, &'a Problem)>,
+    revision: u64,
+    now: Timestamp,
+) {
+    announced.retain(|_, at| age(*at, now) < WARNING_PAUSE);
+    for (entity, problem) in problems {
+        if problem.changed == revision && can_pause(entity, problem) {
+            let key = entity.key();
+            let measures = Scope::of(entity, &problem.detail).measures.into_iter();
+            let entries = measures.map(|(it, value)| format!("{}: {}={value}", key.0, it.key()));
+            announced.extend(entries.map(|it| (Name(it), now)));
+            announced.insert(key, now);
+        }
+    }
+}
+
+/// Returns whether a warning of this kind was announced within the pause, about whatever daemon.
+pub(crate) fn has_returned(
+    announced: &AnnouncedWarnings,
+    entity: &Entity,
+    problem: &Problem,
+) -> bool {
+    can_pause(entity, problem) && announced.contains_key(&entity.key())
+}
+
+/// Returns whether the warning is known to say nothing that was not announced within the pause.
+pub(crate) fn is_repetition(
+    announced: &AnnouncedWarnings,
+    entity: &Entity,
+    problem: &Problem,
+) -> bool {
+    if !has_returned(announced, entity, problem) {
+        return false;
+    }
+    let prefix = format!("{}: ", entity.key().0);
+    let entries = announced.keys().filter_map(|entry| {
+        let (key, value) = entry.0.strip_prefix(&prefix)?.rsplit_once('=')?;
+        Some((key, value.parse::<u64>().ok()?))
+    });
+    let known: Vec<(&str, u64)> = entries.collect();
+    let is_known = |(measure, value): (&Measure, &u64)| {
+        let mut known = known.iter();
+        known.any(|(key, most)| *key == measure.key() && most >= value)
+    };
+    let scope = Scope::of(entity, &problem.detail);
+    // If Ceph gives no details this time, the warning may be about any daemon.
+    let has_lost_names = !scope.has_names() && known.iter().any(|(key, _)| is_name(key));
+    !has_lost_names && scope.measures.iter().all(is_known)
+}
+
+/// How far a warning that is still open had reached when it was announced, by [`Measure::key`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct AnnouncedScope(BTreeMap<String, Mark>);
+
+/// The times are seconds after [`Problem::since`], so they follow a correction of the clock.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+struct Mark {
+    announced: u64,
+    #[serde(skip_serializing_if = "is_default")]
+    higher_since: Option<u64>,
+    #[serde(skip_serializing_if = "is_default")]
+    lower_since: Option<u64>,
+}
+
+impl Mark {
+    fn new(announced: u64) -> Mark {
+        Mark {
+            announced,
+            ..Mark::default()
+        }
+    }
+
+    /// Returns for how long the value has been higher than announced, if it is.
+    fn observe(&mut self, value: u64, seconds: u64) -> Option<Duration> {
+        let lasted = |since: u64| Duration::from_secs(seconds.saturating_sub(since));
+        let since = |known: Option<u64>| known.unwrap_or(seconds).min(seconds);
+        self.higher_since = (value > self.announced).then(|| since(self.higher_since));
+        self.lower_since = (value < self.announced).then(|| since(self.lower_since));
+        if self.lower_since.map(lasted) >= Some(WARNING_PAUSE) {
+            *self = Mark::new(value);
+        }
+        self.higher_since.map(lasted)
+    }
+}
+
+impl AnnouncedScope {
+    /// Returns the scope of a warning that is announced as it is now.
+    pub(crate) fn of(entity: &Entity, detail: &ProblemDetail) -> Self {
+        let mut announced = AnnouncedScope::default();
+        announced.include(entity, detail);
+        announced
+    }
+
+    pub(crate) fn include(&mut self, entity: &Entity, detail: &ProblemDetail) {
+        if self.0.len() > MAX_MEASURES {
+            self.0.clear();
+        }
+        let mut measures = Scope::of(entity, detail).measures;
+        measures.retain(|it, _| !matches!(it, Measure::Figure | Measure::Names));
+        for (measure, value) in measures {
+            let mark = self.0.entry(measure.key().to_owned()).or_default();
+            if value > mark.announced {
+                *mark = Mark::new(value);
+            }
+        }
+    }
+
+    /// Follows a warning that has been open for `lasted`, and returns whether it has grown beyond
+    /// what was announced.
+    pub(crate) fn has_grown(
+        &mut self,
+        entity: &Entity,
+        detail: &ProblemDetail,
+        lasted: Duration,
+    ) -> bool {
+        // A symptom is news only if clients suffer more.
+        if detail.is_symptom() {
+            self.include(entity, detail);
+            return false;
+        }
+        let scope = Scope::of(entity, detail);
+        let had_names = self.0.keys().any(|key| is_name(key));
+        let mut has_grown = false;
+        for (measure, value) in &scope.measures {
+            let is_only_learnt = match measure {
+                Measure::Figure | Measure::Names => continue,
+                Measure::Name(_) if scope.is_sample && !self.0.contains_key(measure.key()) => {
+                    continue;
+                }
+                // The details came late, or an earlier release has stored no urgency.
+                Measure::Name(_) => !had_names,
+                Measure::Urgency => !self.0.contains_key(measure.key()),
+                Measure::Parts(_) | Measure::Error => false,
+            };
+            let first = Mark::new(if is_only_learnt { *value } else { 0 });
+            let mark = self.0.entry(measure.key().to_owned()).or_insert(first);
+            let higher_for = mark.observe(*value, lasted.as_secs());
+            has_grown |= higher_for >= Some(hold(measure, entity, detail));
+        }
+        self.0.retain(|key, mark| {
+            if !scope.measures.keys().any(|it| it.key() == key) {
+                mark.observe(0, lasted.as_secs());
+            }
+            mark.announced > 0 || mark.higher_since.is_some()
+        });
+        has_grown
+    }
+}
+
+/// Returns how long growth must last. A further daemon waits for the delay of its code, if any.
+fn hold(measure: &Measure, entity: &Entity, detail: &ProblemDetail) -> Duration {
+    let mailed = detail.finding().and_then(|it| Some(it.row(entity)?.mailed));
+    match (measure, detail.effect(), mailed) {
+        (Measure::Error | Measure::Urgency, ..) => Duration::ZERO,
+        (Measure::Name(_), Some(Effect::Monitors { .. }), _) => MOVE_HOLD,
+        (.., Some(Mailed::After(hold))) => hold,
+        _ => Duration::ZERO,
+    }
+}
+
+/// The repetition of a warning that can wait is held back for this long, see [`scope`].
+pub(crate) const WARNING_PAUSE: Duration = Duration::from_secs(7 * 24 * 3600);

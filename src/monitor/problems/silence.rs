@@ -1,0 +1,513 @@
+//! A silence stops mails about some problems for a while, because administrators are working on
+//! them.
+//!
+//! petanotify still watches everything. If a silenced problem still exists at the end of the
+//! silence, the next pass reports it as new. If mails reported the problem before the silence, a
+//! mail also reports its end, even during the silence.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::str::FromStr;
+use std::time::Duration;
+
+use jiff::tz::TimeZone;
+use jiff::{Timestamp, ToSpan as _, civil};
+use serde::{Deserialize, Serialize};
+
+use super::entity::Name;
+use crate::config::{CheckName, Hosts};
+use crate::facts::OsdId;
+use crate::text::{machine_name, short_hash, strip_device_class};
+
+/// The maximum length of a silence. It is longer than any planned work, but ends a silence that was
+/// forgotten.
+pub(crate) const MAX_DURATION: Duration = Duration::from_secs(30 * 24 * 3600);
+
+/// The maximum number of silences at one time, so that the state stays small.
+pub(crate) const MAX_SILENCES: usize = 50;
+
+pub(crate) const WHY_CHARS: usize = 200;
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Silence {
+    pub id: u32,
+    /// Identifies this silence permanently. Its `id` may change if two silences begin at once, and
+    /// its times may change if the clock is set.
+    ///
+    /// 0 if an earlier release wrote the silence, see [`Silence::set_key`].
+    #[serde(default)]
+    pub key: u64,
+    pub scope: SilenceScope,
+    pub since: Timestamp,
+    pub until: Timestamp,
+    pub why: Option<String>,
+    pub by: Option<String>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SilenceScope {
+    /// Checks whose problems are silenced. If this is empty, the problems of all checks are
+    /// silenced.
+    pub checks: BTreeSet<CheckName>,
+    /// Nodes or CRUSH hosts that are silenced together with all that runs on them. If `nodes` and
+    /// `osds` are both empty, everything that `checks` report is silenced.
+    pub nodes: BTreeSet<Name>,
+    pub osds: BTreeSet<OsdRange>,
+}
+
+/// OSDs with consecutive numbers. Administrators write them as `4`, `osd.4` or `4-9`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(try_from = "String", into = "String")]
+pub struct OsdRange {
+    pub first: i64,
+    pub last: i64,
+}
+
+impl OsdRange {
+    /// Combines OSDs into as few ranges as possible. The ids must be sorted.
+    pub(crate) fn from_ids(ids: impl IntoIterator<Item = OsdId>) -> Vec<OsdRange> {
+        let mut ranges: Vec<OsdRange> = Vec::new();
+        for OsdId(id) in ids {
+            match ranges.last_mut() {
+                Some(range) if range.last.checked_add(1) == Some(id) => range.last = id,
+                _ => ranges.push(OsdRange {
+                    first: id,
+                    last: id,
+                }),
+            }
+        }
+        ranges
+    }
+
+    pub(crate) fn covers(self, OsdId(id): OsdId) -> bool {
+        (self.first..=self.last).contains(&id)
+    }
+}
+
+impl FromStr for OsdRange {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let number = |id: &str| -> Option<i64> {
+            let digits = id.strip_prefix("osd.").unwrap_or(id);
+            let plain = digits.bytes().all(|byte| byte.is_ascii_digit());
+            digits.parse().ok().filter(|_| plain)
+        };
+        let (first, last) = text.split_once('-').unwrap_or((text, text));
+        match (number(first), number(last)) {
+            (Some(first), Some(last)) if first <= last => Ok(OsdRange { first, last }),
+            _ => Err("write OSDs as 4, osd.4 or 4-9".to_owned()),
+        }
+    }
+}
+
+impl TryFrom<String> for OsdRange {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        text.parse()
+    }
+}
+
+impl From<OsdRange> for String {
+    fn from(range: OsdRange) -> String {
+        range.to_string()
+    }
+}
+
+impl fmt::Display for OsdRange {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.first == self.last {
+            write!(f, "osd.{}", self.first)
+        } else {
+            write!(f, "osd.{}-{}", self.first, self.last)
+        }
+    }
+}
+
+impl SilenceScope {
+    /// Returns an error if the silence names something that its checks never report. For example,
+    /// the check `capacity` never reports an OSD.
+    pub(crate) fn validate(&self) -> Result<(), String> {
+        let nodes = self.includes_check(CheckName::Nodes);
+        let osds = self.includes_check(CheckName::Osds);
+        if !self.osds.is_empty() && !osds {
+            return Err("an OSD is found by the check osds alone".to_owned());
+        }
+        if !self.nodes.is_empty() && !nodes && !osds && !self.includes_check(CheckName::Health) {
+            return Err(
+                "a node and what runs on it are found by the checks nodes, osds and health"
+                    .to_owned(),
+            );
+        }
+        Ok(())
+    }
+
+    pub(crate) fn covers_node(&self, name: &str) -> bool {
+        self.includes_check(CheckName::Nodes)
+            && (self.is_of_whole_checks() || self.names_host(name))
+    }
+
+    pub(crate) fn covers_osd(&self, id: OsdId, host: Option<&str>, rules: &Hosts) -> bool {
+        let is_named = |name| self.names_host(name) || self.names_host(rules.node_of(name));
+        let is_covered = self.is_of_whole_checks()
+            || self.osds.iter().any(|range| range.covers(id))
+            || host.is_some_and(is_named);
+        self.includes_check(CheckName::Osds) && is_covered
+    }
+
+    /// Returns whether everything that a check reports is silenced. This includes the report that
+    /// the check cannot run.
+    pub(crate) fn covers_check(&self, check: CheckName) -> bool {
+        self.includes_check(check) && self.is_of_whole_checks()
+    }
+
+    pub(crate) fn includes_check(&self, check: CheckName) -> bool {
+        self.checks.is_empty() || self.checks.contains(&check)
+    }
+
+    /// Returns the scope without these nodes; `None` if it names nothing else.
+    pub(crate) fn without_nodes(&self, nodes: &[String]) -> Option<SilenceScope> {
+        let mut rest = self.clone();
+        let is_named = |node: &Name| nodes.iter().any(|it| is_machine_of(node, it));
+        rest.nodes.retain(|node| !is_named(node));
+        (!rest.is_of_whole_checks()).then_some(rest)
+    }
+
+    fn is_of_whole_checks(&self) -> bool {
+        self.nodes.is_empty() && self.osds.is_empty()
+    }
+
+    pub(crate) fn names_host(&self, host: &str) -> bool {
+        self.nodes.iter().any(|node| is_machine_of(node, host))
+    }
+}
+
+fn is_machine_of(node: &Name, host: &str) -> bool {
+    [host, strip_device_class(host)]
+        .map(machine_name)
+        .contains(&machine_name(&node.0))
+}
+
+/// Displays, for example, `everything`, `capacity`, `node3 with its OSDs, osd.4-9` or
+/// `OSDs on node3`.
+impl fmt::Display for SilenceScope {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let node = |node: &Name| match (
+            self.includes_check(CheckName::Nodes),
+            self.includes_check(CheckName::Osds),
+        ) {
+            (true, true) => format!("{node} with its OSDs"),
+            (false, true) => format!("OSDs on {node}"),
+            _ => node.to_string(),
+        };
+        let mut about: Vec<String> = self.nodes.iter().map(node).collect();
+        about.extend(self.osds.iter().map(OsdRange::to_string));
+        if about.is_empty() {
+            about.extend(self.checks.iter().map(CheckName::to_string));
+        }
+        if about.is_empty() {
+            about.push("everything".to_owned());
+        }
+        f.write_str(&about.join(", "))
+    }
+}
+
+impl Silence {
+    pub fn new(
+        others: &[Silence],
+        scope: SilenceScope,
+        since: Timestamp,
+        until: Timestamp,
+    ) -> Self {
+        let mut silence = Silence {
+            id: next_id(others),
+            key: 0,
+            scope,
+            since,
+            until,
+            why: None,
+            by: None,
+        };
+        silence.set_key();
+        silence
+    }
+
+    /// Computes the key if an earlier release wrote none. All nodes compute the same key, because
+    /// they share the state.
+    pub(crate) fn set_key(&mut self) {
+        if self.key == 0 {
+            let origin = format!("{} {} {}", self.id, self.scope, self.since);
+            self.key = short_hash(origin.as_bytes());
+        }
+    }
+
+    pub(crate) fn has_expired(&self, now: Timestamp) -> bool {
+        self.until <= now
+    }
+}
+
+/// Returns the next id. Ids start at 1 again when no silence is left, so that they stay short.
+pub fn next_id(silences: &[Silence]) -> u32 {
+    let highest = silences.iter().map(|silence| silence.id).max();
+    highest.unwrap_or(0).saturating_add(1)
+}
+
+/// Adds a silence from another copy of the state, unless it is there already. Returns it if it was
+/// added. Its id changes if another silence has the same one.
+pub(crate) fn add_silence(silences: &mut Vec<Silence>, mut silence: Silence) -> Option<&Silence> {
+    if silences.iter().any(|other| other.key == silence.key) {
+        return None;
+    }
+    if silences.iter().any(|other| other.id == silence.id) {
+        silence.id = next_id(silences);
+    }
+    silences.push(silence);
+    silences.last()
+}
+
+/// Parses the end of a silence.
+///
+/// Accepts `14:00` (the next time that the clock shows this), `2026-11-24 14:00`, and times with an
+/// offset as in RFC 3339. Times without an offset are in `zone`.
+///
+/// Returns an error if the text is no time, or if the time is in the past or more than 30 days
+/// ahead.
+pub(crate) fn parse_until(
+    text: &str,
+    now: Timestamp,
+    zone: &TimeZone,
+) -> Result<Timestamp, String> {
+    let text = text.trim();
+    let at = |date: civil::DateTime| Some(date.to_zoned(zone.clone()).ok()?.timestamp());
+    let today = now.to_zoned(zone.clone()).date();
+    // Accept `8:30` as well as `08:30`.
+    let of_day = || text.parse().or_else(|_| format!("0{text}").parse());
+    let by_clock = |time: civil::Time| {
+        let tomorrow = today.checked_add(1.day()).ok()?;
+        [today, tomorrow]
+            .map(|day| at(day.to_datetime(time)))
+            .into_iter()
+            .flatten()
+            .find(|next| *next > now)
+    };
+    let found = text
+        .parse::<Timestamp>()
+        .ok()
+        .or_else(|| text.parse::<civil::DateTime>().ok().and_then(at))
+        .or_else(|| by_clock(of_day().ok()?));
+    let Some(until) = found else {
+        return Err(format!(
+            "\"{text}\" is no time; write e.g. 14:00, \"2026-11-24 14:00\" or 2026-11-24T14:00:00Z"
+        ));
+    };
+    match Duration::try_from(until.duration_since(now)) {
+        Ok(length) if length.is_zero() => Err(format!("{text} is now")),
+        Ok(length) if length <= MAX_DURATION => Ok(until),
+        Ok(_) => Err(format!("{text} is more than 30 days ahead")),
+        Err(_) => Err(format!("{text} is over already")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use super::*;
+
+    /// Parses a scope such as `capacity osds node3 osd.4`.
+    fn scope(text: &str) -> SilenceScope {
+        let mut scope = SilenceScope::default();
+        for word in text.split_whitespace() {
+            if let Some(check) = CheckName::from_name(word) {
+                scope.checks.insert(check);
+            } else if let Ok(range) = word.parse() {
+                scope.osds.insert(range);
+            } else {
+                scope.nodes.insert(Name::from(word));
+            }
+        }
+        scope
+    }
+
+    #[test]
+    fn silence_covers_only_its_scope() {
+        // Each case has a scope, how it is displayed, and what it covers. osd.4 is on node3, osd.7
+        // on node4, and osd.9 on no known host.
+        //
+        // In the last column, `capacity`, `nodes` and `osds` stand for the problem that this check
+        // cannot run.
+        for (text, shown, covered) in [
+            (
+                "",
+                "everything",
+                "node3 node4 osd.4 osd.7 osd.9 capacity nodes osds",
+            ),
+            ("capacity", "capacity", "capacity"),
+            ("nodes", "nodes", "node3 node4 nodes"),
+            ("osds", "osds", "osd.4 osd.7 osd.9 osds"),
+            (
+                "capacity osds",
+                "capacity, osds",
+                "osd.4 osd.7 osd.9 capacity osds",
+            ),
+            ("node3", "node3 with its OSDs", "node3 osd.4"),
+            (
+                "NODE3.example.org",
+                "NODE3.example.org with its OSDs",
+                "node3 osd.4",
+            ),
+            ("nodes node3", "node3", "node3"),
+            ("osds node3", "OSDs on node3", "osd.4"),
+            (
+                "node3 node4",
+                "node3 with its OSDs, node4 with its OSDs",
+                "node3 node4 osd.4 osd.7",
+            ),
+            ("osd.7", "osd.7", "osd.7"),
+            ("7-9", "osd.7-9", "osd.7 osd.9"),
+            ("node4 4", "node4 with its OSDs, osd.4", "node4 osd.4 osd.7"),
+            ("node", "node with its OSDs", ""),
+        ] {
+            let scope = scope(text);
+            assert_eq!(scope.to_string(), shown);
+            let rules = Hosts::default();
+            let entities = [
+                ("node3", scope.covers_node("node3")),
+                ("node4", scope.covers_node("node4")),
+                ("osd.4", scope.covers_osd(OsdId(4), Some("Node3"), &rules)),
+                (
+                    "osd.7",
+                    scope.covers_osd(OsdId(7), Some("node4.example.org"), &rules),
+                ),
+                ("osd.9", scope.covers_osd(OsdId(9), None, &rules)),
+                ("capacity", scope.covers_check(CheckName::Capacity)),
+                ("nodes", scope.covers_check(CheckName::Nodes)),
+                ("osds", scope.covers_check(CheckName::Osds)),
+            ];
+            let found: Vec<&str> = entities
+                .iter()
+                .filter(|(_, covers)| *covers)
+                .map(|(entity, _)| *entity)
+                .collect();
+            assert_eq!(found.join(" "), covered, "{text}");
+        }
+    }
+
+    #[test]
+    fn silence_needs_a_known_check() {
+        for (text, allowed) in [
+            ("", true),
+            ("capacity", true),
+            ("node3 4", true),
+            ("osds node3 4", true),
+            ("nodes node3", true),
+            ("nodes 4", false),
+            ("nodes node3 4", false),
+            ("capacity node3", false),
+            ("capacity 4", false),
+        ] {
+            assert_eq!(scope(text).validate().is_ok(), allowed, "{text}");
+        }
+    }
+
+    #[test]
+    fn osd_ranges_parse_in_common_spellings() {
+        for (text, shown) in [
+            ("4", "osd.4"),
+            ("osd.4", "osd.4"),
+            ("4-9", "osd.4-9"),
+            ("osd.4-9", "osd.4-9"),
+            ("osd.4-osd.9", "osd.4-9"),
+            ("4-4", "osd.4"),
+        ] {
+            let range: OsdRange = text.parse().unwrap();
+            assert_eq!(range.to_string(), shown);
+            assert_eq!(range.to_string().parse(), Ok(range));
+        }
+        for text in [
+            "",
+            "-",
+            "-4",
+            "9-4",
+            "4-",
+            "4,5",
+            "osd4",
+            "+4",
+            "4-9-12",
+            "99999999999999999999",
+        ] {
+            assert!(text.parse::<OsdRange>().is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn names_of_one_machine_differ_in_case_and_domain() {
+        for (one, other, same) in [
+            ("node3", "NODE3", true),
+            ("node3", "node3.example.org", true),
+            ("node3.a", "node3.b", true),
+            ("node3", "node30", false),
+            ("GRÖSSE", "größe", false),
+            ("KNÖTCHEN", "knötchen", true),
+            ("10.0.0.1", "10.0.0.2", false),
+            ("10.0.0.1", "10.0.0.1", true),
+        ] {
+            assert_eq!(
+                machine_name(one) == machine_name(other),
+                same,
+                "{one} {other}"
+            );
+        }
+    }
+
+    fn silence(id: u32, since: &str, until: &str) -> Silence {
+        let [since, until] = [since, until].map(|time| time.parse().unwrap());
+        Silence {
+            id,
+            ..Silence::new(&[], SilenceScope::default(), since, until)
+        }
+    }
+
+    #[test]
+    fn ids_are_short() {
+        let of = |ids: &[u32]| {
+            let end = "2026-11-23T14:00:00Z";
+            let silences: Vec<Silence> = ids.iter().map(|id| silence(*id, end, end)).collect();
+            next_id(&silences)
+        };
+        assert_eq!([of(&[]), of(&[1, 2]), of(&[2]), of(&[3, 1])], [1, 3, 3, 4]);
+    }
+
+    #[test]
+    fn end_time_parses_in_common_spellings() {
+        let now: Timestamp = "2026-11-23T12:00:00Z".parse().unwrap();
+        let berlin = TimeZone::fixed(jiff::tz::offset(1));
+        for (text, expected) in [
+            ("14:00", "2026-11-23T13:00:00Z"),
+            ("13:00:01", "2026-11-23T12:00:01Z"),
+            // It is 13:00 now, so the silence ends at 13:00 tomorrow.
+            ("13:00", "2026-11-24T12:00:00Z"),
+            ("8:30", "2026-11-24T07:30:00Z"),
+            (" 2026-11-24 14:00 ", "2026-11-24T13:00:00Z"),
+            ("2026-11-24T14:00", "2026-11-24T13:00:00Z"),
+            ("2026-11-24T14:00:00Z", "2026-11-24T14:00:00Z"),
+            ("2026-11-24 14:00+05:00", "2026-11-24T09:00:00Z"),
+            ("2026-12-23 13:00", "2026-12-23T12:00:00Z"),
+        ] {
+            let until = parse_until(text, now, &berlin).map(|until| until.to_string());
+            assert_eq!(until, Ok(expected.to_owned()), "{text}");
+        }
+        for (text, reason) in [
+            ("", "is no time"),
+            ("2h", "is no time"),
+            ("25:00", "is no time"),
+            ("2026-11-23 12:59", "is over already"),
+            ("2026-11-23T12:00:00Z", "is now"),
+            ("2026-12-23 13:01", "more than 30 days"),
+        ] {
+            let told = parse_until(text, now, &berlin).unwrap_err();
+            assert!(told.contains(reason), "{text}: {told}");
+        }
+    }
+}

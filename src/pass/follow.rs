@@ -1,0 +1,62 @@
+//! The pass of a node that leaves the mails to another.
+
+use std::time::Instant;
+
+use super::conclude::completion;
+use super::deliver::{DeliveryCounts, send_due_mails};
+use super::evaluate::{catch_up_history, evaluate};
+use super::identify::{identify, identify_as_follower};
+use super::import::CacheUse;
+use super::observe::{Mode, ask_ceph, observe};
+use super::{Show, Summary, obstacles, self_monitoring};
+use crate::ha::replica;
+use crate::runtime::context::Context;
+use crate::runtime::exit::{CommandError, Completion};
+use crate::runtime::locked_state::LockedState;
+
+pub(super) fn follow(
+    context: &Context,
+    mut locked: LockedState<'_>,
+    begin: Instant,
+    show: Show<'_>,
+) -> Result<Completion, CommandError> {
+    identify_as_follower(context, &mut locked.state)?;
+    catch_up_history(context, &mut locked.state);
+    if !replica::unshared_alerts(&locked.state).is_empty() {
+        send_own_all_clears(context, &mut locked, begin)?;
+    }
+    let saved = obstacles::save_as_follower(context, &mut locked);
+    let state = &locked.state;
+    self_monitoring::write_verdict(context, state);
+    saved?;
+    if let Some(last_pass) = &state.last_pass {
+        self_monitoring::write_metrics(context, state, last_pass, &DeliveryCounts::default());
+    }
+    let message = "another node sends the mail; what this one knows: petanotify status";
+    context.log.info(message);
+    show(&Summary::skipped(state, message))?;
+    completion(true, &locked)
+}
+
+/// Checks the cluster only to finish what this node began while it led. The new leader does not
+/// know of that until the nodes can share the state again.
+fn send_own_all_clears(
+    context: &Context,
+    locked: &mut LockedState<'_>,
+    begin: Instant,
+) -> Result<(), CommandError> {
+    let state = &mut locked.state;
+    let seen = observe(
+        context,
+        ask_ceph(context, state),
+        &state.cluster,
+        Mode::DryRun,
+        begin,
+    );
+    if identify(context, state, seen.fsid.as_deref())?.is_some() {
+        return Ok(());
+    }
+    state.only_all_clears = Some(replica::unshared_alerts(state));
+    let evaluation = evaluate(context, state, seen, CacheUse::Read);
+    send_due_mails(context, locked, &evaluation.routing, begin).map(drop)
+}
