@@ -186,17 +186,25 @@ def _fields(old, new):
     for _, command, *runs in _common_runs(old, new):
         if command.endswith("--json") and all(run.stdout for run in runs):
             before, after = (document(run.stdout) for run in runs)
-            if len(before.get("alerts", [])) == len(after.get("alerts", [])):
+            if _alerted_checks(before) == _alerted_checks(after):
                 documents.setdefault(command.partition(" --")[0], []).append([before, after])
     for command, pairs in documents.items():
         for path in _lost(*zip(*pairs)):
             yield None, f"field: {command} --json no longer has {path}"
-    pages = [it for it in zip(old.metrics, new.metrics) if len({"queue_length 0" in page for page in it}) == 1]
+    pages = [it for it in zip(old.metrics, new.metrics) if len(set(map(_queue_length, it))) == 1]
     before, after = ([it[side] for it in pages] for side in (0, 1))
     if old.metrics and not new.metrics:
         before = old.metrics
     for metric in sorted(_metrics(before) - _metrics(after)):
         yield None, f"field: the metrics no longer have {metric}"
+
+
+def _alerted_checks(report):
+    return [it.get("check") for it in report.get("alerts", [])]
+
+
+def _queue_length(page):
+    return tuple(re.findall(r"^petanotify_queue_length (\d+)", page, re.MULTILINE))
 
 
 def _metrics(pages):
