@@ -31,7 +31,7 @@
 //!
 //! 1. The shell: `app`, `commands`, `pass`, `runtime`, `cli`.
 //! 2. The network and other processes: `ha`, `transport`, `clients`.
-//! 3. The core: `report`, `state`, `mail`, `i18n`, `history`, `notify`, `monitor`.
+//! 3. The core: `playback`, `report`, `state`, `mail`, `i18n`, `history`, `notify`, `monitor`.
 //! 4. The base: `simulator`, `terminal`, `config`, `webhook`, `facts`, `error`, `logging`,
 //!    `safe_fs`, `address`, `text`.
 //!
@@ -91,6 +91,7 @@ pub mod mail;
 pub mod monitor;
 pub mod notify;
 pub(crate) mod pass;
+pub mod playback;
 pub mod report;
 pub(crate) mod runtime;
 pub(crate) mod safe_fs;

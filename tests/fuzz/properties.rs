@@ -17,12 +17,12 @@ use petanotify::facts::{
 use petanotify::mail::summary::summarize_check;
 use petanotify::i18n::Catalog;
 use petanotify::mail::{Composer, Notification, SenderSettings, MailSource};
-use petanotify::monitor::evaluation::{Observations, EvaluationRules};
+use petanotify::monitor::evaluation::Observations;
 use petanotify::monitor::problem::ProblemDetail;
 use petanotify::monitor::entity::Entity;
 use petanotify::monitor::Category;
-use petanotify::notify::plan::{self, QueueExit};
 use petanotify::notify::queue::QueuedMail;
+use petanotify::playback::{Attempt, PlayedPass};
 use petanotify::report::metrics::{self, Counters};
 use petanotify::state::{self, LastPass, State};
 
@@ -90,16 +90,10 @@ pub fn notify() -> Notify {
 /// Runs a pass that evaluates the checks, composes the mails and saves the state, but sends
 /// nothing.
 pub fn pass(mut state: State, observed: Observations, now: Timestamp) -> State {
-    let rules = EvaluationRules {
-        checks: &checks(),
-        notify: &notify(),
-        nodes_prefix: "PetaSAN/Nodes/",
-    };
-    state.cluster.evaluate(observed, rules, now);
+    PlayedPass::new(&checks(), &notify(), &[recipient()], now).evaluate(&mut state, observed);
     for part in Category::ALL {
         assert_one_line(&summarize_check(&WORDS, &state.cluster, part));
     }
-    settle(&mut state, &[recipient()], now);
     state.last_pass = Some(LastPass {
         started: now,
         duration_ms: 700,
@@ -112,25 +106,26 @@ pub fn pass(mut state: State, observed: Observations, now: Timestamp) -> State {
     state
 }
 
-/// Queues the mails that each recipient must get.
+/// Queues the mails that each recipient must get, without regard to quiet hours.
 pub fn settle(state: &mut State, recipients: &[Recipient], now: Timestamp) {
-    let rules = plan::MailRules {
-        notify: &notify(),
-        recipients,
-        is_complete: true,
-        quiet_until: &|_| None,
+    let (checks, notify) = (checks(), notify());
+    let pass = PlayedPass {
+        quiet_until: &|_, _| None,
+        ..PlayedPass::new(&checks, &notify, recipients, now)
     };
-    state.plan_mails(&rules, now);
+    pass.plan(state);
 }
 
-/// Delivers all queued mails, and asserts that no further mail follows.
+/// Delivers all queued mails, also those that are not due, and asserts that no further mail follows.
 pub fn deliver(state: &mut State, now: Timestamp) {
+    let (checks, notify, recipients) = (checks(), notify(), [recipient()]);
+    let pass = PlayedPass::new(&checks, &notify, &recipients, now);
     let queue: Vec<QueuedMail> = state.queue.iter().cloned().collect();
     for mail in queue {
-        let sent = state.record_for_sending(&mail, "<1@petanotify.example>".to_owned(), now);
-        state.finish_mail(&mail.id, QueueExit::Delivered(sent), now);
+        let sent = pass.prepare(state, &mail);
+        pass.finish(state, &mail, sent, Attempt::Accepted);
     }
-    settle(state, &[recipient()], now);
+    pass.plan(state);
     assert!(state.queue.is_empty(), "told again: {:?}", state.queue);
     assert_survives(state);
 }

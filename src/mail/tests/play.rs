@@ -22,15 +22,14 @@ use crate::facts::{
 use crate::i18n::Catalog;
 use crate::mail::{Composer, MailSource, Notification, SenderSettings};
 use crate::monitor::entity::Entity;
-use crate::monitor::evaluation::{EvaluationRules, Observations};
+use crate::monitor::evaluation::Observations;
 use crate::monitor::harm::RECOVERY_HOLD;
 use crate::monitor::incident::Ack;
 use crate::monitor::inquiry::{FirstAnswers, Inquiry};
 use crate::monitor::silence::{self, Silence};
 use crate::monitor::{Category, age};
-use crate::notify::outcome::FailedAttempt;
-use crate::notify::plan::{self, QueueExit};
 use crate::notify::queue::QueuedMail;
+use crate::playback::{Attempt, PlayedPass};
 use crate::state::{LastPass, State};
 use crate::text::strip_device_class;
 
@@ -553,23 +552,17 @@ impl Play {
         self.pass_at(end - RECOVERY_HOLD).pass_at(end)
     }
 
+    fn step(&mut self, step: impl FnOnce(PlayedPass<'_>, &mut State)) {
+        let recipients = std::slice::from_ref(&self.recipient);
+        let pass = PlayedPass::new(&self.checks, &self.notify, recipients, self.now);
+        step(pass, &mut self.state);
+    }
+
     fn pass_at(mut self, now: Timestamp) -> Self {
         self.now = now;
         self.give_up_osds();
         let observed = self.observed();
-        let rules = EvaluationRules {
-            checks: &self.checks,
-            notify: &self.notify,
-            nodes_prefix: "PetaSAN/Nodes/",
-        };
-        self.state.cluster.evaluate(observed, rules, self.now);
-        let of_mails = plan::MailRules {
-            notify: &self.notify,
-            recipients: std::slice::from_ref(&self.recipient),
-            is_complete: true,
-            quiet_until: &|hours| hours.current_end(self.now, &TimeZone::UTC),
-        };
-        self.state.plan_mails(&of_mails, self.now);
+        self.step(|pass, state| pass.evaluate(state, observed));
         self.state.last_pass = Some(LastPass {
             started: self.now,
             duration_ms: 412,
@@ -583,32 +576,21 @@ impl Play {
     pub(crate) fn told(self, time: &str) -> Self {
         let mut play = self.pass(time);
         let sender = sender(Language::English);
-        for pending in play.due() {
-            let to = play.recipient.address.clone();
-            let mail = Composer::new(&sender).compose(&play.notice(&pending), &to);
-            let sent = play
-                .state
-                .record_for_sending(&pending, mail.unwrap().id, play.now);
-            let ending = QueueExit::Delivered(sent);
-            play.state.finish_mail(&pending.id, ending, play.now);
-        }
+        let to = play.recipient.address.clone();
+        play.step(|pass, state| {
+            pass.deliver(state, |notice| {
+                Composer::new(&sender).compose(notice, &to).unwrap();
+                Attempt::Accepted
+            });
+        });
         play
     }
 
     /// Simulates one run of petanotify while no server accepts mails.
     pub(crate) fn failed(self, time: &str) -> Self {
         let mut play = self.pass(time);
-        let diff = play.state.cluster.revision;
-        for pending in play.due() {
-            let attempt = FailedAttempt {
-                message: "mail.example.org:587: cannot connect: connection refused (os error 111)"
-                    .to_owned(),
-                wait: Duration::ZERO,
-            };
-            play.state
-                .queue
-                .record_failure(&pending.id, attempt, None, diff, play.now);
-        }
+        let message = "mail.example.org:587: cannot connect: connection refused (os error 111)";
+        play.step(|pass, state| pass.deliver(state, |_| Attempt::Failed(message)));
         play
     }
 

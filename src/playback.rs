@@ -1,0 +1,163 @@
+//! Plays the decisions of a pass on a [`State`] in memory. Only tests use this module.
+//!
+//! The steps and their order are those of [`crate::pass`]. The caller plays the cluster and the
+//! mail server. The history of incidents and the record of failing servers are not kept.
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+
+use crate::config::quiet_hours::QuietHours;
+use crate::config::{Checks, Notify, Recipient};
+use crate::mail::{MailSource, Notification};
+use crate::monitor::evaluation::{EvaluationRules, Observations};
+use crate::monitor::incident::TopicState;
+use crate::notify::log::SentMail;
+use crate::notify::outcome::FailedAttempt;
+use crate::notify::plan::{MailRules, QueueExit};
+use crate::notify::queue::QueuedMail;
+use crate::state::{DEFAULT_CLUSTER_NAME, State};
+
+/// The settings and the time of one pass.
+#[derive(Clone, Copy)]
+pub struct PlayedPass<'a> {
+    pub checks: &'a Checks,
+    pub notify: &'a Notify,
+    pub recipients: &'a [Recipient],
+    /// Cleared while recipients may be missing by mistake.
+    pub is_complete: bool,
+    /// Returns when these quiet hours end, or `None` outside of them.
+    pub quiet_until: &'a dyn Fn(&QuietHours, Timestamp) -> Option<Timestamp>,
+    pub now: Timestamp,
+}
+
+/// What becomes of an attempt to send a mail.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Attempt {
+    Accepted,
+    /// Fails with this message. The next pass may try again.
+    Failed(&'static str),
+    /// Fails with this message, and an administrator then drops the mail.
+    Dropped(&'static str),
+    /// The pass dies before the server answers, so the mail may or may not have arrived.
+    Killed,
+}
+
+impl<'a> PlayedPass<'a> {
+    /// Returns a pass that knows all recipients, and takes their quiet hours as UTC.
+    pub fn new(
+        checks: &'a Checks,
+        notify: &'a Notify,
+        recipients: &'a [Recipient],
+        now: Timestamp,
+    ) -> Self {
+        PlayedPass {
+            checks,
+            notify,
+            recipients,
+            is_complete: true,
+            quiet_until: &|hours, at| hours.current_end(at, &TimeZone::UTC),
+            now,
+        }
+    }
+
+    /// Updates the problems, and queues the mails about them.
+    pub fn evaluate(&self, state: &mut State, observed: Observations) {
+        let rules = EvaluationRules {
+            checks: self.checks,
+            notify: self.notify,
+            nodes_prefix: "PetaSAN/Nodes/",
+        };
+        state.cluster.evaluate(observed, rules, self.now);
+        self.plan(state);
+    }
+
+    /// Offers each mail that is due to `server`. Then plans again, which closes the incidents whose
+    /// all-clear has reached all recipients.
+    pub fn deliver(&self, state: &mut State, server: impl FnMut(&Notification<'_>) -> Attempt) {
+        if self.send_due(state, server) {
+            self.plan(state);
+        }
+    }
+}
+
+/// The single steps, for tests that let something happen between them.
+impl PlayedPass<'_> {
+    pub fn plan(&self, state: &mut State) {
+        let rules = MailRules {
+            notify: self.notify,
+            recipients: self.recipients,
+            is_complete: self.is_complete,
+            quiet_until: &|hours| (self.quiet_until)(hours, self.now),
+        };
+        state.plan_mails(&rules, self.now);
+    }
+
+    /// Offers each mail that is due to `server`. Returns whether the pass is still alive.
+    pub fn send_due(
+        &self,
+        state: &mut State,
+        mut server: impl FnMut(&Notification<'_>) -> Attempt,
+    ) -> bool {
+        self.due(state).iter().all(|mail| {
+            let sent = self.prepare(state, mail);
+            let notification = self.notification(state, mail);
+            let attempt = server(&notification.expect("a planned mail has an incident"));
+            self.finish(state, mail, sent, attempt);
+            attempt != Attempt::Killed
+        })
+    }
+
+    pub fn due(&self, state: &State) -> Vec<QueuedMail> {
+        state.queue.due(self.now).into_iter().cloned().collect()
+    }
+
+    /// Returns `None` if the state lacks the incident of the mail.
+    pub fn notification<'s>(
+        &self,
+        state: &'s State,
+        mail: &'s QueuedMail,
+    ) -> Option<Notification<'s>> {
+        let source = MailSource {
+            name: state.name.as_deref().unwrap_or(DEFAULT_CLUSTER_NAME),
+            cluster: &state.cluster,
+            log: &state.notified,
+            now: self.now,
+        };
+        Notification::new(source, mail)
+    }
+
+    /// Returns what the recipient will know from the mail. Call it before the mail is sent.
+    pub fn prepare(&self, state: &mut State, mail: &QueuedMail) -> SentMail {
+        let id = self.notification(state, mail).map(|it| it.message_id());
+        state.record_for_sending(mail, id.unwrap_or_default(), self.now)
+    }
+
+    /// Records the attempt. `sent` comes from [`Self::prepare`].
+    pub fn finish(&self, state: &mut State, mail: &QueuedMail, sent: SentMail, attempt: Attempt) {
+        match attempt {
+            Attempt::Accepted => state.finish_mail(&mail.id, QueueExit::Delivered(sent), self.now),
+            Attempt::Failed(message) => self.record_failure(state, mail, message),
+            Attempt::Dropped(message) => {
+                self.record_failure(state, mail, message);
+                let exit = QueueExit::Dropped(state.cluster.revision);
+                state.finish_mail(&mail.id, exit, self.now);
+            }
+            Attempt::Killed => _ = state.queue.set_unconfirmed(&mail.id, Some(sent)),
+        }
+    }
+
+    pub fn record_failure(&self, state: &mut State, mail: &QueuedMail, message: &str) {
+        let failed = FailedAttempt {
+            message: message.to_owned(),
+            wait: Duration::ZERO,
+        };
+        let topic_state = state.cluster.topic(mail.topic());
+        let last_change = topic_state.map_or(0, TopicState::last_change);
+        let unconfirmed = mail.unconfirmed.clone();
+        state
+            .queue
+            .record_failure(&mail.id, failed, unconfirmed, last_change, self.now);
+    }
+}
