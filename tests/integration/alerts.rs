@@ -12,3 +12,4 @@ mod pass;
 mod recipients;
 mod root_cause;
 mod silences;
+mod stories;

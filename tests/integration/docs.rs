@@ -420,7 +420,7 @@ fn every_command_of_the_readme_works() {
                 assert!(is_typed, "{command}: is it tried anywhere?");
             }
             "cargo" => match words[1..] {
-                ["run", "--release", "--", subcommand] => {
+                ["run", "--", subcommand] => {
                     Cluster::new().run(&[subcommand]).exits(0);
                 }
                 ["test"] | ["install", "--locked", "--path", "."] => {}

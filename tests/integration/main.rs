@@ -9,9 +9,19 @@ mod commands;
 mod config;
 mod delivery;
 mod docs;
-mod faults;
 mod layers;
 mod monitoring;
-mod simulation;
 mod state;
+#[path = "../support/mod.rs"]
 mod support;
+
+/// A sample of the simulations. The target `simulation` plays all seeds, and the month.
+#[path = "../simulation"]
+mod simulation {
+    mod histories;
+    mod model;
+    mod seeds;
+}
+
+/// How many of its seeds each simulation plays.
+const PERCENT_OF_SEEDS: u64 = 2;

@@ -25,10 +25,7 @@ struct Builds {
 fn builds() -> &'static Builds {
     static BUILDS: OnceLock<Builds> = OnceLock::new();
     BUILDS.get_or_init(|| {
-        let source = concat!(
-            env!("CARGO_MANIFEST_DIR"),
-            "/tests/integration/support/librados.c"
-        );
+        let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/support/librados.c");
         let build = |name: &str, options: &[&str]| {
             let folder = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(name);
             fs::create_dir_all(&folder).unwrap();

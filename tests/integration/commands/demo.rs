@@ -245,7 +245,7 @@ fn configuration_state_and_servers_of_the_machine_are_left_alone() {
         fs::create_dir(folder).unwrap();
         cluster.env(variable, folder.to_str().unwrap());
     }
-    cluster.env("TZ", "Asia/Tokyo");
+    cluster.env("TZ", "JST-9");
     cluster.write_config("this is no TOML");
     let before = (cluster.all_state(), cluster.ceph.calls());
     let night = Night::read(&demo(&cluster, &[]));

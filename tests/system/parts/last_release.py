@@ -24,7 +24,9 @@ PROFILE = (
     # so that neither replaces the other in the build folder.
     "petanotify.debug-assertions=false",
     "petanotify.overflow-checks=false",
-    # Unoptimized, these two take half of the time of a check.
+    # As in the working tree's Cargo.toml, so that its builds of these crates are reused.
+    # Unoptimized, ureq and strsim take half of the time of a check.
+    "rustls-pki-types.opt-level=2",
     "ureq.opt-level=2",
     "strsim.opt-level=2",
 )
@@ -48,7 +50,7 @@ def built(commit=LAST_RELEASE):
 
 
 def _build(commit, program):
-    """Builds it as an example: that reuses the dependencies of `cargo test`, and leaves debug/petanotify alone."""
+    """Builds it as an example: that reuses most dependencies of `cargo test`, and leaves debug/petanotify alone."""
     with tempfile.TemporaryDirectory(dir=program.parent) as folder:
         source = Path(folder)
         run(["git", "-C", REPOSITORY, "archive", "--output", source / "source.tar", commit])

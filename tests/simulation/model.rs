@@ -16,17 +16,17 @@ use petanotify::ha::election::{ConsulAccess, Role};
 use petanotify::ha::replica::{self, SharedStore};
 use petanotify::monitor::Topic;
 use petanotify::monitor::entity::Entity;
-use petanotify::monitor::evaluation::{EvaluationRules, Observations};
+use petanotify::monitor::evaluation::Observations;
 use petanotify::notify::diff::ProblemDiff;
 use petanotify::notify::log::SentMail;
-use petanotify::notify::outcome::FailedAttempt;
-use petanotify::notify::plan::{self, QueueExit};
 use petanotify::notify::queue::{MailId, MailKind, QueuedMail};
+use petanotify::playback::{Attempt, PlayedPass};
 use petanotify::state::replica::Leader;
 use petanotify::state::{Clock, State};
 
+use super::seeds::run_seeds;
+use crate::support::health_rules::warnings;
 use crate::support::random::Random;
-use crate::support::seeds::run_seeds;
 
 /// The rounds in which things fail, then those without a change, then those in which everything
 /// works. Each takes ten minutes.
@@ -265,12 +265,14 @@ impl Story {
             remind_every,
             ..Notify::default()
         };
-        let owed_to = plan::MailRules {
-            notify: &notify,
-            recipients: &people,
-            is_complete: true,
-            quiet_until: &|_| None,
+        let checks = Checks {
+            health: Some(warnings(Hold {
+                passes: 1,
+                time: None,
+            })),
+            ..Checks::default()
         };
+        let played = PlayedPass::new(&checks, &notify, &people, now);
         match pass.step {
             Step::Begin => {
                 state.correct_clock_jump(Clock {
@@ -290,14 +292,6 @@ impl Story {
                 pass.step = Step::Judge;
             }
             Step::Judge => {
-                let health = crate::simulation::histories::warnings(Hold {
-                    passes: 1,
-                    time: None,
-                });
-                let checks = Checks {
-                    health: Some(health),
-                    ..Checks::default()
-                };
                 let world = self.world.borrow();
                 // Only this node misses these others.
                 let gone = (0..self.count)
@@ -324,21 +318,10 @@ impl Story {
                     })),
                     ..Observations::default()
                 };
-                let rules = EvaluationRules {
-                    checks: &checks,
-                    notify: &notify,
-                    nodes_prefix: "",
-                };
-                state.cluster.evaluate(observed, rules, now);
-                state.plan_mails(&owed_to, now);
+                played.evaluate(state, observed);
                 replica::commit(&link, state);
                 node.file = state.clone();
-                pass.due = state
-                    .queue
-                    .due(now)
-                    .iter()
-                    .map(|mail| mail.id.clone())
-                    .collect();
+                pass.due = played.due(state).into_iter().map(|mail| mail.id).collect();
                 pass.step = Step::Mark;
             }
             Step::Mark => {
@@ -353,14 +336,10 @@ impl Story {
                     return false;
                 };
                 if node.mute {
-                    let attempt = FailedAttempt {
-                        message: "450 not now".to_owned(),
-                        wait: Duration::ZERO,
-                    };
-                    state.queue.record_failure(&mail.id, attempt, None, 0, now);
+                    played.record_failure(state, &mail, "450 not now");
                     return false;
                 }
-                let sent = state.record_for_sending(&mail, String::new(), now);
+                let sent = played.prepare(state, &mail);
                 let before = state.queue.set_unconfirmed(&mail.id, Some(sent.clone()));
                 replica::commit(&link, state);
                 node.file = state.clone();
@@ -405,7 +384,7 @@ impl Story {
                     if is_news { "" } else { " AGAIN" }
                 ));
                 reader.wrong = wrong;
-                state.finish_mail(&mail.id, QueueExit::Delivered(sent), now);
+                played.finish(state, &mail, sent, Attempt::Accepted);
                 pass.step = Step::Note;
             }
             Step::Note => {
@@ -415,7 +394,7 @@ impl Story {
             }
             Step::End => {
                 let is_useless = node.mute && !state.queue.is_empty();
-                state.plan_mails(&owed_to, now);
+                played.plan(state);
                 replica::record_pass_result(state, is_useless, now);
                 replica::commit(&link, state);
                 node.file = state.clone();

@@ -14,7 +14,7 @@ pub(crate) fn run_seeds<T: Send>(
     play: impl Fn(u64) -> Result<T, Vec<String>> + Sync,
 ) -> Vec<T> {
     let first = number("FIRST").unwrap_or(0);
-    let many = number("HISTORIES").unwrap_or(many);
+    let many = number("HISTORIES").unwrap_or(many * crate::PERCENT_OF_SEEDS / 100);
     let next = AtomicU64::new(first);
     let work = || {
         let seeds = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed))

@@ -15,6 +15,8 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use jiff::{SignedDuration, Timestamp};
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use rustix::process::{Pid, PidfdFlags, pidfd_open};
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -111,7 +113,7 @@ impl Running {
 
     /// Sends SIGTERM, as systemd does.
     pub(crate) fn terminate(self) -> Run {
-        let pid = rustix::process::Pid::from_child(&self.child);
+        let pid = Pid::from_child(&self.child);
         rustix::process::kill_process(pid, rustix::process::Signal::TERM).unwrap();
         self.wait()
     }
@@ -124,7 +126,7 @@ impl Running {
                 let stderr = self.stderr.take().unwrap().join().unwrap();
                 panic!("petanotify did not end within {LIMIT:?}; stderr:\n{stderr}");
             }
-            thread::sleep(Duration::from_millis(2));
+            self.await_exit();
         }
         let status = self.child.wait().unwrap();
         Run {
@@ -132,6 +134,19 @@ impl Running {
             signal: status.signal(),
             stdout: self.stdout.take().unwrap().join().unwrap(),
             stderr: self.stderr.take().unwrap().join().unwrap(),
+        }
+    }
+
+    /// Waits until the child ends, but at most a second. The child must not have been reaped.
+    fn await_exit(&self) {
+        let second = Timespec {
+            tv_sec: 1,
+            tv_nsec: 0,
+        };
+        match pidfd_open(Pid::from_child(&self.child), PidfdFlags::empty()) {
+            Ok(child) => _ = poll(&mut [PollFd::new(&child, PollFlags::IN)], Some(&second)),
+            // Linux before 5.3 and some containers have no pidfd.
+            Err(_) => thread::sleep(Duration::from_millis(2)),
         }
     }
 

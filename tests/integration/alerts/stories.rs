@@ -6,14 +6,15 @@ use std::time::Duration;
 use jiff::{SignedDuration, Timestamp};
 use petanotify::config::{CheckName, Checks, Hold, Notify, Recipient, Severity};
 use petanotify::facts::{Health, HealthCheck, HealthSeverity};
-use petanotify::monitor::evaluation::{EvaluationRules, Observations};
+use petanotify::monitor::evaluation::Observations;
 use petanotify::monitor::incident::Ack;
 use petanotify::monitor::silence::{Silence, SilenceScope};
 use petanotify::monitor::{Category, Topic};
-use petanotify::notify::diff::{ProblemDiff, ProblemRef};
-use petanotify::notify::outcome::FailedAttempt;
-use petanotify::notify::plan::{self, QueueExit};
+use petanotify::notify::diff::ProblemRef;
+use petanotify::playback::{Attempt, PlayedPass};
 use petanotify::state::{Clock, State};
+
+use crate::support::health_rules::warnings;
 
 /// Ceph's warnings in a minute, such as `4 7`. Clients wait because of `4!`. With `?`, Ceph does
 /// not answer.
@@ -66,18 +67,13 @@ impl Story {
     fn minute(&mut self, minute: i64, look: Look) -> Vec<String> {
         let begin: Timestamp = "2026-11-02T12:00:00Z".parse().unwrap();
         let now = begin + SignedDuration::from_mins(minute);
-        let health = super::warnings(Hold {
+        let health = warnings(Hold {
             passes: self.hold,
             time: None,
         });
         let checks = Checks {
             health: Some(health),
             ..Checks::default()
-        };
-        let rules = EvaluationRules {
-            checks: &checks,
-            notify: &self.notify,
-            nodes_prefix: "PetaSAN/Nodes/",
         };
         let codes = look.split_whitespace().map(|word| {
             let check = HealthCheck {
@@ -113,26 +109,17 @@ impl Story {
             health: Some(seen.map_err(Into::into)),
             ..Observations::default()
         };
-        state.cluster.evaluate(observed, rules, now);
         let is_night = self.night.contains(&minute);
-        let owed_to = plan::MailRules {
-            notify: &self.notify,
-            recipients: &self.recipients,
+        let pass = PlayedPass {
             is_complete: self.is_complete,
-            quiet_until: &|_| is_night.then(|| now + SignedDuration::from_mins(1)),
+            quiet_until: &|_, at| is_night.then(|| at + SignedDuration::from_mins(1)),
+            ..PlayedPass::new(&checks, &self.notify, &self.recipients, now)
         };
-        state.plan_mails(&owed_to, now);
+        pass.evaluate(state, observed);
         let mut told = Vec::new();
-        let due: Vec<_> = state.queue.due(now).into_iter().cloned().collect();
-        for mail in &due {
+        pass.deliver(state, |notification| {
+            let (mail, news) = (notification.queued, &notification.diff);
             let to = mail.address().unwrap();
-            let watch = state.cluster.topic(Topic::Outage).unwrap();
-            let known = state
-                .notified
-                .get(to.as_ref(), Topic::Outage)
-                .cloned()
-                .unwrap_or_default();
-            let news = ProblemDiff::new(watch, &mail.subscription, &known, mail.since);
             let signs = |sign: char, list: &[ProblemRef<'_>]| -> String {
                 list.iter()
                     .map(|(name, _)| format!(" {sign}{name}"))
@@ -151,24 +138,13 @@ impl Story {
                     to.user(),
                     mail.kind.as_str()
                 ));
-                let sent = state.record_for_sending(mail, "<id>".to_owned(), now);
-                state.finish_mail(&mail.id, QueueExit::Delivered(sent), now);
-                continue;
+                Attempt::Accepted
+            } else if mail.attempts + 1 >= self.attempts {
+                Attempt::Dropped("450")
+            } else {
+                Attempt::Failed("450")
             }
-            let attempt = FailedAttempt {
-                message: "450".to_owned(),
-                wait: Duration::ZERO,
-            };
-            let change = watch.last_change();
-            state
-                .queue
-                .record_failure(&mail.id, attempt, None, change, now);
-            if mail.attempts + 1 >= self.attempts {
-                let dropped = QueueExit::Dropped(state.cluster.revision);
-                state.finish_mail(&mail.id, dropped, now);
-            }
-        }
-        state.plan_mails(&owed_to, now);
+        });
         told
     }
 

@@ -168,11 +168,11 @@ impl Consul {
     /// Gives answers recorded from a real cluster with five healthy nodes.
     pub(crate) fn five_nodes(&self) {
         let entries: Value =
-            serde_json::from_str(include_str!("../../fixtures/consul/kv-nodes.json")).unwrap();
+            serde_json::from_str(include_str!("../fixtures/consul/kv-nodes.json")).unwrap();
         for entry in entries.as_array().unwrap() {
             self.put_base64(&text(&entry["Key"]), &text(&entry["Value"]));
         }
-        self.recorded_members(include_str!("../../fixtures/consul/members.all-alive.json"));
+        self.recorded_members(include_str!("../fixtures/consul/members.all-alive.json"));
     }
 
     pub(crate) fn recorded_members(&self, answer: &str) {

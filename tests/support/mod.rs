@@ -1,4 +1,5 @@
 //! Stand-ins for Ceph, Consul and the mail server, and other helpers. There are no tests here.
+//! The targets `integration`, `simulation` and `faults` each include this folder as a module.
 
 pub(crate) mod ceph;
 pub(crate) mod certificates;
@@ -6,11 +7,11 @@ pub(crate) mod cli_definition;
 pub(crate) mod cluster;
 pub(crate) mod consul;
 pub(crate) mod consul_servers;
+pub(crate) mod health_rules;
 pub(crate) mod lab;
 pub(crate) mod petasan;
 pub(crate) mod random;
 pub(crate) mod relay;
-pub(crate) mod seeds;
 pub(crate) mod socket;
 pub(crate) mod terminal;
 pub(crate) mod time_of_day;

@@ -4,20 +4,19 @@
 use std::sync::LazyLock;
 use std::time::Duration;
 
-use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
 use petanotify::config::{CheckName, Checks, Language, Notify, Recipient};
 use petanotify::i18n::Catalog;
-use petanotify::mail::{MailSource, Notification};
+use petanotify::mail::Notification;
 use petanotify::monitor::Topic;
 use petanotify::monitor::entity::Name;
-use petanotify::monitor::evaluation::{EvaluationRules, Observations};
+use petanotify::monitor::evaluation::Observations;
 use petanotify::monitor::incident::Ack;
 use petanotify::monitor::silence::{Silence, SilenceScope, next_id};
 use petanotify::notify::diff::ProblemDiff;
-use petanotify::notify::outcome::FailedAttempt;
-use petanotify::notify::plan::{self, QueueExit};
+use petanotify::notify::plan;
 use petanotify::notify::queue::{MailKind, QueuedMail};
+use petanotify::playback::{Attempt, PlayedPass};
 use petanotify::state::{self, Clock, State};
 
 use super::world::{Admin, node_name};
@@ -92,7 +91,10 @@ impl Product {
             ..Recipient::with_all_checks(address.parse().unwrap())
         });
         Product {
-            state: State::default(),
+            state: State {
+                name: Some(CLUSTER.to_owned()),
+                ..State::default()
+            },
             checks: Checks::default(),
             notify: Notify::default(),
             recipients: recipients.collect(),
@@ -153,49 +155,20 @@ impl Product {
         observed: Observations,
         takes_mail: bool,
     ) -> Vec<Mail> {
-        let now = clock.wall;
         let state = &mut self.state;
         state.correct_clock_jump(clock);
-        let rules = EvaluationRules {
-            checks: &self.checks,
-            notify: &self.notify,
-            nodes_prefix: "PetaSAN/Nodes/",
-        };
-        state.cluster.evaluate(observed, rules, now);
-        let owed_to = plan::MailRules {
-            notify: &self.notify,
-            recipients: &self.recipients,
-            is_complete: true,
-            quiet_until: &|hours| hours.current_end(now, &TimeZone::UTC),
-        };
-        state.plan_mails(&owed_to, now);
+        let pass = PlayedPass::new(&self.checks, &self.notify, &self.recipients, clock.wall);
+        pass.evaluate(state, observed);
+        let has_mails = !pass.due(state).is_empty();
         let mut taken = Vec::new();
-        let due: Vec<QueuedMail> = state.queue.due(now).into_iter().cloned().collect();
-        for pending in &due {
+        pass.deliver(state, |notice| {
             if !takes_mail {
-                let attempt = FailedAttempt {
-                    message: "connection refused".to_owned(),
-                    wait: Duration::ZERO,
-                };
-                let news = state.cluster.topic(pending.topic()).unwrap().last_change();
-                state
-                    .queue
-                    .record_failure(&pending.id, attempt, None, news, now);
-                continue;
+                return Attempt::Failed("connection refused");
             }
-            let source = MailSource {
-                name: CLUSTER,
-                cluster: &state.cluster,
-                log: &state.notified,
-                now,
-            };
-            let notice = Notification::new(source, pending).unwrap();
-            taken.push(Mail::of(&notice));
-            let id = notice.message_id();
-            let sent = state.record_for_sending(pending, id, now);
-            state.finish_mail(&pending.id, QueueExit::Delivered(sent), now);
-        }
-        if !due.is_empty() {
+            taken.push(Mail::of(notice));
+            Attempt::Accepted
+        });
+        if has_mails {
             self.through_the_file();
         }
         taken

@@ -1,6 +1,6 @@
 //! Tries to break the promise that an alert, once seen, reaches its people, and reaches them once:
 //! kills, failing disks, mangled files, sick mail servers, many passes at once. Each test prints
-//! what it counted: `cargo test --test integration faults:: -- --nocapture`.
+//! what it counted: `cargo test --test faults -- --nocapture`.
 
 #![allow(
     clippy::unwrap_used,
@@ -15,6 +15,9 @@ mod kills;
 mod ledger;
 mod mangled;
 mod sick_relay;
+#[allow(dead_code, reason = "the integration tests use more of it")]
+#[path = "../support/mod.rs"]
+mod support;
 mod together;
 mod transports;
 

@@ -249,7 +249,7 @@ impl Ceph {
     pub(crate) fn further(&self, question: &str, answer: &Value) {
         let file = self.folder.join(format!("{question}.json"));
         fs::write(&file, answer.to_string()).unwrap();
-        self.further_script(question, &format!("cat '{}'", file.display()));
+        self.further_script(question, &format!("exec cat '{}'", file.display()));
     }
 
     pub(crate) fn further_script(&self, question: &str, script: &str) {
@@ -309,7 +309,8 @@ impl Ceph {
         let _ = fs::remove_file(self.folder.join(format!("{name}.asked")));
         let _ = fs::remove_file(self.folder.join(format!("{name}.waits")));
         let (text, printed) = match behaviour {
-            Behaviour::Answer(text) => (answer.to_owned(), text.clone()),
+            // `exec` saves a process in nearly every call.
+            Behaviour::Answer(text) => (format!("exec {answer}"), text.clone()),
             Behaviour::Fail {
                 stdout,
                 stderr,
@@ -457,8 +458,9 @@ case " $* " in
 *' df '*) what=df; [ -e "$here/df.sh" ] || what=status ;;
 esac
 for script in "$here"/further/*.sh; do
+	question=${script##*/}
 	case " $* " in
-	*" $(basename "$script" .sh) "*)
+	*" ${question%.sh} "*)
 		. "$script"
 		exit
 		;;
@@ -466,12 +468,12 @@ for script in "$here"/further/*.sh; do
 done
 case " $* " in
 *' device ls '*)
-	cat "$here/disks.answer" 2>/dev/null || echo '[]'
+	[ -e "$here/disks.answer" ] && exec cat "$here/disks.answer"
+	echo '[]'
 	exit
 	;;
 *' device query-daemon-health-metrics '*)
-	cat "$here/smart.answer"
-	exit
+	exec cat "$here/smart.answer"
 	;;
 esac
 case " $* " in
@@ -484,8 +486,7 @@ case "$*" in
 	exit
 	;;
 *' time-sync-status '*)
-	cat "$here/time-sync-status.answer"
-	exit
+	exec cat "$here/time-sync-status.answer"
 	;;
 esac
 : >"$here/$what.asked"

@@ -37,6 +37,7 @@ impl Random {
     }
 
     /// Returns a number from 0 to 1, without 1.
+    #[allow(dead_code, reason = "only the month uses it")]
     pub(crate) fn fraction(&mut self) -> f64 {
         self.within(0..=999_999) as f64 / 1e6
     }

@@ -5,7 +5,6 @@
 //! ten minutes, so that a history is short.
 
 mod reader;
-mod stories;
 mod world;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,22 +12,19 @@ use std::sync::{Arc, LazyLock};
 
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
-use petanotify::config::{Checks, HealthRules, Hold, Language, Notify, Recipient, Severity};
-use petanotify::facts::HealthSeverity;
+use petanotify::config::{Checks, Hold, Language, Notify, Recipient, Severity};
 use petanotify::i18n::Catalog;
-use petanotify::mail::{MailSource, Notification, SenderSettings};
-use petanotify::monitor::evaluation::EvaluationRules;
+use petanotify::mail::{Notification, SenderSettings};
 use petanotify::monitor::incident::Ack;
 use petanotify::monitor::{Category, Topic};
-use petanotify::notify::outcome::FailedAttempt;
-use petanotify::notify::plan::{self, QueueExit};
-use petanotify::notify::queue::QueuedMail;
+use petanotify::playback::{Attempt, PlayedPass};
 use petanotify::state::{self, Clock, State};
 
 use self::reader::{Mail, Reader};
 use self::world::{Thing, World};
+use super::seeds::run_seeds;
+use crate::support::health_rules::warnings;
 use crate::support::random::Random;
-use crate::support::seeds::run_seeds;
 
 /// The number of passes in which things happen.
 const UNREST: i64 = 80;
@@ -66,16 +62,6 @@ const EVENTS: [Event; 8] = [
     Event::Leave,
     Event::Jump,
 ];
-
-/// Returns rules that report Ceph's warnings, too.
-pub(crate) fn warnings(hold: Hold) -> HealthRules {
-    let mut health = HealthRules {
-        hold,
-        ..HealthRules::default()
-    };
-    health.scope.level = HealthSeverity::Warning;
-    health
-}
 
 fn recipient(name: &str, severity: Severity) -> Recipient {
     let address = format!("{name}@example.org").parse().unwrap();
@@ -138,7 +124,10 @@ fn play(seed: u64) -> Result<(), Account> {
         .map(|r| Reader::new(r, i64::from(holds)))
         .collect();
     let may: BTreeMap<Event, bool> = EVENTS.iter().map(|e| (*e, random.is_one_in(3))).collect();
-    let mut state = State::default();
+    let mut state = State {
+        name: Some("prod".to_owned()),
+        ..State::default()
+    };
     let mut wall: Timestamp = "2026-11-02T12:00:00Z".parse().unwrap();
     let mut account = Account::new();
     for pass in 1..UNREST + CALM {
@@ -177,23 +166,14 @@ fn play(seed: u64) -> Result<(), Account> {
             wall,
             uptime_ms: pass * 600_000,
         });
-        let rules = EvaluationRules {
-            checks: &checks,
-            notify: &notify,
-            nodes_prefix: "PetaSAN/Nodes/",
-        };
         state.cluster.silences = world.silences(wall);
-        state.cluster.evaluate(world.observed(), rules, wall);
         let is_night = NIGHT.contains(&pass);
-        let until = |_: &_| is_night.then(|| wall + SignedDuration::from_hours(1));
-        let owed_to = plan::MailRules {
-            notify: &notify,
-            recipients: &recipients,
-            is_complete: true,
-            quiet_until: &until,
+        let played = PlayedPass {
+            quiet_until: &|_, now| is_night.then(|| now + SignedDuration::from_hours(1)),
+            ..PlayedPass::new(&checks, &notify, &recipients, wall)
         };
-        state.plan_mails(&owed_to, wall);
-        let due: Vec<QueuedMail> = state.queue.due(wall).into_iter().cloned().collect();
+        played.evaluate(&mut state, world.observed());
+        let due = played.due(&state);
         // The pass is killed just before or after it sends this mail.
         let last = crash.then(|| random.below(due.len().max(1)));
         let has_left = !crash || random.is_one_in(2);
@@ -201,31 +181,15 @@ fn play(seed: u64) -> Result<(), Account> {
             "{pass}: {world}{}",
             if crash { " crash" } else { "" }
         ));
-        for (place, pending) in due.into_iter().enumerate() {
-            let to = pending.address().unwrap().clone();
-            let who = everybody.iter().position(|r| r.address == to).unwrap();
+        let mut places = 0..;
+        let server = |notice: &Notification<'_>| {
+            let is_killed = last == places.next();
+            let to = notice.queued.address().unwrap();
+            let who = everybody.iter().position(|r| r.address == *to).unwrap();
             if refused.contains(&who) {
-                let news = state.cluster.topic(pending.topic()).unwrap().last_change();
-                let attempt = FailedAttempt {
-                    message: "450 not now".to_owned(),
-                    wait: std::time::Duration::ZERO,
-                };
-                let unconfirmed = pending.unconfirmed.clone();
-                state
-                    .queue
-                    .record_failure(&pending.id, attempt, unconfirmed, news, wall);
-                continue;
+                return Attempt::Failed("450 not now");
             }
-            let source = MailSource {
-                name: "prod",
-                cluster: &state.cluster,
-                log: &state.notified,
-                now: wall,
-            };
-            let notice = Notification::new(source, &pending).unwrap();
-            let id = notice.message_id();
-            let is_killed = last == Some(place);
-            let mail = Mail::of(&notice, &sender, pending.since < wall, is_killed);
+            let mail = Mail::of(notice, &sender, notice.queued.since < wall, is_killed);
             let arrives = !is_killed || has_left;
             account.push(format!(
                 "    {to}: {mail}{}",
@@ -236,15 +200,17 @@ fn play(seed: u64) -> Result<(), Account> {
             } else {
                 readers[who].lose();
             }
-            let sent = state.record_for_sending(&pending, id, wall);
             if is_killed {
-                state.queue.set_unconfirmed(&pending.id, Some(sent));
-                break;
+                Attempt::Killed
+            } else {
+                Attempt::Accepted
             }
-            state.finish_mail(&pending.id, QueueExit::Delivered(sent), wall);
-        }
-        if !crash {
-            state.plan_mails(&owed_to, wall);
+        };
+        if crash {
+            // The pass dies before it plans again, even if it is not killed during a mail.
+            played.send_due(&mut state, server);
+        } else {
+            played.deliver(&mut state, server);
         }
         if pass % 7 == 0 {
             let document = state::serialize(&state).unwrap();

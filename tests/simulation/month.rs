@@ -1,11 +1,9 @@
 //! Simulates a month of failures and counts the mails, compared with those that a good colleague
 //! would have written (`ideal`) and with the service that petanotify replaces (`old_service`). This
-//! prints a table: `cargo test --test integration month:: -- --nocapture`.
+//! prints a table: `cargo test --profile soak --test simulation month:: -- --nocapture`.
 //!
 //! `PETANOTIFY_MONTH_SEED` selects another month, and 0 a random one. `histories` checks whether
 //! recipients who believe the mails are right.
-
-#![allow(clippy::unwrap_used, clippy::print_stdout)]
 
 mod ideal;
 mod old_service;
