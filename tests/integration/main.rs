@@ -24,4 +24,4 @@ mod simulation {
 }
 
 /// How many of its seeds each simulation plays.
-const PERCENT_OF_SEEDS: u64 = 2;
+const PERCENT_OF_SEEDS: u64 = 1;

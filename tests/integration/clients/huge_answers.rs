@@ -22,7 +22,8 @@ fn failing() -> Cluster {
 
 /// Answers with 15 MB of `item`, in the place of the `*` in `frame`.
 fn floods(cluster: &Cluster, question: &str, frame: &str, item: &str) {
-    let items = vec![item; 15_000_000 / (item.len() + 1)].join(",");
+    // Unoptimised, `join` takes seconds for this.
+    let items = format!("{item},").repeat(15_000_000 / (item.len() + 1) - 1) + item;
     let file = cluster.file(question, &frame.replace('*', &items), 0o644);
     let script = format!("cat '{}'", file.display());
     cluster.ceph.further_script(question, &script);
