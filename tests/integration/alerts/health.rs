@@ -515,9 +515,9 @@ fn open_warning_is_reported_again_once_when_it_spreads() {
     ] {
         let cluster = after_mail_about(first);
         cluster.run(&["ack"]).exits(0);
-        for (check, mails) in [(second, mails), (first, 0), (second, 0)] {
+        for (check, expected) in [(second, mails), (first, 0), (second, 0)] {
             show(&cluster, check);
-            assert_eq!(mails_after(&cluster, 120), mails, "{first:?} {check:?}");
+            assert_eq!(mails_after(&cluster, 120), expected, "{first:?} {check:?}");
         }
     }
 }
