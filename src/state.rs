@@ -654,7 +654,7 @@ mod tests {
             for mail in state.queue.clone().iter() {
                 let id = format!("<osds-20261123T021400Z.{}@petanotify.prod>", mail.id);
                 let sent = state.record_for_sending(mail, id, now);
-                state.finish_mail(&mail.id, QueueExit::Delivered(sent), now);
+                state.finish_mail(&mail.id, QueueExit::Delivered(sent.into()), now);
             }
         }
         let outage = state.cluster.topic(Topic::Outage).unwrap();

@@ -1,4 +1,4 @@
-//! `petanotify check`: runs one [pass](crate::pass), and prints what it has found.
+//! `petanotify check`: runs one [`pass`], and prints what it has found.
 
 use std::time::Instant;
 
@@ -147,8 +147,8 @@ fn to_json(context: &Context, summary: &Summary<'_>) -> Value {
     let cluster = &state.cluster;
     let queue = &state.queue;
     let checks = cluster.checks.iter().map(|(name, outcome)| {
-        let summary = summarize_check(&context.english, cluster, Category::from_check(*name));
-        json!({"name": name, "state": outcome.state, "summary": summary, "error": outcome.error})
+        let found = summarize_check(&context.english, cluster, Category::from_check(*name));
+        json!({"name": name, "state": outcome.state, "summary": found, "error": outcome.error})
     });
     let mut document = json!({
         "version": 1,

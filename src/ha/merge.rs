@@ -243,7 +243,7 @@ mod tests {
     /// Returns the leader after a server has accepted the mail that is in flight.
     fn accepted(leader: &Play) -> Play {
         let mail = leader.due().remove(0);
-        let exit = QueueExit::Delivered(mail.unconfirmed.unwrap());
+        let exit = QueueExit::Delivered(mail.unconfirmed.unwrap().into());
         let mut leader = leader.clone();
         leader.state.finish_mail(&mail.id, exit, leader.now);
         leader

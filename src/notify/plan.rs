@@ -313,7 +313,7 @@ impl Planner<'_> {
         let to = mail.address().map(recipient_key).unwrap_or_default();
         let last_notified = self.log.get(&to, topic).cloned().unwrap_or_default();
         let last_notified = match ending {
-            QueueExit::Delivered(sent) => last_notified.after_mail(&SentMail { at: now, ..sent }),
+            QueueExit::Delivered(sent) => last_notified.after_mail(&SentMail { at: now, ..*sent }),
             QueueExit::Dropped(revision) => {
                 let diff =
                     ProblemDiff::new(topic_state, &mail.subscription, &last_notified, mail.since);
@@ -338,7 +338,7 @@ impl Planner<'_> {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum QueueExit {
     /// A mail server, webhook or command has accepted the mail.
-    Delivered(SentMail),
+    Delivered(Box<SentMail>),
     /// An administrator has dropped the mail. The number is the revision of the state that they
     /// saw. Later changes are still reported.
     Dropped(u64),

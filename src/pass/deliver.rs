@@ -459,7 +459,7 @@ impl Delivery<'_, '_> {
         if let Some(sent) = sent {
             state.finish_mail(
                 &mail.id,
-                QueueExit::Delivered(sent),
+                QueueExit::Delivered(sent.into()),
                 self.context.current_time(),
             );
         }

@@ -50,8 +50,9 @@ pub(crate) fn probe_channels(
     let is_tried = |to: &Recipient| tried.contains(&recipient_key(&to.address));
     for channel in routing.channels() {
         let name = channel.name();
-        let served = routing.recipients.iter();
-        let (busy, idle): (Vec<_>, Vec<_>) = served
+        let (busy, idle): (Vec<_>, Vec<_>) = routing
+            .recipients
+            .iter()
             .filter(|to| channel.serves(&to.destination()))
             .partition(|to| is_tried(to));
         if (idle.is_empty() && !busy.is_empty()) || state.contacts.is_refusing(&name, &state.queue)

@@ -41,10 +41,12 @@ fn is_slip(typed: &[String], known: &[String]) -> bool {
     let mut different = typed.iter().zip(known).filter(|(a, b)| a != b);
     match (different.next(), different.next()) {
         (None, _) => true,
-        (Some((typed, known)), None) => {
-            let is_word = known.chars().filter(|c| c.is_alphabetic()).count() >= MIN_LETTERS;
+        (Some((typed_word, known_word)), None) => {
+            let is_word = known_word.chars().filter(|c| c.is_alphabetic()).count() >= MIN_LETTERS;
             // A letter in front names a role, as in `cnode1` and `gnode1`.
-            is_word && !typed.ends_with(known) && damerau_levenshtein(typed, known) == 1
+            is_word
+                && !typed_word.ends_with(known_word)
+                && damerau_levenshtein(typed_word, known_word) == 1
         }
         (Some(_), Some(_)) => false,
     }

@@ -48,8 +48,8 @@ pub(crate) fn names(message: &str) -> Vec<String> {
         .filter(|word| is_daemon(word))
         .map(str::to_owned)
         .collect();
-    let words: Vec<&str> = [""].into_iter().chain(message.split_whitespace()).collect();
-    for window in words.windows(3) {
+    let spaced: Vec<&str> = [""].into_iter().chain(message.split_whitespace()).collect();
+    for window in spaced.windows(3) {
         let [before, word, list] = window else {
             continue;
         };

@@ -57,7 +57,7 @@ class Record:
 
 def build_library(folder):
     """Compiles the stand-in for librados into the folder."""
-    source = REPOSITORY / "tests/integration/support/librados.c"
+    source = REPOSITORY / "tests/support/librados.c"
     run(["cc", "-shared", "-fPIC", "-o", folder / "librados.so.2", source])
 
 

@@ -100,8 +100,8 @@ fn role_of_a_disk_is_not_guessed() {
 fn groups_of_the_largest_clusters_fit_into_memory() {
     let state = "active+undersized+degraded+remapped+backfill_wait";
     let group = json!({"pgid": "2.1fff", "state": state, "acting": vec![9999; 11]}).to_string();
-    let groups = vec![group; 100_000].join(",");
-    let printed = format!(r#"{{"pg_ready":true,"pg_stats":[{groups}]}}"#);
+    let list = vec![group; 100_000].join(",");
+    let printed = format!(r#"{{"pg_ready":true,"pg_stats":[{list}]}}"#);
     let groups = parse_groups(printed.as_bytes()).unwrap().unwrap();
     assert_eq!(groups.len(), 100_000);
 }

@@ -300,5 +300,5 @@ fn hold(measure: &Measure, entity: &Entity, detail: &ProblemDetail) -> Duration 
     }
 }
 
-/// The repetition of a warning that can wait is held back for this long, see [`scope`].
+/// The repetition of a warning that can wait is held back for this long.
 pub(crate) const WARNING_PAUSE: Duration = Duration::from_secs(7 * 24 * 3600);
