@@ -255,7 +255,7 @@ pub struct Consul {
     #[serde(skip)]
     pub client_certificate: Option<(PathBuf, PathBuf)>,
     pub verify: bool,
-    /// The time limit for all requests to Consul together in one pass of petanotify.
+    /// The time limit for all requests to Consul together in one pass.
     #[serde(with = "duration")]
     pub timeout: Duration,
     pub nodes_prefix: String,

@@ -302,7 +302,7 @@ pub struct FailedReplication {
 /// The state of PetaSAN's iSCSI disks, through which clients read and write their data.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Iscsi {
-    /// Disks that pass or are just being stopped. The key is the disk's id, such as `00001`.
+    /// Disks that run or are just being stopped. The key is the disk's id, such as `00001`.
     pub disks: BTreeMap<String, IscsiDisk>,
     /// Minutes since the iSCSI service started, for each management node. Empty if the cluster has
     /// no iSCSI disks.

@@ -64,13 +64,16 @@
 //!      field to [`Observations`](monitor::evaluation::Observations) that [`pass::observe`] fills.
 //!   2. Name: add an [`Entity`](monitor::problems::entity::Entity), and if no kind fits, a
 //!      [`ProblemDetail`](monitor::problems::problem::ProblemDetail) or an
-//!      [`Effect`](monitor::effect::Effect). The compiler then reports each rule that must decide
-//!      about it: in `entity.rs`, in its own check, `checks/hold.rs`, `checks/silenced.rs` and
-//!      `mail/wording/causes.rs`. List it in `Entity::from_key` too; a test notices if it is not.
+//!      [`Effect`](monitor::effect::Effect). The compiler then reports the rules that must decide
+//!      about it. For an entity, these are in `entity.rs`, its own check, `checks/hold.rs`,
+//!      `checks/silenced.rs` and `mail/wording/causes.rs`, and for one of capacity in `cluster.rs`.
+//!      Add it to `any_of!` and `Entity::from_key`, too. For an effect, they are in `effect.rs`,
+//!      `notify/extent.rs` and `mail/wording/selector.rs`.
 //!   3. Find: produce its problem in [`monitor::checks`].
 //!   4. Say: it is worded like the others with its `ProblemDetail`. For words of its own, add an
 //!      arm to `titles.rs` and `lines.rs` in [`mail::wording`], and to `mail/alert/steps.rs`. The
-//!      compiler asks for these only for a new `ProblemDetail`.
+//!      compiler asks for these only for a new `ProblemDetail`. Add the texts to each file in
+//!      `src/i18n/`; an effect needs one in the message `effect`.
 //!   5. Describe it in petanotify(1), and add it to the faults in `tests/system/releases`.
 //! * **A text in mails**: Add it to the file of each language in `src/i18n/`. To update the mails
 //!   that the tests compare with, run `UPDATE_GOLDEN=1 cargo test --lib mail`.

@@ -388,12 +388,14 @@ fn render_parts(
 
 fn render_content(
     head: &Banner<'_>,
-    view: &Content,
+    content: &Content,
     sender: &SenderSettings,
 ) -> (String, Option<String>) {
     let catalog = &sender.catalog;
-    let html = sender.html.then(|| html::render_html(head, view, catalog));
-    (text::render_text(view, catalog), html.flatten())
+    let html = sender
+        .html
+        .then(|| html::render_html(head, content, catalog));
+    (text::render_text(content, catalog), html.flatten())
 }
 
 /// Returns the end of a mail: the signature `last`, and above it a note if the configuration has an

@@ -57,26 +57,28 @@ pub(crate) fn run(context: &Context, show: Show<'_>) -> Result<Completion, Comma
     let routing = &evaluation.routing;
     let sent = send_due_mails(context, &mut locked, routing, begin);
     if sent.as_ref().is_ok_and(DeliveryCounts::is_idle) {
-        // Test the mail servers and webhooks, so that a failure is noticed before the next alert.
+        // If no mail was sent, test the mail servers and webhooks, so that a failure is noticed
+        // before the next alert.
         let until = begin + PASS_TIME - MIN_MAIL_TIME;
         probe_channels(context, &mut locked.state, routing, until);
         weekly_report::send_if_due(context, &mut locked, routing, until);
     }
     let ended = conclude(context, locked, &evaluation, sent, begin, show);
+    // Only the node that checks the cluster for all nodes sends the heartbeat.
     send_heartbeat(context, ended, begin)
 }
 
-/// Gets the summary before the heartbeat is sent, so that its failure counts as that of the pass.
+/// Shows the summary. A pass calls it before the heartbeat, so that an error here fails the pass.
 pub(crate) type Show<'a> = &'a dyn Fn(&Summary<'_>) -> Result<(), CommandError>;
 
 /// What a pass has found and done.
 pub(crate) struct Summary<'a> {
     pub state: &'a State,
     pub alerts: &'a [Alert],
-    /// The number of mails.
+    /// The number of mails that this pass has sent.
     pub sent: usize,
     pub duration_ms: u64,
-    /// Why this node has not checked the cluster.
+    /// Why this pass has evaluated nothing, for example because another node leads.
     pub skipped: Option<&'static str>,
 }
 

@@ -33,7 +33,7 @@ pub use nodes::{Members, membership};
 /// the nodes out of its answers.
 const NODE_POLICY: &str = r#"node_prefix "" { policy = "read" }"#;
 
-/// A client for the Consul agent on this node, for one pass of petanotify. `consul.timeout` limits
+/// A client for the Consul agent on this node, for one pass. `consul.timeout` limits
 /// the total time of all requests. If the agent or the servers behind it do not answer, later
 /// requests to them fail at once.
 #[derive(Debug)]

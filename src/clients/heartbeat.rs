@@ -27,7 +27,7 @@ const SERVICES: [(&str, &str, &str, &str); 3] = [
     ("nosnch.in", "/", "s=1", "m"),
 ];
 
-/// Sends a heartbeat. If this pass of petanotify could not do all its work (`is_complete` is
+/// Sends a heartbeat. If this pass could not do all its work (`is_complete` is
 /// false), reports a failure instead, so that the service raises the alarm.
 ///
 /// Some services answer with status 200 even if they refuse a heartbeat, so the text of the answer

@@ -39,6 +39,7 @@ pub(crate) enum EventKind {
         /// The number of further recipients.
         #[serde(default, skip_serializing_if = "is_default")]
         more: u32,
+        #[serde(rename = "fate")]
         outcome: MailOutcome,
     },
     Silenced {
@@ -156,14 +157,14 @@ impl Event {
             EventKind::Mail {
                 subject: its_subject,
                 to: further,
-                outcome: its_fate,
+                outcome: its_outcome,
                 ..
             },
         ) = (&mut self.what, &other.what)
         else {
             return false;
         };
-        if (&*subject, &*outcome) != (its_subject, its_fate) {
+        if (&*subject, &*outcome) != (its_subject, its_outcome) {
             return false;
         }
         if to.len() < MAX_RECIPIENTS {

@@ -1,5 +1,4 @@
-//! How it is shown: blocks of contents become plain text, HTML, a MIME message or the message for a
-//! webhook.
+//! Turns blocks into plain text, HTML, a MIME message or the message for a webhook.
 
 pub(crate) mod blocks;
 pub(crate) mod commands;

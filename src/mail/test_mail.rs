@@ -48,7 +48,7 @@ impl TestMail<'_> {
     }
 
     pub(crate) fn webhook_message(&self, to: &Address) -> WebhookMessage {
-        let [text, flowing_text] = to_plain_texts(self.view(to), &self.sender.catalog);
+        let [text, flowing_text] = to_plain_texts(self.content(to), &self.sender.catalog);
         WebhookMessage {
             cluster: sanitize_name(self.cluster),
             check: None,
@@ -100,11 +100,11 @@ impl TestMail<'_> {
             headline: &tr!(self.sender.catalog, "test-title"),
             tone: Tone::Neutral,
         };
-        let (plain, html) = render_content(&head, &self.view(to), self.sender);
+        let (plain, html) = render_content(&head, &self.content(to), self.sender);
         Body::new(plain, html)
     }
 
-    fn view(&self, to: &Address) -> Content {
+    fn content(&self, to: &Address) -> Content {
         let catalog = &self.sender.catalog;
         let is_webhook = self.recipient(to).is_some_and(|it| it.webhook.is_some());
         let way = if is_webhook { "webhook" } else { "mail" };
@@ -113,9 +113,9 @@ impl TestMail<'_> {
         let time = format_time(self.made, &self.sender.zone);
         let sentence = tr!(catalog, "test-sentence", way, cluster, node, time);
         let lines = [sentence, self.describe_subscription(to)];
-        let mut view = Content::from(lines.map(|line| Block::Lines(vec![line])));
-        view.extend(footer(self.sender, tr!(catalog, "test-mail")));
-        view
+        let mut content = Content::from(lines.map(|line| Block::Lines(vec![line])));
+        content.extend(footer(self.sender, tr!(catalog, "test-mail")));
+        content
     }
 
     fn describe_subscription(&self, to: &Address) -> String {

@@ -116,7 +116,7 @@ impl WeeklyReport<'_> {
             headline: &self.title().1,
             tone: Tone::Neutral,
         };
-        render_content(&banner, &self.view(), self.sender)
+        render_content(&banner, &self.content(), self.sender)
     }
 
     /// Every node and every attempt gives a report the same id, so that mailboxes drop a second
@@ -146,7 +146,7 @@ impl WeeklyReport<'_> {
     }
 
     pub(crate) fn webhook_message(&self) -> WebhookMessage {
-        let [text, flowing_text] = to_plain_texts(self.view(), self.catalog());
+        let [text, flowing_text] = to_plain_texts(self.content(), self.catalog());
         WebhookMessage {
             cluster: sanitize_name(self.source.name),
             check: None,
@@ -165,10 +165,10 @@ impl WeeklyReport<'_> {
         }
     }
 
-    fn view(&self) -> Content {
+    fn content(&self) -> Content {
         let catalog = self.catalog();
-        let mut view = vec![Block::Lines(self.describe_period())];
-        view.extend(space::blocks(catalog, self.source.cluster, self.source.now));
+        let mut content = vec![Block::Lines(self.describe_period())];
+        content.extend(space::blocks(catalog, self.source.cluster, self.source.now));
         let sections = [
             (
                 tr!(catalog, "report-heading-incidents"),
@@ -185,10 +185,10 @@ impl WeeklyReport<'_> {
             ),
         ];
         let filled = sections.into_iter().filter(|(_, lines)| !lines.is_empty());
-        view.extend(filled.map(|(heading, lines)| Block::Section(heading, lines)));
+        content.extend(filled.map(|(heading, lines)| Block::Section(heading, lines)));
         let node = sanitize_name(&self.sender.node);
-        view.extend(footer(self.sender, tr!(catalog, "report-footer", node)));
-        view
+        content.extend(footer(self.sender, tr!(catalog, "report-footer", node)));
+        content
     }
 
     fn describe_period(&self) -> Vec<String> {

@@ -1,5 +1,5 @@
 //! Rates how bad it is: the harm to clients and data, and how urgent that is. Every function that
-//! rates the whole cluster is in this module.
+//! rates the whole cluster is in this module. Single problems are rated by their own types.
 
 pub(crate) mod clients;
 pub(crate) mod consequences;

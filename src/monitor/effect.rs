@@ -48,9 +48,11 @@ pub enum Effect {
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Traits {
     /// The lines "Clients" and "Data" describe it.
-    pub is_answered: bool,
+    pub is_in_impact_lines: bool,
     /// Ceph's summary begins with the number of things that have failed.
     pub is_counted: bool,
+    /// Stored data is damaged, which no delay and no silence of a node may hide.
+    pub is_damage: bool,
     pub is_of_monitors: bool,
     /// A daemon's crash may be the reason, and then needs no mail of its own.
     pub explains_crashes: bool,
@@ -59,25 +61,27 @@ pub(crate) struct Traits {
 impl Effect {
     pub(crate) fn traits(self) -> Traits {
         let none = Traits::default();
-        let answered = Traits {
-            is_answered: true,
+        let in_impact_lines = Traits {
+            is_in_impact_lines: true,
             ..none
         };
         match self {
-            Effect::Unreachable
-            | Effect::ReadOnly
-            | Effect::Waiting
-            | Effect::Damaged
-            | Effect::Copies => answered,
+            Effect::Unreachable | Effect::ReadOnly | Effect::Waiting | Effect::Copies => {
+                in_impact_lines
+            }
+            Effect::Damaged => Traits {
+                is_damage: true,
+                ..in_impact_lines
+            },
             Effect::FileSystem => Traits {
                 is_counted: true,
                 explains_crashes: true,
-                ..answered
+                ..in_impact_lines
             },
             Effect::Monitors { .. } => Traits {
                 is_of_monitors: true,
                 explains_crashes: true,
-                ..answered
+                ..in_impact_lines
             },
             Effect::MonitorDisk | Effect::LowMonitorDisk => Traits {
                 is_of_monitors: true,

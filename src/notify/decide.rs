@@ -316,9 +316,16 @@ impl DecisionInput<'_> {
     /// that the recipient knows about.
     fn cannot_wait(&self, (_, problem): &ProblemRef<'_>) -> bool {
         let is_always_urgent = match &problem.detail {
-            ProblemDetail::Health(finding) => finding.effect == Some(Effect::Damaged),
+            ProblemDetail::Health(finding) => {
+                finding.effect.is_some_and(|it| it.traits().is_damage)
+            }
             ProblemDetail::Full(fullness) => fullness.is_read_only,
-            _ => false,
+            ProblemDetail::Storage(_)
+            | ProblemDetail::Node(_)
+            | ProblemDetail::Osd(_)
+            | ProblemDetail::CheckFailed(_)
+            | ProblemDetail::Lost(_)
+            | ProblemDetail::Iscsi(_) => false,
         };
         let is_worst = Some(problem.detail.severity()) > self.last_notified.severity;
         is_always_urgent || (is_worst && !problem.detail.is_symptom())

@@ -54,11 +54,10 @@ impl Subscription {
     }
 
     pub(crate) fn wants(&self, entity: &Entity, problem: &Problem) -> bool {
-        let is_theirs = match entity {
-            Entity::Contact(name) => *name != self.reader,
-            entity => {
-                self.checks.len() == CheckName::ALL.len() || self.checks.contains(&entity.check())
-            }
+        let is_theirs = if entity.is_contact() {
+            !matches!(entity, Entity::Contact(name) if *name == self.reader)
+        } else {
+            self.checks.len() == CheckName::ALL.len() || self.checks.contains(&entity.check())
         };
         problem.severity >= self.severity && is_theirs
     }

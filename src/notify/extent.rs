@@ -61,7 +61,12 @@ impl ClientService {
                 ) => None,
             },
             ProblemDetail::Iscsi(fault) => fault.is_outage().then_some(ClientService::Iscsi),
-            _ => None,
+            ProblemDetail::Storage(_)
+            | ProblemDetail::Node(_)
+            | ProblemDetail::Osd(_)
+            | ProblemDetail::Full(_)
+            | ProblemDetail::CheckFailed(_)
+            | ProblemDetail::Lost(_) => None,
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Ends a pass: records how it went, saves the state, and tells monitoring systems.
+//! Ends a pass: records how it went, saves the state, and reports to monitoring systems.
 
 use std::time::{Duration, Instant};
 

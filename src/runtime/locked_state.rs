@@ -20,7 +20,7 @@ use crate::state::file::{LOCK_TIMEOUT, Lock, LockError};
 pub(crate) use self::regular::is_service_state_inaccessible;
 
 /// How long a command that changes the state waits for Consul. If Consul does not answer in time,
-/// the next pass of `petanotify check` shares the change.
+/// the next pass shares the change.
 const COMMAND_CONSUL_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub(crate) struct LockedState<'a> {

@@ -56,7 +56,7 @@ struct OutgoingMail<'a> {
     text: &'a [u8],
 }
 
-/// Sends all mails of one pass of petanotify that go to the same mail server. Connects when the
+/// Sends all mails of one pass that go to the same mail server. Connects when the
 /// first mail is sent. Dropping the session sends QUIT, and waits up to a second for the answer.
 pub(crate) struct Session {
     relay: Relay,
@@ -70,7 +70,7 @@ pub(crate) struct Session {
     verification: Option<Verification>,
     hang_ups: u32,
     has_refused_for_everybody: bool,
-    /// Why the server is not used again in this pass of petanotify. `None` as long as it can be
+    /// Why the server is not used again in this pass. `None` as long as it can be
     /// used.
     down: Option<ClientError>,
 }

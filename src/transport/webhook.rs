@@ -153,10 +153,11 @@ impl<'a> WebhookTransport<'a> {
         let Webhook {
             service, certainty, ..
         } = self.webhook;
-        let verdict = service.read(&answer, &self.webhook.target().url, *certainty);
+        let acceptance = service.read(&answer, &self.webhook.target().url, *certainty);
         let mut message = status.to_string();
         // Some services confirm a message by repeating it.
-        let is_echo = verdict == Acceptance::Accepted && answer.text.len() > MAX_CONFIRMATION_BYTES;
+        let is_echo =
+            acceptance == Acceptance::Accepted && answer.text.len() > MAX_CONFIRMATION_BYTES;
         if !answer.text.is_empty() && !is_echo {
             let secrets = self.webhook.secrets();
             let secrets: Vec<&str> = secrets.iter().map(String::as_str).collect();
@@ -168,7 +169,7 @@ impl<'a> WebhookTransport<'a> {
             ..self.with_redacted_url(message.as_str().into())
         };
         let of_settings = "are URL, format and key still those that the service names?";
-        match verdict {
+        match acceptance {
             Acceptance::Accepted => DeliveryOutcome::Sent(message),
             Acceptance::Later(pause) => DeliveryOutcome::Deferred(ClientError {
                 pause: pause.max(retry_after(response)).min(MAX_RETRY_AFTER),

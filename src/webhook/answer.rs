@@ -80,7 +80,7 @@ pub(super) fn by_status(answer: &Answer<'_>) -> Acceptance {
         || json["errcode"].as_i64().is_some_and(|code| code != 0);
     match Acceptance::of_status(answer.status) {
         Acceptance::Accepted if is_refused => Acceptance::Refused,
-        verdict => verdict,
+        acceptance => acceptance,
     }
 }
 
@@ -88,7 +88,7 @@ pub(super) fn by_status(answer: &Answer<'_>) -> Acceptance {
 pub(super) fn if_confirmed(answer: &Answer<'_>, is_confirmed: bool) -> Acceptance {
     match by_status(answer) {
         Acceptance::Accepted if !is_confirmed => Acceptance::Unconfirmed,
-        verdict => verdict,
+        acceptance => acceptance,
     }
 }
 

@@ -104,7 +104,7 @@ pub(super) const PUSHOVER: Service = Service {
     requests: pushover_message,
     read: |answer| match if_confirmed(answer, answer.json["status"] == 1) {
         Acceptance::Unconfirmed if answer.json["status"] == 0 => Acceptance::Refused,
-        verdict => verdict,
+        acceptance => acceptance,
     },
     ..BASIC
 };

@@ -93,7 +93,7 @@ fn answer_is_read_as_the_service_means_it() {
     use Acceptance::{Accepted, Later, Refused, Unconfirmed};
     let after = |seconds| Later(Duration::from_secs(seconds));
     let of_teams = "Webhook message delivery failed with error: Microsoft Teams endpoint returned";
-    for (service, status, text, verdict) in [
+    for (service, status, text, acceptance) in [
         ("slack", 200, "ok", Accepted),
         (
             "slack",
@@ -166,7 +166,7 @@ fn answer_is_read_as_the_service_means_it() {
             &Url("https://h/open-apis/bot/v2/hook/1"),
             Certainty::Known,
         );
-        assert_eq!(read, verdict, "{service} {status} {text}");
+        assert_eq!(read, acceptance, "{service} {status} {text}");
     }
 }
 

@@ -116,7 +116,8 @@ pub fn settle(state: &mut State, recipients: &[Recipient], now: Timestamp) {
     pass.plan(state);
 }
 
-/// Delivers all queued mails, also those that are not due, and asserts that no further mail follows.
+/// Delivers all queued mails, also those that are not due, and asserts that no further mail
+/// follows.
 pub fn deliver(state: &mut State, now: Timestamp) {
     let (checks, notify, recipients) = (checks(), notify(), [recipient()]);
     let pass = PlayedPass::new(&checks, &notify, &recipients, now);

@@ -163,7 +163,7 @@ struct Pass {
 #[derive(Clone, Copy, PartialEq)]
 enum Step {
     Begin,
-    Judge,
+    Evaluate,
     Mark,
     Send,
     Note,
@@ -289,9 +289,9 @@ impl Story {
                     node.file = state.clone();
                     return true;
                 }
-                pass.step = Step::Judge;
+                pass.step = Step::Evaluate;
             }
-            Step::Judge => {
+            Step::Evaluate => {
                 let world = self.world.borrow();
                 // Only this node misses these others.
                 let gone = (0..self.count)
@@ -393,9 +393,9 @@ impl Story {
                 pass.step = Step::Mark;
             }
             Step::End => {
-                let is_useless = node.mute && !state.queue.is_empty();
+                let has_failed = node.mute && !state.queue.is_empty();
                 played.plan(state);
-                replica::record_pass_result(state, is_useless, now);
+                replica::record_pass_result(state, has_failed, now);
                 replica::commit(&link, state);
                 node.file = state.clone();
                 return true;

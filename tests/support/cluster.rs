@@ -556,7 +556,8 @@ impl Cluster {
         mails.iter().map(Mail::subject).collect()
     }
 
-    /// Runs passes a minute apart that must send one mail. Returns its subject and text in one line.
+    /// Runs passes a minute apart that must send one mail. Returns its subject and text in one
+    /// line.
     #[track_caller]
     pub(crate) fn only_mail_within(&self, minutes: usize) -> String {
         let mails = self.mails_of_minutes(minutes);

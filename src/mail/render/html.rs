@@ -29,11 +29,15 @@ pub(crate) struct Banner<'a> {
 
 /// Returns the HTML part. If it is so large that Gmail would cut it, leaves the pictures out. If
 /// that is not enough, returns `None`, and the mail has only plain text.
-pub(crate) fn render_html(head: &Banner<'_>, view: &[Block], catalog: &Catalog) -> Option<String> {
+pub(crate) fn render_html(
+    head: &Banner<'_>,
+    content: &[Block],
+    catalog: &Catalog,
+) -> Option<String> {
     let render = |has_pictures: bool| {
         let mut out = Markup::default();
         write_head(&mut out, head, catalog);
-        for block in view {
+        for block in content {
             if has_pictures || !matches!(block, Block::Picture(_)) {
                 write_block(&mut out, block);
             }

@@ -6,21 +6,21 @@ use crate::i18n::Catalog;
 use crate::text::{display_width, is_safe_to_print, pad, wrap};
 use crate::tr;
 
-pub(crate) fn render_text(view: &[Block], catalog: &Catalog) -> String {
-    render(view, catalog, TEXT_COLUMNS)
+pub(crate) fn render_text(content: &[Block], catalog: &Catalog) -> String {
+    render(content, catalog, TEXT_COLUMNS)
 }
 
 /// Returns the text for readers that wrap lines themselves, such as phones.
-pub(super) fn render_flowing_text(view: &[Block], catalog: &Catalog) -> String {
-    render(view, catalog, usize::MAX)
+pub(super) fn render_flowing_text(content: &[Block], catalog: &Catalog) -> String {
+    render(content, catalog, usize::MAX)
 }
 
-fn render(view: &[Block], catalog: &Catalog, columns: usize) -> String {
+fn render(content: &[Block], catalog: &Catalog, columns: usize) -> String {
     let push_wrapped = |out: &mut String, first: &str, next: &str, text: &str| {
         push_lines(out, [first, next], text, columns);
     };
     let mut out = String::new();
-    for block in view.iter().filter(|it| !matches!(it, Block::Picture(_))) {
+    for block in content.iter().filter(|it| !matches!(it, Block::Picture(_))) {
         if !out.is_empty() {
             out.push('\n');
         }
@@ -100,11 +100,11 @@ mod tests {
     #[test]
     fn long_line_continues_with_its_indent() {
         let long = |word: &str| format!("{word} ").repeat(15);
-        let view = [
+        let content = [
             Block::Answers(vec![("Data".to_owned(), long("word"))]),
             Block::Section("First".to_owned(), vec![long("step")]),
         ];
-        let text = render_text(&view, &Catalog::builtin(Language::English));
+        let text = render_text(&content, &Catalog::builtin(Language::English));
         let [word, step] = ["word ", "step "].map(|word| word.repeat(13));
         let expected = format!(
             "Data: {}\n      word word\n\nFirst:\n  {}\n    step step\n",
@@ -116,8 +116,8 @@ mod tests {
 
     #[test]
     fn terminal_control_characters_are_removed() {
-        let view = [Block::Footer("a\rb\u{1b}c\u{202e}".to_owned())];
-        let text = render_text(&view, &Catalog::builtin(Language::English));
+        let content = [Block::Footer("a\rb\u{1b}c\u{202e}".to_owned())];
+        let text = render_text(&content, &Catalog::builtin(Language::English));
         assert!(
             text.chars().all(|c| is_safe_to_print(c) || c == '\n'),
             "{text:?}"

@@ -98,7 +98,7 @@ impl WebhookMessage {
 }
 
 /// Returns the text without its signature: wrapped, and flowing.
-pub(crate) fn to_plain_texts(mut view: Content, catalog: &Catalog) -> [String; 2] {
-    view.retain(|block| !matches!(block, Block::Footer(_)));
-    [text::render_text, text::render_flowing_text].map(|render| render(&view, catalog))
+pub(crate) fn to_plain_texts(mut content: Content, catalog: &Catalog) -> [String; 2] {
+    content.retain(|block| !matches!(block, Block::Footer(_)));
+    [text::render_text, text::render_flowing_text].map(|render| render(&content, catalog))
 }

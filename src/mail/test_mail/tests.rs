@@ -101,7 +101,7 @@ fn test_mail_uses_the_configured_language() {
                 ..test
             };
             let to = "ops@example.org".parse().unwrap();
-            let text = crate::mail::render::text::render_text(&test.view(&to), &sender.catalog);
+            let text = crate::mail::render::text::render_text(&test.content(&to), &sender.catalog);
             format!("{}\n\n{text}", test.subject())
         });
         assert_golden([(format!("test-mail.{}.txt", language.as_str()), text)]);

@@ -24,7 +24,7 @@ use crate::monitor::{Category, Topic};
 struct Names(SplitMix64);
 
 impl Names {
-    /// Returns a random number below `below`. The numbers are the same in every pass of the tests.
+    /// Returns a random number below `below`. The numbers are the same in every run of the tests.
     fn number(&mut self, below: usize) -> usize {
         usize::try_from(self.0.next_u64() % below as u64).unwrap()
     }

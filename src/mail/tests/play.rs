@@ -541,12 +541,12 @@ impl Play {
         }
     }
 
-    /// Simulates one pass of petanotify that puts mails into the queue, but delivers none.
+    /// Simulates one pass that puts mails into the queue, but delivers none.
     pub(crate) fn pass(self, time: &str) -> Self {
         self.pass_at(at(time))
     }
 
-    /// Simulates two passes of petanotify that are [`RECOVERY_HOLD`] apart. If the first pass no
+    /// Simulates two passes that are [`RECOVERY_HOLD`] apart. If the first pass no
     /// longer finds a problem, the problem counts as over in the second.
     pub(crate) fn calm(self, time: &str) -> Self {
         let end = at(time);
@@ -573,7 +573,7 @@ impl Play {
         self
     }
 
-    /// Simulates one pass of petanotify, and delivers all mails that are due.
+    /// Simulates one pass, and delivers all mails that are due.
     pub(crate) fn told(self, time: &str) -> Self {
         let mut play = self.pass(time);
         let sender = sender(Language::English);
@@ -587,7 +587,7 @@ impl Play {
         play
     }
 
-    /// Simulates one pass of petanotify while no server accepts mails.
+    /// Simulates one pass while no server accepts mails.
     pub(crate) fn failed(self, time: &str) -> Self {
         let mut play = self.pass(time);
         let message = "mail.example.org:587: cannot connect: connection refused (os error 111)";

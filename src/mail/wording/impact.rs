@@ -1,4 +1,4 @@
-//! Writes the answers "Clients" and "Data". They reassure only as far as something is known.
+//! Writes the lines "Clients" and "Data". They reassure only as far as something is known.
 
 use std::time::Duration;
 

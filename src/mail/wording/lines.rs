@@ -226,8 +226,11 @@ impl LineWriter<'_> {
         }
         // Leave out effects on clients and data, because the lines "Clients" and "Data" at the top
         // of the mail describe them.
-        let is_answered = finding.effect.is_some_and(|it| it.traits().is_answered);
-        let effect = meaning(catalog, self.cluster, entity, finding).filter(|_| !is_answered);
+        let is_in_impact_lines = finding
+            .effect
+            .is_some_and(|it| it.traits().is_in_impact_lines);
+        let effect =
+            meaning(catalog, self.cluster, entity, finding).filter(|_| !is_in_impact_lines);
         let notes = effect.map_or(String::new(), |it| tr!(catalog, "note-separator") + &it);
         let entity = entity.to_string();
         tr!(catalog, "reported-line", thing = entity, since, said, notes)

@@ -33,8 +33,14 @@ impl Cluster {
                     Urgency::Today
                 }
                 ProblemDetail::Storage(reading) => self.urgency_of_storage(entity, reading),
-                detail if detail.severity() == Severity::Critical => Urgency::Now,
-                _ => Urgency::No,
+                ProblemDetail::Node(_)
+                | ProblemDetail::Osd(_)
+                | ProblemDetail::Full(_)
+                | ProblemDetail::Lost(_)
+                | ProblemDetail::Iscsi(_) => match problem.detail.severity() {
+                    Severity::Critical => Urgency::Now,
+                    Severity::Warning => Urgency::No,
+                },
             })
             .max()
             .unwrap_or(Urgency::No);

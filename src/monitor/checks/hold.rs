@@ -167,9 +167,10 @@ impl Evaluation<'_> {
         let level = self.rules.checks.health.as_ref()?.scope.level;
         // A check that reaches `checks.health.level` needs no hold, unless it comes from cephadm,
         // whose reports may be out of date.
-        let is_wanted = finding.check.severity >= level && finding.effect != Some(Effect::Daemon);
+        let needs_no_hold =
+            finding.check.severity >= level && finding.effect != Some(Effect::Daemon);
         match finding.row(entity)?.mailed {
-            Mailed::After(hold) if !is_wanted && !hold.is_zero() => Some(hold),
+            Mailed::After(hold) if !needs_no_hold && !hold.is_zero() => Some(hold),
             _ => None,
         }
     }

@@ -68,7 +68,7 @@ impl Cluster {
         let is_harmful = finding.urgency() == Urgency::Now
             || finding
                 .effect
-                .is_some_and(|it| it.is_symptom() || it == Effect::Damaged);
+                .is_some_and(|it| it.is_symptom() || it.traits().is_damage);
         let monitors = &self.topology.monitors_down;
         match (entity, finding.effect) {
             _ if is_harmful => false,

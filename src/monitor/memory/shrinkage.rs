@@ -1,10 +1,14 @@
 //! Notices that Ceph reports a smaller cluster than before, and whether that lasts.
 
+use std::time::Duration;
+
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::monitor::age;
-use crate::monitor::problems::usage::SHRINK_CONFIRMATION;
+
+/// After this time, every OSD has reported to a new manager. Most OSDs need less than a minute.
+const SHRINK_CONFIRMATION: Duration = Duration::from_secs(120);
 
 /// A smaller size that Ceph suddenly reports for the cluster. It may be wrong, because a manager
 /// that has just taken over counts only the OSDs that have already reported to it.
@@ -15,15 +19,15 @@ pub struct Shrinkage {
 }
 
 impl Shrinkage {
-    /// Returns `Some` if the cluster now seems more than 1 % smaller than `judged_bytes`, the last
+    /// Returns `Some` if the cluster now seems more than 1 % smaller than `certain_bytes`, the last
     /// size that was certain. `before` is what this function returned in the previous pass.
     pub(crate) fn detect(
         total_bytes: u64,
-        judged_bytes: Option<u64>,
+        certain_bytes: Option<u64>,
         before: Option<Shrinkage>,
         now: Timestamp,
     ) -> Option<Self> {
-        let is_smaller = judged_bytes.is_some_and(|last| total_bytes < last / 100 * 99);
+        let is_smaller = certain_bytes.is_some_and(|last| total_bytes < last / 100 * 99);
         let before = before.filter(|before| before.total_bytes == total_bytes);
         let since = before.map_or(now, |before| before.since);
         is_smaller.then_some(Shrinkage { total_bytes, since })

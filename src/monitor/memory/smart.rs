@@ -84,13 +84,13 @@ mod tests {
     #[test]
     fn postponed_disks_keep_their_turn() {
         let disks = BTreeSet::from(["a", "b", "c", "d", "e", "f", "g"]);
-        let mut schedule = SmartCursor::default();
-        schedule.begin_slots(1, disks.len());
-        let batch = schedule.next_batch(&disks);
-        schedule.interrupt(batch.clone());
-        schedule.postpone();
-        assert!(!schedule.has_work());
-        schedule.begin_slots(1, disks.len());
-        assert_eq!(schedule.next_batch(&disks), batch);
+        let mut cursor = SmartCursor::default();
+        cursor.begin_slots(1, disks.len());
+        let batch = cursor.next_batch(&disks);
+        cursor.interrupt(batch.clone());
+        cursor.postpone();
+        assert!(!cursor.has_work());
+        cursor.begin_slots(1, disks.len());
+        assert_eq!(cursor.next_batch(&disks), batch);
     }
 }

@@ -94,7 +94,12 @@ impl ProblemDetail {
         match self {
             ProblemDetail::Health(finding) => finding.effect.is_some_and(Effect::is_symptom),
             ProblemDetail::CheckFailed(error) => error.kind() == CheckErrorKind::NoMonitor,
-            _ => false,
+            ProblemDetail::Storage(_)
+            | ProblemDetail::Node(_)
+            | ProblemDetail::Osd(_)
+            | ProblemDetail::Full(_)
+            | ProblemDetail::Lost(_)
+            | ProblemDetail::Iscsi(_) => false,
         }
     }
 

@@ -6,8 +6,6 @@
 //! Each device class is judged separately, because most pools use only one class: free space on
 //! hard disks does not help full SSDs.
 
-use std::time::Duration;
-
 use serde::{Deserialize, Serialize};
 
 use crate::config::Limits;
@@ -97,9 +95,6 @@ pub fn check_plausible(usage: Usage) -> Result<(), String> {
     }
     Ok(())
 }
-
-/// After this time, every OSD has reported to a new manager. Most OSDs need less than a minute.
-pub(crate) const SHRINK_CONFIRMATION: Duration = Duration::from_secs(120);
 
 pub(crate) fn next_level(percent: f64, before: UsageLevel, limits: &Limits) -> UsageLevel {
     let margin = limits.clear_margin_percent;

@@ -125,7 +125,12 @@ fn can_pause(entity: &Entity, problem: &Problem) -> bool {
                 && !entity.is_event()
         }
         ProblemDetail::Full(fullness) => *entity == Entity::NearlyFull && !fullness.is_pressing,
-        _ => false,
+        ProblemDetail::Storage(_)
+        | ProblemDetail::Node(_)
+        | ProblemDetail::Osd(_)
+        | ProblemDetail::CheckFailed(_)
+        | ProblemDetail::Lost(_)
+        | ProblemDetail::Iscsi(_) => false,
     }
 }
 
