@@ -78,9 +78,6 @@ pub(crate) fn ask_ceph(context: &Context, state: &State) -> PendingAnswers {
     let wanted = Wanted::for_checks(&settings.checks);
     let limit = settings.ceph.timeout;
     let session = Arc::new(context.ceph().after(state.has_library_hung));
-    if wanted.status || wanted.osd_tree {
-        session.connect();
-    }
     let shared = Arc::clone(&session);
     let answers = thread::spawn(move || ceph::ask(&shared, wanted, limit));
     PendingAnswers { session, answers }

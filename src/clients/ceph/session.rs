@@ -74,14 +74,6 @@ impl Session {
             .map_or_else(Timestamp::now, |it| it.now)
     }
 
-    /// Starts to load the library and to connect, which takes most of the time of a pass.
-    pub(crate) fn connect(&self) {
-        if self.settings.prefers_librados() && self.simulated.is_none() {
-            // The first question meets the same error, and reports it.
-            let _ = self.shared_helper();
-        }
-    }
-
     /// Asks one question, and waits for at most `limit`. Other threads may ask at the same time.
     pub(crate) fn ask(&self, question: &Question, limit: Duration) -> Result<Reply, Error> {
         self.start(question, limit).finish()
@@ -93,10 +85,12 @@ impl Session {
         questions: &[Question],
         limit: Duration,
     ) -> Vec<Result<Reply, Error>> {
+        // All deadlines are set before the helper starts its own timer. A later one would leave
+        // time for the command after the library has given up, see `Attempt::time_left`.
+        let attempts: Vec<_> = questions.iter().map(|it| self.start(it, limit)).collect();
         thread::scope(|scope| {
-            let threads: Vec<_> = questions
-                .iter()
-                .map(|question| self.start(question, limit))
+            let threads: Vec<_> = attempts
+                .into_iter()
                 .map(|attempt| scope.spawn(move || attempt.finish()))
                 .collect();
             threads.into_iter().map(join_or_panic).collect()
