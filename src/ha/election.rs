@@ -117,8 +117,8 @@ impl NodeView<'_> {
                 }
             }
             // The Consul agent on this node is down. At first, rely on another node to send the
-            // mail. After `NO_PRESENCE_WINDOW` runs, the agents on all nodes may be down, so this
-            // node sends it.
+            // mail. After `NO_PRESENCE_WINDOW` passes, the agents on all nodes may be down, so
+            // this node sends it.
             ConsulAccess::AgentDown if self.replica.unshared_passes < NO_PRESENCE_WINDOW => {
                 Role::Follow(None)
             }

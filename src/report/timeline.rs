@@ -114,7 +114,7 @@ impl Timeline<'_> {
                 let to = to.join(", ") + &more.unwrap_or_default();
                 let subject = subject.as_ref().map(|it| format!(" \"{it}\""));
                 let subject = subject.unwrap_or_default();
-                format!("mail{subject} to {to}: {}", describe_fate(outcome))
+                format!("mail{subject} to {to}: {}", describe_outcome(outcome))
             }
             EventKind::Silenced {
                 covers,
@@ -137,7 +137,7 @@ impl Timeline<'_> {
     }
 }
 
-fn describe_fate(outcome: &MailOutcome) -> String {
+fn describe_outcome(outcome: &MailOutcome) -> String {
     match outcome {
         MailOutcome::Accepted(through) => format!("accepted by {through}"),
         MailOutcome::Failed(error) => format!("failed, and was queued: {error}"),

@@ -166,6 +166,9 @@ fn has_lost_more_osds(health: &Health, before: Option<Impact>) -> bool {
         && before.is_some_and(|before| (1..health.awaited_osds).contains(&before.awaited_osds))
 }
 
+// When OSDs fail or return, `ceph status` shows the old states of placement groups for up to 8 s
+// (measured on Ceph 16.2). The next two functions recognize such a moment.
+
 fn are_pg_stats_stale_after_failure(health: &Health, before: Option<Impact>) -> bool {
     let were_up = before.is_some_and(|before| before.awaited_osds == 0);
     were_up && health.awaited_osds > 0 && !has_missing_copies(health) && !health.is_current

@@ -77,9 +77,6 @@ impl Impact {
     }
 }
 
-// When OSDs fail or return, `ceph status` shows the old states of placement groups for up to 8 s
-// (measured on Ceph 16.2). The next two functions recognize such a moment.
-
 #[cfg(test)]
 mod tests {
     use super::*;
