@@ -42,6 +42,8 @@ pub struct SpaceUsage {
     pub pools: BTreeMap<String, f64>,
     /// The quota that each pool is nearest to. `percent_used` ignores quotas.
     pub quotas: BTreeMap<String, Quota>,
+    /// The pools without any object.
+    pub empty_pools: BTreeSet<String>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -103,6 +105,13 @@ pub struct Maintenance {
     /// Health checks that administrators have muted, from `health.mutes` in the answer to
     /// `ceph status`. Only the first 20 are kept. Ceph 14.2 has no mutes.
     pub mutes: BTreeSet<String>,
+}
+
+impl Maintenance {
+    pub(crate) fn flags_blocking_recovery(&self) -> impl Iterator<Item = Flag> {
+        let flags = [Flag::Noout, Flag::Nobackfill, Flag::Norecover];
+        flags.into_iter().filter(|flag| self.flags.contains(flag))
+    }
 }
 
 /// A flag that administrators set for maintenance, with `ceph osd set`. Flags that only stop
@@ -168,6 +177,9 @@ pub struct Health {
     /// When an OSD last went down or came up, by the monitor's clock (`osdmap.osd_up_since`). Ceph
     /// 14 does not say.
     pub osds_changed: Option<Timestamp>,
+    /// The version of the OSD map (`osdmap.epoch`). It grows with every change of an OSD, a pool or
+    /// a flag.
+    pub osd_epoch: u64,
     /// Set if the pass has found a new failure, and has made sure that `pg_states` is younger.
     pub is_current: bool,
 }

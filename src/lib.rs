@@ -16,8 +16,9 @@
 //!    nodes, the pass ends here.
 //! 3. [`pass::observe`] asks Ceph and Consul through [`clients::ceph`] and [`clients::consul`], and
 //!    returns [`facts`].
-//! 4. [`pass::evaluate`] calls [`monitor`], which turns the facts into problems, and [`notify`],
-//!    which decides who gets a mail about them. The state is saved before the first mail is sent.
+//! 4. [`pass::evaluate`] calls [`monitor`], which turns the facts into problems and one
+//!    [assessment](monitor::assessment), and [`notify`], which decides who gets a mail about them.
+//!    The state is saved before the first mail is sent.
 //! 5. [`pass::deliver`] sends the queued mails through a [`transport`]. [`mail`] writes each mail
 //!    only at this point, so that it shows the current state.
 //! 6. If no mail was sent, [`pass::weekly_report`] sends the report that is due. It is written from
@@ -54,8 +55,7 @@
 //! the reason. `status`, `check --dry-run` and the log show this reason.
 //!
 //! The decision compares the current problems with those in the recipient's last mail
-//! ([`notify::diff`]). It also compares the current [`Harm`](monitor::harm::Harm) to clients and
-//! data with the harm in that mail.
+//! ([`notify::diff`]), and the assessment with the answers of that mail ([`notify::situation`]).
 //!
 //! # How to add something
 //! * **A warning from Ceph**: Add a row to the table in [`monitor::codes`], and its texts.
@@ -75,6 +75,9 @@
 //!      compiler asks for these only for a new `ProblemDetail`. Add the texts to each file in
 //!      `src/i18n/`; an effect needs one in the message `effect`.
 //!   5. Describe it in petanotify(1), and add it to the faults in `tests/system/releases`.
+//! * **A reason for urgency**: Add a [`Statement`](monitor::assessment::statement::Statement) with
+//!   its row in the table there, find it in [`monitor::rating`], and word it in
+//!   [`mail::wording::answers`].
 //! * **A text in mails**: Add it to the file of each language in `src/i18n/`. To update the mails
 //!   that the tests compare with, run `UPDATE_GOLDEN=1 cargo test --lib mail`.
 //! * **A setting**: Add it to [`config::keys`]. Then update the manual with
@@ -108,7 +111,7 @@ pub(crate) mod safe_fs;
 pub mod simulator;
 pub mod state;
 pub(crate) mod stored;
-pub(crate) mod terminal;
+pub mod terminal;
 pub(crate) mod text;
 pub(crate) mod transport;
 pub(crate) mod webhook;

@@ -44,11 +44,11 @@ use crate::monitor::problems::incident::{Incident, TopicState};
 use crate::monitor::problems::problem::Suppression;
 use crate::monitor::{Topic, age};
 use crate::notify::check_events::CheckEvent;
-use crate::notify::decide::is_harm_unreported;
 use crate::notify::diff::{ProblemDiff, ProblemRef};
 use crate::notify::log::{LastNotified, NotificationLog, recipient_key};
 use crate::notify::open_alerts::page_keys;
 use crate::notify::queue::{MailKind, QueuedMail};
+use crate::notify::situation::ClusterSituation;
 use crate::text::{fnv1a, format_clock_time, format_time, sanitize_name};
 use crate::tr;
 
@@ -119,13 +119,26 @@ impl<'a> Notification<'a> {
         self.queued.kind == MailKind::Cleared && !self.last_notified.has_open_alert()
     }
 
+    /// Returns whether the last mail said "now", and this one does not.
+    fn is_relief(&self) -> bool {
+        self.last_notified.was_urgent() && self.urgency() < Urgency::Now
+    }
+
+    /// Returns the id with which the recipient's thread began. Another incident may have begun for
+    /// others, while the all-clear to this recipient waited.
+    fn incident_id(&self) -> &str {
+        let thread = self.last_notified.thread_incident();
+        let is_own = |id: &&str| id.starts_with(&self.queued.topic().to_string());
+        thread.filter(is_own).unwrap_or(&self.incident.id)
+    }
+
     /// Returns whether the mail reports only recoveries. Returns `false` if the previous mail may
     /// be lost, because this mail then repeats the problems.
     pub(crate) fn has_only_recoveries(&self) -> bool {
-        let is_clear = !self.diff.resolved.is_empty() || !self.diff.eased.is_empty();
-        let recent_harm = self.cluster.recent_harm;
-        let is_worse = self.queued.topic() == Topic::Outage
-            && is_harm_unreported(&self.last_notified, recent_harm);
+        let is_clear =
+            !self.diff.resolved.is_empty() || !self.diff.eased.is_empty() || self.is_relief();
+        let situation = ClusterSituation::new(self.cluster, self.queued.topic(), self.now);
+        let is_worse = situation.is_harm_unreported(&self.last_notified);
         self.queued.unconfirmed.is_none()
             && self.diff.new.is_empty()
             && is_clear
@@ -162,7 +175,7 @@ impl<'a> Notification<'a> {
     }
 
     pub(crate) fn urgency(&self) -> Urgency {
-        self.cluster.urgency(self.queued.topic())
+        self.cluster.assessment().urgency()
     }
 
     /// Returns the colour and the word of the HTML part. They agree with the answer "Urgent".
@@ -256,7 +269,14 @@ impl<'a> Notification<'a> {
         let delay = self.delay();
         let is_good = self.has_only_recoveries();
         let digest = self.diff.digest();
-        format!("{topic} {kind:?} {released:?} {number} {severity:?} {delay:?} {is_good} {digest}")
+        let thread = (
+            self.incident_id(),
+            self.is_relief(),
+            self.queued.attempts == 0,
+        );
+        format!(
+            "{topic} {kind:?} {released:?} {number} {severity:?} {delay:?} {is_good} {digest} {thread:?}"
+        )
     }
 
     /// Returns an id that depends only on what the mail reports, and not on the recipient, the
@@ -270,8 +290,9 @@ impl<'a> Notification<'a> {
         // Include how badly clients and data are affected. Otherwise, a mail that only reports that
         // this has become worse would have the id of the previous mail, and mailboxes would drop
         // it.
-        if self.queued.topic() == Topic::Outage && self.cluster.reported_harm() > Harm::None {
-            of.push_str(&format!("/{}", self.cluster.reported_harm().selector()));
+        let harm = self.cluster.assessment().harm();
+        if self.queued.topic() == Topic::Outage && harm > Harm::None {
+            of.push_str(&format!("/{}", harm.selector()));
         }
         self.make_id(&of)
     }

@@ -10,21 +10,23 @@
 //!
 //! 1. The steps of a pass: `inquiry` and `settling` decide what else to ask, then `evaluation`
 //!    runs.
-//! 2. The rules: `checks` find problems, and `assessment` rates them.
-//! 3. What is stored: `cluster`, with its parts in `memory`, `diagnosis` and `problems`.
+//! 2. The rules: `checks` find problems, and `rating` says how bad they are.
+//! 3. What is known: `cluster`, with its parts in `assessment`, `memory`, `diagnosis` and
+//!    `problems`.
 //! 4. What Ceph's reports mean: `codes`, `effect`, `harm`.
 
 pub(crate) mod assessment;
 pub mod checks;
 pub(crate) mod cluster;
 pub(crate) mod codes;
-pub(crate) mod diagnosis;
+pub mod diagnosis;
 pub(crate) mod effect;
 pub mod evaluation;
 pub(crate) mod harm;
-pub(crate) mod inquiry;
+pub mod inquiry;
 pub(crate) mod memory;
 pub mod problems;
+pub(crate) mod rating;
 pub(crate) mod settling;
 
 use std::fmt;

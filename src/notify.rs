@@ -4,6 +4,7 @@
 //! - [`log`] records what each recipient's last mail reported.
 //! - [`diff`] compares that with what is wrong now.
 //! - [`extent`] measures whether the outage has grown.
+//! - [`situation`] compares the answers of that mail with the assessment.
 //! - [`decide`] decides whether the difference needs a mail.
 //! - [`plan`] builds the [`queue`].
 //!
@@ -19,3 +20,4 @@ pub(crate) mod open_alerts;
 pub mod outcome;
 pub mod plan;
 pub mod queue;
+pub(crate) mod situation;

@@ -23,18 +23,20 @@ use self::clock::ClockGap;
 use self::identity::Identity;
 use self::obstacle::Obstacles;
 use self::replica::{Leader, Replica};
-use crate::config::Destination;
+use crate::config::{Destination, Severity};
 use crate::history::History;
 use crate::history::event::MailOutcome;
 use crate::monitor::Topic;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::harm::Harm;
+use crate::monitor::harm::{Harm, Urgency};
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::incident::TopicState;
 use crate::notify::contacts::Contacts;
 use crate::notify::diff::ProblemDiff;
 use crate::notify::extent::Extent;
-use crate::notify::log::{NotificationLog, SentMail, StoredLog, recipient_key};
+use crate::notify::log::{
+    Answers, LastNotified, NotificationLog, SentMail, StoredLog, recipient_key,
+};
 use crate::notify::open_alerts::OpenAlerts;
 use crate::notify::plan::{MailRules, Plan, Planner, QueueExit};
 use crate::notify::queue::{MailId, MailKind, Queue, QueuedMail};
@@ -259,7 +261,7 @@ impl State {
         let worst = problems.map(|problem| (problem.is_active(), problem.severity));
         let harm = match topic {
             Topic::Capacity => Harm::None,
-            Topic::Outage => self.cluster.reported_harm(),
+            Topic::Outage => self.cluster.assessment().harm(),
         };
         let diff = ProblemDiff::new(topic_state, &mail.subscription, &last_notified, mail.since);
         let incident = topic_state
@@ -273,13 +275,21 @@ impl State {
         let symptoms = topic_state.active().filter(|(_, it)| {
             harm >= Harm::Waiting && !it.is_announced() && it.detail.is_symptom()
         });
+        let (severity, listed) = match worst.max() {
+            // A mail that only takes back "now" leaves the thread open for the all-clear.
+            None if mail.kind == MailKind::Updated => {
+                (Some(Severity::Warning), last_notified.listed.clone())
+            }
+            worst => (worst.map(|(_, severity)| severity), listed),
+        };
         SentMail {
             id,
             at: now,
             revision,
-            severity: worst.max().map(|(_, severity)| severity),
+            severity,
             listed,
             harm: Some(harm),
+            answers: Some(self.answers_of(mail)),
             digest: diff.digest(),
             is_reminder: mail.kind == MailKind::Reminder,
             extent: Extent::measure(diff.active().chain(symptoms), &self.cluster.topology)
@@ -287,6 +297,21 @@ impl State {
             open_alerts: last_notified
                 .open_alerts
                 .after_events(events.unwrap_or_default()),
+        }
+    }
+
+    fn answers_of(&self, mail: &QueuedMail) -> Answers {
+        let assessment = self.cluster.assessment();
+        let to = mail.address().map(recipient_key).unwrap_or_default();
+        // If the reason has a thread of its own, one mail there is enough to take "now" back.
+        let is_owned_elsewhere = Topic::ALL.into_iter().any(|other| {
+            let known = self.notified.get(&to, other);
+            other != mail.topic() && known.is_some_and(LastNotified::was_urgent)
+        });
+        let is_own = assessment.urgency_from(mail.topic()) == Urgency::Now;
+        Answers {
+            is_urgent: is_own || (assessment.urgency() == Urgency::Now && !is_owned_elsewhere),
+            promises_repair: assessment.promises_repair(),
         }
     }
 

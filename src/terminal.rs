@@ -14,7 +14,7 @@ pub(crate) fn stdout_is_terminal() -> bool {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Style {
+pub struct Style {
     pub color: bool,
     pub unicode: bool,
     /// The width of the terminal in columns, or `usize::MAX` for a pipe or a file.

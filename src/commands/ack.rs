@@ -33,7 +33,12 @@ pub(crate) fn ack(context: &Context, options: &cli::Ack) -> Result<Completion, C
     let cluster = &locked.state.cluster;
     let mut open = open_incidents(cluster);
     let is_called = |(category, incident): &OpenIncident<'_>, name: &String| {
-        *name == incident.id || name == category.as_str() || incident.has_id(*category, name)
+        // Mails keep the id with which their thread began.
+        let mut threads = locked.state.notified.by_topic(category.topic());
+        *name == incident.id
+            || name == category.as_str()
+            || incident.has_id(*category, name)
+            || threads.any(|(_, it)| it.thread_incident() == Some(name))
     };
     let is_unknown = |name: &&String| !open.iter().any(|one| is_called(one, name));
     if let Some(unknown) = names.iter().find(is_unknown) {

@@ -156,7 +156,7 @@ fn to_json(context: &Context, summary: &Summary<'_>) -> Value {
         "started": context.now,
         "duration_ms": duration_ms,
         "checks": checks.collect::<Value>(),
-        "impact": cluster.overall_impact(),
+        "impact": cluster.assessment().impact,
         "alerts": alerts,
         // `dropped` is always 0, because petanotify never gives up on a mail. Keep the field,
         // because programs may read it.

@@ -65,6 +65,8 @@ fn entry_to_json(context: &Context, entry: &Entry) -> Value {
         "id": entry.id,
         "began": entry.began,
         "ended": entry.ended,
+        // Set if the incident ended during a long time without a check. `seconds` ends here then.
+        "last_seen": entry.last_seen,
         "seconds": entry.length(context.now).as_secs(),
         "cause": entry.cause,
         "worst": {"clients": entry.worst.clients, "data": entry.worst.data},

@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use super::silence;
 use crate::cli::OutputFormat;
 use crate::commands::config::check::service::is_timer_off;
+use crate::mail::wording::answers::AnswerWriter;
 use crate::mail::wording::summary::summarize_check;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::problems::entity::Entity;
@@ -82,7 +83,9 @@ fn to_json(context: &Context, state: &State) -> Value {
         "cluster": state.name,
         "last_pass": state.last_pass,
         // How soon somebody must act: "no", "today" or "now". It counts only if `stale` is false.
-        "urgency": cluster.overall_urgency(),
+        "urgency": cluster.assessment().urgency(),
+        // The reasons for that, and all that the answers "Clients" and "Data" say, the worst first.
+        "assessment": reasons_to_json(context, cluster),
         "stale": state.last_pass.as_ref().is_none_or(|it| is_stale(it.started, context.now)),
         // The node that sends the mails for all nodes, or null if the nodes do not share their
         // state.
@@ -94,9 +97,9 @@ fn to_json(context: &Context, state: &State) -> Value {
         "growth": growth.map(|growth| json!({"bytes_per_day": growth.bytes_per_day})),
         // Whether clients can read and write, and whether copies of data are missing. Null if no
         // check asks Ceph.
-        "impact": cluster.overall_impact(),
+        "impact": cluster.assessment().impact,
         // The particulars: how clients are restricted, and which data is in danger.
-        "consequences": cluster.consequences,
+        "consequences": cluster.assessment().consequences,
         "incidents": incidents.collect::<Value>(),
         "silences": silence::silences_to_json(cluster, context.now),
         "maintenance": {
@@ -109,6 +112,23 @@ fn to_json(context: &Context, state: &State) -> Value {
             "last_error": queue.last_error(),
         },
     })
+}
+
+fn reasons_to_json(context: &Context, cluster: &Cluster) -> Value {
+    let writer = AnswerWriter {
+        cluster,
+        catalog: &context.english,
+        zone: &context.zone,
+    };
+    let reasons = cluster.assessment().reasons().into_iter().map(|reason| {
+        let statement = &reason.statement;
+        json!({
+            "answer": statement.answer(), "statement": statement.name(),
+            "urgency": statement.urgency(), "since": reason.since,
+            "text": writer.describe(statement),
+        })
+    });
+    reasons.collect()
 }
 
 /// Returns the open incident of a check for the JSON document, or `None` if there is none.

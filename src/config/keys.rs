@@ -138,7 +138,8 @@ pub const KEYS: &[Key] = keys! {
     "ceph.via" = "auto", Word(&["cli ceph", "librados", "auto"]),
         "How Ceph is asked. Its library librados (package librados2) needs one connection and a twentieth of the processor time of \
         the command. With \"auto\", the command is used if the library fails or if command is set. If the library \
-        hangs, the next check asks both. The admin socket and the log file of ceph.conf are not created.";
+        hangs, the next check asks both. The admin socket and the log file of ceph.conf are not created, unless the command runs \
+        through ssh or sudo.";
     "ceph.settle_timeout" = "15s", LengthOrOff("30s"),
         "Ceph's figures show a failure only after some seconds. A check that finds a new failure waits at most this long for them, \
         so that its mail can say whether clients and data are affected.";
@@ -209,17 +210,19 @@ pub const KEYS: &[Key] = keys! {
         GATEWAYS for gateways that are missing, and REPLICATION for replication jobs of PetaSAN.";
     "checks.health.hold_passes" = 3, Whole(1, PASSES_PER_DAY),
         "A problem is reported when this number of checks in a row has found it. With the default, most elections of monitors are not \
-        reported.";
+        reported. What blocks clients is reported by the second check, unless this is more than 3.";
     "checks.health.hold" = "off", LengthOrOff(DAY),
         "A problem is reported only when it has also existed for this time.";
 
     "notify.recovery" = true, Flag,
-        "Whether a mail is sent when a problem is solved. If other problems remain, it is sent an hour after the problem was solved.";
+        "Whether a mail is sent when a problem is solved. If other problems remain, it is sent an hour after the problem was solved, \
+        or after three minutes if nobody has to act now any more.";
     "notify.remind_every" = "off", LengthOrOff(YEAR),
         "How long after the last mail petanotify sends a reminder of unsolved problems. The time until the next reminder doubles each \
         time, up to a month. For example, 24h sends reminders after 1, 3, 7 and 15 days, and then once a month.";
     "notify.blind_after" = "5m", Length(YEAR),
-        "An alert is sent when a check could not run for this time.";
+        "An alert is sent when a check could not run for this time. If no monitor of Ceph answers, it is sent by the second check, \
+        unless this is more than 5m.";
     "notify.report" = "off", Parsed(value::parse_weekly_time, "a day and a time such as \"mon 08:00\", or \"off\""),
         "When the weekly report is sent: a day and a time in mail.time_zone, such as \"mon 08:00\". If none arrives, petanotify has \
         stopped or cannot send mail. See WEEKLY REPORT in petanotify(1).";

@@ -116,6 +116,8 @@ pub struct PlacementGroup {
 pub struct OsdMap {
     /// Ceph refuses writes once one OSD is this full.
     pub full_percent: Option<f64>,
+    /// Ceph moves no copy to an OSD that is this full.
+    pub backfill_full_percent: Option<f64>,
     pub pools: BTreeMap<i64, Pool>,
     pub osds: BTreeMap<OsdId, MappedOsd>,
     /// CRUSH buckets and device classes on which `noout` is set.
@@ -132,7 +134,17 @@ pub struct Pool {
     pub is_erasure_coded: bool,
     /// The chunks that hold the whole data (`k`), if the pool is erasure-coded.
     pub data_chunks: Option<usize>,
+    /// Set if it matters which copies or chunks are left, and not only how many: a stretch pool
+    /// needs both sites, and the codes `lrc` and `shec` cannot do with any `k` chunks.
+    pub is_count_unsafe: bool,
     pub crush_rule: i64,
+}
+
+impl Pool {
+    /// Returns whether only Ceph's manager uses the pool. It has the second name before Ceph 17.
+    pub(crate) fn is_own(&self) -> bool {
+        [".mgr", "device_health_metrics"].contains(&self.name.as_str())
+    }
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

@@ -116,6 +116,7 @@ fn merge_diverged(own: &mut State, ours: State, theirs: State, same: u64) {
         let joined = later.cluster.topics.entry(topic).or_default();
         merge_topic(joined, topic_state, same, last);
     }
+    later.cluster.reassess();
     for mail in earlier.queue.0 {
         later.queue.merge(mail);
     }

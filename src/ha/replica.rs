@@ -364,6 +364,14 @@ pub fn record_pass_result(state: &mut State, has_failed: bool, now: Timestamp) {
     }
 }
 
+/// Lets the next failed pass offer the lead to other nodes.
+pub(crate) fn prepare_to_step_down(state: &mut State) {
+    let replica = &mut state.replica;
+    if state.members.len() > 1 {
+        replica.failed_passes = replica.failed_passes.max(MAX_FAILED_PASSES - 1);
+    }
+}
+
 fn merge_shared(state: &mut State, found: Option<(State, u64)>) {
     let Some((document, index)) = found else {
         state.replica.index = 0;

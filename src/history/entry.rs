@@ -32,6 +32,9 @@ pub(crate) struct Entry {
     pub began: Timestamp,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ended: Option<Timestamp>,
+    /// Set if it ended during a long time without a check: when it was last seen.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_seen: Option<Timestamp>,
     /// What was wrong at the worst moment, in the language of the mails.
     pub cause: String,
     #[serde(skip_serializing_if = "is_default")]
@@ -180,7 +183,7 @@ impl Entry {
     }
 
     pub(crate) fn length(&self, now: Timestamp) -> Duration {
-        age(self.began, self.ended.unwrap_or(now))
+        age(self.began, self.last_seen.or(self.ended).unwrap_or(now))
     }
 
     pub(super) fn update(
@@ -202,11 +205,16 @@ impl Entry {
         progress.revision = cluster.revision;
         let recoveries = seen.problems.iter().filter_map(|(_, it)| it.recovered_at());
         progress.well_since = recoveries.max().filter(|_| active.is_empty());
+        let last = seen.problems.iter().max_by_key(|(_, it)| it.recovered_at());
+        self.last_seen = last
+            .and_then(|(_, it)| it.last_seen)
+            .filter(|_| active.is_empty());
         let digest = digest(&active, effect);
         if std::mem::replace(&mut progress.digest, digest) != digest {
             let text = (!active.is_empty()).then(|| truncate(&describe(&active), MAX_TEXT_CHARS));
-            let harm = cluster.recent_harm.harm;
-            let rank = Some((harm, cluster.urgency(seen.topic), active.len()));
+            let assessment = cluster.assessment();
+            let urgency = assessment.urgency_from(seen.topic);
+            let rank = Some((assessment.harm(), urgency, active.len()));
             // An entry may begin while its problems are already over, after an upgrade.
             if let Some(text) = text.clone().filter(|_| rank >= progress.rank) {
                 (self.cause, progress.rank) = (text, rank);
@@ -309,6 +317,7 @@ impl Entry {
         (events.chain(well_since))
             .chain([&mut self.began])
             .chain(&mut self.ended)
+            .chain(&mut self.last_seen)
     }
 }
 

@@ -54,22 +54,15 @@ impl PastImpact {
                 data: DataEffect::None,
             };
         }
-        let Some(mut impact) = cluster.overall_impact() else {
+        let Some(impact) = cluster.assessment().impact else {
             let (clients, data) = (ClientEffect::Unknown, DataEffect::None);
             return PastImpact { clients, data };
         };
-        // Mails still report a harm for some minutes after it has ended. Do not count these
-        // minutes.
-        if let Some(seen) = cluster.impact
-            && impact.clients == cluster.ceph_client_access()
-        {
-            impact.clients = seen.clients;
-        }
         let is_blind = matches!(
             impact.clients,
             ClientAccess::Unknown | ClientAccess::NoMonitor
         );
-        let clients = match impact.harm().min(cluster.recent_harm.harm) {
+        let clients = match cluster.assessment().harm_seen_at_clients() {
             Harm::Waiting => ClientEffect::Waiting,
             Harm::ReadOnly => ClientEffect::ReadOnly,
             Harm::Unreachable => ClientEffect::Unreachable,

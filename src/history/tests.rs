@@ -5,7 +5,6 @@ use jiff::SignedDuration;
 use super::*;
 use crate::facts::HealthSeverity;
 use crate::mail::tests::play::Play;
-use crate::monitor::memory::impact::ClientAccess;
 
 /// Records `number` incidents of ten minutes, this many hours apart.
 fn history_of(number: i64, hours: i64) -> History {
@@ -77,7 +76,10 @@ fn minutes_before_a_pause_of_the_harm_count_once() {
         play = play.pass(&format!("02:{minute}"));
         let mut cluster = play.state.cluster.clone();
         if minute == 20 {
-            cluster.impact.as_mut().unwrap().clients = ClientAccess::Pausing;
+            let mut stored = serde_json::json!(cluster);
+            stored["impact"]["clients"] = "pausing".into();
+            stored["topics"]["health"]["problems"]["PG_AVAILABILITY"]["reported"].take();
+            cluster = serde_json::from_value(stored).unwrap();
         }
         history.observe(&cluster, &|_| String::new());
     }

@@ -9,7 +9,11 @@ days = { $number } d
 decimal-mark = ,
 # $length ist leer oder " (5 min)".
 since = seit { $time }{ $length }
+since-between = seit Zeiten zwischen { $from } und { $to }
 span = { $time }, nach { $length }
+span-unchecked = zwischen { $from } und { $to }
+span-at-least = { $time }, nach mindestens { $length }
+again-since = { $what }, wieder seit { $time }
 list-separator = { ", " }
 list-and = { $list } und { $last }
 list-and-more = { $list } und { $number } weitere
@@ -168,6 +172,7 @@ effect = { $effect ->
    *[Contact] Alarme kommen vielleicht nicht an
 }
 effect-everything = Clients erreichen keine Daten
+effect-perhaps-blocked = Clients sind vielleicht noch blockiert
 effect-stranded = Daten ohne brauchbare Kopie
 monitors-down = { $down } von { $all } Monitoren ausgefallen; { $spare ->
     [0] kein weiterer darf ausfallen
@@ -204,6 +209,8 @@ again = { $what ->
    *[report] nicht mehr gemeldet: { $names }
 }
 eased-title = nicht mehr kritisch: { $title }
+relief-title = nicht mehr dringend
+relief-title-still = nicht mehr dringend; noch: { $title }
 solved-title = behoben: { $title }
 solved-effect = { $effect ->
     [Paused] der Cluster ist nicht mehr angehalten
@@ -231,6 +238,9 @@ urgent = { $urgency ->
     [Over] nein
    *[No] nein, niemand muss aufstehen
 }
+# Für einen Grund, den weder "Clients" noch "Daten" nennt.
+urgent-because = { $urgent }. Grund: { $reason }
+full-soon = { $storage } ist in wenigen Stunden voll
 tone = { $tone ->
     [Now] Sofort
     [Today] Heute
@@ -259,7 +269,12 @@ clients-of-pools-in-doubt = erreichen vielleicht einen Teil der Daten in { $numb
 clients-paused = sind alle blockiert, weil jemand den Cluster angehalten hat
 clients-writes-paused = können gar nicht schreiben, weil jemand das Schreiben angehalten hat
 clients-reach-nothing = erreichen keine Daten
-clients-were-read-only = konnten bis eben nicht schreiben
+clients-were-blocked = unbekannt; bei der letzten Prüfung { $harm ->
+    [Waiting] warteten sie seit Minuten auf Antwort
+    [ReadOnly] konnten sie nicht schreiben
+   *[Unreachable] erreichten sie nicht alle Daten
+}
+clients-own-pool = werden bedient; nur Cephs eigener Pool { $pool } ist blockiert
 clients-unverified = unbekannt; Ceph bezweifelt, dass sie alle OSDs erreichen
 clients-slow = können lesen und schreiben, aber manche Anfragen dauern über 30 s
 clients-damaged-data = werden bedient, können die beschädigten Daten aber vielleicht nicht lesen
@@ -278,6 +293,7 @@ clients-fewer-gateways = werden bedient, außer sie brauchen ein fehlendes Gatew
 clients-failed-daemon = werden bedient, außer sie brauchen einen ausgefallenen Daemon oder ein solches Gateway
 clients-iscsi-unreachable = erreichen { $disks } nicht
 clients-iscsi-ending = erreichen ihre iSCSI-Disks, aber PetaSAN stoppt sie in wenigen Minuten, wenn Consul keinen Leader findet
+clients-iscsi-moving = werden bedient, außer sie nutzen { $disks }: Dafür ist im Moment kein Knoten zuständig
 clients-iscsi-unknown = können in Ceph alles lesen und schreiben; iSCSI-Disks werden nicht geprüft
 copies-some = einige Kopien
 copies-percent = { $percent ->
@@ -324,6 +340,8 @@ data-unrepaired = die Reparatur von { $number ->
    *[other] { $number } beschädigten Placement Groups
 } ist fehlgeschlagen; vielleicht ist keine Kopie intakt
 data-place-unknown = { $copies } fehlen; ob Ceph einen Ort hat, um sie wiederherzustellen, ist unbekannt
+data-may-lack-room = { $copies } fehlen; Ceph hat vielleicht keinen Platz, um sie wiederherzustellen
+data-overdue = { $copies } fehlen, und ihre Wiederherstellung hat nach { $length } noch nicht begonnen
 data-partly-restoring = { $copies } fehlen; Ceph stellt einen Teil davon wieder her
 data-not-restored = { $copies } fehlen{ $outlook ->
     [NoPlace] , und Ceph hat keinen Ort, um sie wiederherzustellen: Für Pool { $pool } sind zu wenige { $domain ->
@@ -399,6 +417,8 @@ awaited-line = Die blockierten Daten warten auf { $vague ->
 }.
 fullest-osd-line = Das vollste OSD begrenzt seine Pools, auch wenn der Speicher insgesamt Platz hat.
 gateways-line = Es fehlt { $since }: { $names }; { $what }.
+earlier-gateways-line = Es fehlt { $since }: { $names }.
+outdated-slow-line = Ceph zeigt noch die letzten langsamen Anfragen von { $ids }. Kein Client wartet darauf; ein Neustart des Managers entfernt diese Warnung.
 reported-line = { $thing } { $since }: { $said }{ $notes }
 unseen-line = Nicht geprüft { $since }: { $checks }; Angaben dazu sind älter. Grund: { $cause }
 ceph-says = Ceph meldet außerdem: { $said }
@@ -706,6 +726,7 @@ report-heading-unmailed = Warnungen ohne eigene Mail
 report-heading-checks = Prüfungen und Meldewege
 report-none = keine
 report-so-far = bisher { $length }
+report-at-least = mindestens { $length }
 report-silenced = stummgeschaltet
 report-more = und { $number } weitere: { $command }
 report-affected = Clients waren insgesamt etwa { $length } betroffen.

@@ -9,7 +9,11 @@ days = { $number } d
 decimal-mark = .
 # $length is, for example, " (5 min)", or empty.
 since = since { $time }{ $length }
+since-between = since between { $from } and { $to }
 span = { $time }, after { $length }
+span-unchecked = between { $from } and { $to }
+span-at-least = { $time }, after at least { $length }
+again-since = { $what }, again since { $time }
 list-separator = { ", " }
 list-and = { $list } and { $last }
 list-and-more = { $list } and { $number } more
@@ -166,6 +170,7 @@ effect = { $effect ->
    *[Contact] alerts may not arrive
 }
 effect-everything = clients cannot reach any data
+effect-perhaps-blocked = clients may still be blocked
 effect-stranded = some data has no usable copy
 monitors-down = { $down } of { $all } monitors down; { $spare ->
     [0] one more would stop the cluster
@@ -201,6 +206,8 @@ again = { $what ->
    *[report] no longer reported: { $names }
 }
 eased-title = no longer critical: { $title }
+relief-title = no longer urgent
+relief-title-still = no longer urgent; still: { $title }
 solved-title = solved: { $title }
 solved-effect = { $effect ->
     [Paused] the cluster is no longer paused
@@ -228,6 +235,9 @@ urgent = { $urgency ->
     [Over] no
    *[No] no, nobody has to get up
 }
+# For a reason that neither "Clients" nor "Data" shows.
+urgent-because = { $urgent }. Reason: { $reason }
+full-soon = the { $storage } will be full within hours
 tone = { $tone ->
     [Now] Now
     [Today] Today
@@ -256,7 +266,12 @@ clients-of-pools-in-doubt = may not reach part of the data in { $number ->
 clients-paused = all are blocked, because somebody has paused the cluster
 clients-writes-paused = cannot write at all, because somebody has paused writes
 clients-reach-nothing = all data is out of reach
-clients-were-read-only = could not write a moment ago
+clients-were-blocked = unknown; when last checked, { $harm ->
+    [Waiting] their requests had waited for minutes
+    [ReadOnly] they could not write
+   *[Unreachable] they could not reach part of the data
+}
+clients-own-pool = are served; only Ceph's own pool { $pool } is blocked
 clients-unverified = unknown; Ceph doubts that they can connect to all OSDs
 clients-slow = can read and write, but some requests take more than 30 s
 clients-damaged-data = are served, but may be unable to read the damaged data
@@ -275,6 +290,7 @@ clients-fewer-gateways = are served, unless they depend on a gateway that is mis
 clients-failed-daemon = are served, unless they depend on a failed daemon or gateway
 clients-iscsi-unreachable = cannot reach { $disks }
 clients-iscsi-ending = reach their iSCSI disks, but PetaSAN stops these within minutes if Consul finds no leader
+clients-iscsi-moving = are served, unless they use { $disks }, which no node serves at the moment
 clients-iscsi-unknown = Ceph serves everything; iSCSI disks are not checked
 copies-some = some copies
 copies-percent = { $percent ->
@@ -321,6 +337,8 @@ data-unrepaired = the repair of { $number ->
    *[other] { $number } damaged placement groups
 } has failed; perhaps no copy is intact
 data-place-unknown = { $copies } are missing; whether Ceph has a place to restore them is unknown
+data-may-lack-room = { $copies } are missing; Ceph may have no room to restore them
+data-overdue = { $copies } are missing, and their restoring has not begun after { $length }
 data-partly-restoring = { $copies } are missing; Ceph is restoring some of them
 data-not-restored = { $copies } are missing{ $outlook ->
     [NoPlace] , and Ceph has no place to restore them: too few { $domain ->
@@ -396,6 +414,8 @@ awaited-line = The blocked data waits for { $vague ->
 }.
 fullest-osd-line = The fullest OSD limits its pools, even if the storage as a whole has room.
 gateways-line = Missing { $since }: { $names }; { $what }.
+earlier-gateways-line = Missing { $since }: { $names }.
+outdated-slow-line = Ceph still shows the last slow requests of { $ids }. No client waits for them; restarting the manager clears that warning.
 reported-line = { $thing } { $since }: { $said }{ $notes }
 unseen-line = Not checked { $since }: { $checks }; any figures on that are older. Reason: { $cause }
 ceph-says = Ceph also reports: { $said }
@@ -703,6 +723,7 @@ report-heading-unmailed = Warnings without a mail of their own
 report-heading-checks = Checks, and ways to reach you
 report-none = none
 report-so-far = { $length } so far
+report-at-least = at least { $length }
 report-silenced = silenced
 report-more = and { $number } more: { $command }
 report-affected = Clients were affected for about { $length } in all.

@@ -9,7 +9,11 @@ days = { $number } 天
 decimal-mark = .
 # $length 为空，或为“（5 分钟）”。
 since = 自 { $time } 起{ $length }
+since-between = 自 { $from } 至 { $to } 之间起
 span = { $time }，历时 { $length }
+span-unchecked = { $from } 至 { $to } 之间
+span-at-least = { $time }，历时至少 { $length }
+again-since = { $what }，自 { $time } 起恢复
 list-separator = 、
 list-and = { $list }、{ $last }
 list-and-more = { $list } 及另外 { $number } 个
@@ -151,6 +155,7 @@ effect = { $effect ->
    *[Contact] 告警可能无法送达
 }
 effect-everything = 客户端无法访问任何数据
+effect-perhaps-blocked = 客户端可能仍被阻塞
 effect-stranded = 部分数据没有可用副本
 monitors-down = { $all } 个 Monitor 中有 { $down } 个离线；{ $spare ->
     [0] 再有一个离线，集群就会停止服务
@@ -186,6 +191,8 @@ again = { $what ->
    *[report] 不再报告：{ $names }
 }
 eased-title = 不再严重：{ $title }
+relief-title = 不再紧急
+relief-title-still = 不再紧急；仍未恢复：{ $title }
 solved-title = 已解决：{ $title }
 solved-effect = { $effect ->
     [Paused] 集群不再暂停
@@ -213,6 +220,9 @@ urgent = { $urgency ->
     [Over] 否
    *[No] 否，无需起床
 }
+# 用于“客户端”和“数据”均未说明的原因。
+urgent-because = { $urgent }。原因：{ $reason }
+full-soon = { $storage }将在数小时内写满
 tone = { $tone ->
     [Now] 立即处理
     [Today] 今天处理
@@ -240,7 +250,12 @@ clients-of-pools-in-doubt = 可能无法访问{ $number ->
 clients-paused = 全部被阻塞，因为有人暂停了集群
 clients-writes-paused = 完全无法写入，因为有人暂停了写入
 clients-reach-nothing = 无法访问任何数据
-clients-were-read-only = 刚才还无法写入
+clients-were-blocked = 未知；上次检查时{ $harm ->
+    [Waiting] 请求已等待数分钟
+    [ReadOnly] 无法写入
+   *[Unreachable] 无法访问部分数据
+}
+clients-own-pool = 可以获得服务；只有 Ceph 自用的 Pool { $pool } 被阻塞
 clients-unverified = 未知；Ceph 怀疑客户端无法连接所有 OSD
 clients-slow = 可以读写，但部分请求耗时超过 30 秒
 clients-damaged-data = 可以获得服务，但可能无法读取损坏的数据
@@ -259,6 +274,7 @@ clients-fewer-gateways = 可以获得服务，除非依赖缺失的网关（{ $w
 clients-failed-daemon = 可以获得服务，除非依赖已故障的守护进程或网关
 clients-iscsi-unreachable = 无法访问 { $disks }
 clients-iscsi-ending = 可以访问 iSCSI 磁盘，但如果 Consul 选不出 leader，PetaSAN 会在几分钟内停止这些磁盘
+clients-iscsi-moving = 可以获得服务，除非使用 { $disks }（目前没有节点提供服务）
 clients-iscsi-unknown = 可以读写 Ceph 中的全部数据；未检查 iSCSI 磁盘
 copies-some = 部分副本
 copies-percent = { $percent ->
@@ -290,6 +306,8 @@ data-stranded = { $number } 个放置组在在线的 OSD 上没有可用副本�
 data-unfound = { $number } 个对象无法找到，在线的 OSD 上没有其最新副本
 data-unrepaired = { $number } 个损坏的放置组修复失败；可能没有完好的副本
 data-place-unknown = 缺少{ $copies }；尚不清楚 Ceph 是否有位置恢复它们
+data-may-lack-room = 缺少{ $copies }；Ceph 可能没有空间来恢复
+data-overdue = 缺少{ $copies }，且 { $length }后仍未开始恢复
 data-partly-restoring = 缺少{ $copies }；Ceph 正在恢复其中一部分
 data-not-restored = 缺少{ $copies }{ $outlook ->
     [NoPlace] ，且 Ceph 没有位置恢复它们：Pool { $pool } 剩余的{ $domain ->
@@ -361,6 +379,8 @@ awaited-line = 被阻塞的数据在等待 { $vague ->
 }。
 fullest-osd-line = 即使整体存储仍有空间，最满的 OSD 也会限制其存储池。
 gateways-line = { $since }缺失：{ $names }；{ $what }。
+earlier-gateways-line = { $since }缺失：{ $names }。
+outdated-slow-line = Ceph 仍显示 { $ids } 最后的慢请求。没有客户端在等待这些请求；重启 Manager 即可清除该警告。
 reported-line = { $thing } { $since }：{ $said }{ $notes }
 unseen-line = { $since }未检查：{ $checks }。本邮件中与之相关的内容是更早的情况。原因：{ $cause }
 ceph-says = Ceph 还报告：{ $said }
@@ -643,6 +663,7 @@ report-heading-unmailed = 未单独发送邮件的警告
 report-heading-checks = 检查与通知渠道
 report-none = 无
 report-so-far = 已持续 { $length }
+report-at-least = 至少 { $length }
 report-silenced = 已静默
 report-more = 另有 { $number } 项：{ $command }
 report-affected = 客户端共受影响约 { $length }。

@@ -9,18 +9,16 @@ use super::pictures::host_map::host_map;
 use super::pictures::storage_chart;
 use super::render::blocks::{Block, Content, Picture};
 use super::render::webhook_message::{WebhookMessage, to_plain_texts};
+use super::wording::answers::AnswerWriter;
 use super::wording::causes::{
     CauseGroup, evidence_of_harm, is_included, partition_active, pending_problems,
 };
-use super::wording::impact::impact_lines;
 use super::wording::lines::LineWriter;
 use super::wording::maintenance::{describe_maintenance, describe_silence};
 use super::wording::phrases::{self, MAX_LISTED};
-use super::wording::selector::Selector as _;
 use super::{Notification, SenderSettings, delay_notes, footer};
 use crate::monitor::codes::{self, Concern, RECENT_CRASH};
 use crate::monitor::effect::Restriction;
-use crate::monitor::harm::Urgency;
 use crate::monitor::memory::impact::ClientAccess;
 use crate::monitor::problems::entity::{ContactKind, Entity};
 use crate::monitor::problems::incident::Ack;
@@ -59,7 +57,7 @@ pub(super) fn build_content(notice: &Notification<'_>, sender: &SenderSettings) 
         _ => true,
     });
     let number = notice.last_notified.number.saturating_add(1);
-    let incident = sanitize_name(&notice.incident.id);
+    let incident = sanitize_name(notice.incident_id());
     let node = sanitize_name(&sender.node);
     let last = tr!(sender.catalog, "mail-of-incident", incident, number, node);
     view.extend(footer(sender, last));
@@ -74,13 +72,14 @@ struct ContentBuilder<'a> {
 impl ContentBuilder<'_> {
     fn summary_block(&self) -> Block {
         let catalog = &self.sender.catalog;
-        let urgency = match self.notification.urgency() {
-            Urgency::No if self.notification.queued.kind == MailKind::Cleared => "Over",
-            urgency => urgency.selector(),
+        let writer = AnswerWriter {
+            cluster: self.notification.cluster,
+            catalog,
+            zone: &self.sender.zone,
         };
-        let urgent = tr!(catalog, "urgent", urgency);
+        let urgent = writer.urgent(self.notification.queued.kind == MailKind::Cleared);
         let mut answers = vec![(tr!(catalog, "answer-urgent"), urgent)];
-        answers.extend(impact_lines(catalog, self.notification.cluster));
+        answers.extend(writer.impact_lines());
         for (_, answer) in &mut answers {
             *answer = tr!(catalog, "answer", answer = answer.as_str());
         }
@@ -152,17 +151,20 @@ impl ContentBuilder<'_> {
         if notification.queued.topic() == Topic::Outage && !is_over {
             // A mail without new problems is about those that last. Blocked data may wait for any.
             let mut subjects = new.clone();
-            if new.is_empty() || cluster.ceph_client_access() == ClientAccess::Unreachable {
+            if new.is_empty() || cluster.assessment().pool_access() == ClientAccess::Unreachable {
                 subjects.extend(&still);
                 subjects.sort_by_key(|(entity, _)| *entity);
             }
             let mut causes = lines.describe_osd_causes(&subjects);
             causes.extend(lines.describe_awaited_osds());
+            causes.extend(lines.describe_outdated_requests());
             view.push(Block::Lines(causes));
         }
         let (gone, solved): (Vec<_>, Vec<_>) =
             diff.resolved.iter().partition(|(_, it)| it.is_removed());
-        if notification.is_resolved_before_first_mail() {
+        // Quiet hours have a note of their own.
+        let is_held = notification.queued.released.is_some() && notification.queued.attempts == 0;
+        if notification.is_resolved_before_first_mail() && !is_held {
             view.push(Block::Lines(vec![tr!(catalog, "untold")]));
         }
         view.push(Block::Lines(
@@ -262,7 +264,7 @@ impl ContentBuilder<'_> {
         let notification = self.notification;
         let cluster = notification.cluster;
         let is_for_space = notification.queued.topic() == Topic::Capacity;
-        let mut concerns = cluster.concerns();
+        let mut concerns = cluster.assessment().concerns.clone();
         concerns.retain(|it| (*it == Concern::Space) == is_for_space);
         let is_over = notification.queued.kind == MailKind::Cleared;
         // The report of a crash may come only after the alert, so the all-clear quotes it, too.
@@ -302,9 +304,12 @@ impl ContentBuilder<'_> {
             .map(|(_, said)| tr!(catalog, "ceph-says", said))
             .take(MAX_QUOTES)
             .collect();
-        let number = cluster.consequences.moving_groups;
-        let is_slow = cluster.ceph_client_access() == ClientAccess::Waiting
-            || cluster.consequences.has(Restriction::SlowRequests);
+        let number = cluster.assessment().consequences.moving_groups;
+        let is_slow = cluster.assessment().pool_access() == ClientAccess::Waiting
+            || cluster
+                .assessment()
+                .consequences
+                .has(Restriction::SlowRequests);
         if number > 0 && is_slow && self.notification.queued.topic() == Topic::Outage {
             quotes.push(tr!(catalog, "ceph-moves-data", number));
         }
@@ -359,7 +364,7 @@ impl WebhookMessage {
         WebhookMessage {
             cluster: sanitize_name(notification.name),
             check: Some(notification.queued.category),
-            incident: sanitize_name(&notification.incident.id),
+            incident: sanitize_name(notification.incident_id()),
             kind: Some(notification.queued.kind),
             severity: notification.severity(),
             subject: notification.subject(catalog),

@@ -194,10 +194,10 @@ fn word_in_the_title_agrees_with_the_answer_whether_it_is_urgent() {
         let (text, _) = render_parts(&notice, &sender(Language::English));
         let urgent = text.lines().find_map(|it| it.strip_prefix("Urgent:"));
         let tone = notice.tone();
-        let allowed: &[Tone] = match urgent.unwrap().trim() {
-            "yes, now." => &[Tone::Now],
-            "not now, but today." => &[Tone::Today],
-            "no." => &[Tone::Solved, Tone::CanWait, Tone::Neutral],
+        let allowed: &[Tone] = match urgent.unwrap().trim().split('.').next().unwrap() {
+            "yes, now" => &[Tone::Now],
+            "not now, but today" => &[Tone::Today],
+            "no" => &[Tone::Solved, Tone::CanWait, Tone::Neutral],
             _ => &[Tone::CanWait],
         };
         assert!(allowed.contains(&tone), "{name}: {tone:?}");

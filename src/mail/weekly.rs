@@ -242,6 +242,7 @@ impl WeeklyReport<'_> {
         let length = whole_minutes(entry.length(self.source.now).as_secs());
         let length = phrases::format_duration(catalog, length);
         let mut notes = vec![match entry.ended {
+            Some(_) if entry.last_seen.is_some() => tr!(catalog, "report-at-least", length),
             Some(_) => length,
             None => tr!(catalog, "report-so-far", length),
         }];

@@ -1,13 +1,14 @@
 //! What is said, as phrases and lines in the language of the reader. `status`, `history` and the
 //! log use it too.
 
+pub(crate) mod answers;
 pub(crate) mod causes;
 pub(crate) mod findings;
-pub(crate) mod impact;
 pub(crate) mod lines;
 pub(crate) mod maintenance;
 pub(crate) mod osd_causes;
 pub(crate) mod phrases;
 pub(crate) mod selector;
 pub mod summary;
+mod times;
 pub(crate) mod titles;

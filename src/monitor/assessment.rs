@@ -1,227 +1,131 @@
-//! Rates how bad it is: the harm to clients and data, and how urgent that is. Every function that
-//! rates the whole cluster is in this module. Single problems are rated by their own types.
+//! The only answer to "how bad is it?". Mails, screens, webhooks, metrics and the history read it,
+//! and rate nothing themselves. [`rating`](super::rating) makes it once in each pass.
+//!
+//! It is a list of statements, each of which carries its urgency. So there is no urgency without a
+//! sentence that justifies it. It describes the last pass: holds decide when a mail leaves, never
+//! what is said.
 
-pub(crate) mod clients;
-pub(crate) mod consequences;
-pub(crate) mod impact;
-pub(crate) mod urgency;
+pub(crate) mod statement;
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use jiff::Timestamp;
 
-use self::clients::IscsiAccess;
-use super::cluster::Cluster;
-use super::codes::{self, Concern};
-use super::diagnosis::repair::RepairProgress;
-use super::effect::{Restriction, spare_monitors};
+use self::statement::{Answer, Clients, Data, Statement};
+use super::codes::Concern;
 use super::harm::{Harm, Urgency};
 use super::memory::consequences::Consequences;
-use super::memory::impact::{ClientAccess, DataRedundancy, Impact};
-use super::problems::entity::Entity;
-use super::problems::problem::{Problem, ProblemDetail};
-use super::{Category, age};
-use crate::config::Severity;
-use crate::facts::{CheckError, Health};
+use super::memory::impact::{ClientAccess, Impact};
+use super::{Topic, age};
 
-/// How long to wait for Ceph to restore missing copies. Ceph normally begins after 10 minutes. If
-/// it has not begun after this time, something prevents it.
-const RECOVERY_GRACE: Duration = Duration::from_secs(3600);
+/// A repair that has been stuck for this long is no passing state of Ceph any more.
+const STUCK_REPAIR_HOLD: Duration = Duration::from_secs(600);
 
-impl Cluster {
-    pub(super) fn update_impact(
-        &mut self,
-        health: Option<&Result<Health, CheckError>>,
-        ignores: impl Fn(&str) -> bool + Copy,
-        now: Timestamp,
-    ) {
-        self.clients_were_fine |= self.impact.is_some_and(|it| it.clients.seems_fine());
-        self.impact = health.map(|health| Impact::from_result(health, ignores, self.impact));
-        let was_stranded = std::mem::take(&mut self.consequences).stranded_groups > 0;
-        if let (Some(Ok(health)), Some(impact)) = (health, &mut self.impact) {
-            self.consequences =
-                Consequences::new(health, ignores, *impact, &self.diagnosis, was_stranded);
-            impact.data = self.consequences.correct(impact.data);
-            let is_restoring = impact.data == DataRedundancy::Restoring;
-            self.repair = RepairProgress::next(self.repair, health, now).filter(|_| is_restoring);
-            let remaining = self.repair.and_then(|it| it.remaining(now));
-            self.consequences.repair_seconds = remaining.map(|it| it.as_secs());
-        }
-        self.clients_were_fine &= self
-            .impact
-            .is_some_and(|it| it.clients == ClientAccess::Unknown);
-        match &self.impact {
-            Some(impact) if impact.lacks_copies() => {
-                self.lacks_copies_since.get_or_insert(now);
-            }
-            Some(impact) if impact.data == DataRedundancy::Unknown => {}
-            _ => self.lacks_copies_since = None,
-        }
-        if let Some(Ok(health)) = health {
-            let is_any_down = health.checks.contains_key("MON_DOWN");
-            self.topology
-                .update_monitors(&health.quorum, is_any_down, now);
-            let explaining = health
-                .checks
-                .iter()
-                .filter(|(code, _)| health.is_wanted(code, ignores))
-                .filter(|(code, check)| {
-                    codes::find(code, check).is_some_and(|row| !row.explains.is_empty())
-                })
-                .map(|(code, check)| (code.clone(), check.summary.clone()));
-            self.explanatory_checks = explaining.collect();
-        }
-    }
-
-    /// Returns whether copies have been missing for less than an hour, and Ceph does not restore
-    /// them. Mails do not report this yet.
-    pub(crate) fn lacks_copies_within_grace(&self, now: Timestamp) -> bool {
-        self.lacks_copies_since.is_some() && !self.is_recovery_overdue(now)
-    }
-
-    pub(super) fn is_recovery_overdue(&self, now: Timestamp) -> bool {
-        let since = self.lacks_copies_since;
-        since.is_some_and(|since| age(since, now) >= RECOVERY_GRACE)
-    }
-
-    /// If no monitor answers this node, returns whether that counts as an outage of Ceph. Perhaps
-    /// only this node has lost its network for a moment, so returns `true` only if other nodes are
-    /// down as well, or after `notify.blind_after`.
-    fn is_monitor_outage_confirmed(&self) -> bool {
-        let mut blind = self.unresolved(Category::Other);
-        self.active(Category::Nodes).next().is_some()
-            || blind.any(|(_, problem)| problem.is_announced() && problem.detail.is_symptom())
-    }
-
-    fn assess_harm(&mut self, now: Timestamp) -> Harm {
-        let lacks_copies = self.is_recovery_overdue(now);
-        if let Some(impact) = &mut self.impact
-            && ((impact.data == DataRedundancy::Awaited
-                && (lacks_copies || self.topology.is_too_much_down_to_recover()))
-                || (impact.data == DataRedundancy::Undecided && lacks_copies))
-        {
-            impact.data = DataRedundancy::Missing;
-        }
-        let mut harm = self.impact.map_or(Harm::None, Impact::harm);
-        let has_no_monitor = |it: Impact| it.clients == ClientAccess::NoMonitor;
-        let is_blind = self.impact.is_some_and(has_no_monitor);
-        // If the storage is full, the incident about capacity already reports that clients cannot
-        // write. So do not report it a second time.
-        let is_reported = harm == Harm::ReadOnly && self.is_active(&Entity::Full);
-        if is_reported || (is_blind && !self.is_monitor_outage_confirmed()) {
-            harm = Harm::None;
-        }
-        if lacks_copies {
-            harm = harm.max(Harm::Copies);
-        }
-        harm = harm.max(match self.iscsi_access() {
-            IscsiAccess::Unreachable(_) => Harm::Unreachable,
-            IscsiAccess::Ending => Harm::Soon,
-            IscsiAccess::Served | IscsiAccess::Unknown => Harm::None,
-        });
-        if self.has_lost_gateways() {
-            harm = Harm::Unreachable;
-        }
-        let gone = self.monitors_on_dead_machines().len();
-        let all = self.topology.monitors.len();
-        if gone > 0 && spare_monitors(gone, all) == 0 {
-            harm = harm.max(Harm::LastMonitor);
-        }
-        for (_, problem) in self.active(Category::Health) {
-            if let ProblemDetail::Health(finding) = &problem.detail
-                && problem.is_announced()
-                && let Some(effect) = finding.effect
-            {
-                harm = harm.max(effect.harm());
-            }
-        }
-        harm
-    }
-
-    /// Rates the current harm and the severity of each problem, and records the machine of each
-    /// problem. If the harm is urgent, nodes and OSDs that are down are critical.
-    pub(super) fn assess_problems(&mut self, now: Timestamp) {
-        let harm = self.assess_harm(now);
-        self.recent_harm.update(harm, now);
-        let urgency = self.recent_harm.harm.urgency();
-        let is_felt = urgency.max(self.consequences.urgency()) == Urgency::Now;
-        let mut is_any_down = false;
-        let topic_states = self.topics.values_mut();
-        for (entity, problem) in topic_states.flat_map(|topic_state| &mut topic_state.problems) {
-            let is_down = entity.is_node_or_osd();
-            is_any_down |= is_down;
-            if problem.machine.is_none() {
-                let host = problem.detail.host();
-                let of_host = host.map(|host| self.topology.machine_of(host));
-                problem.machine = entity.node().cloned().or(of_host);
-            }
-            // Some recipients want only critical alerts. Keep the severity of a problem that is
-            // over, so that these recipients also learn of its end.
-            if problem.is_active() {
-                problem.severity = if is_down && is_felt {
-                    Severity::Critical
-                } else {
-                    problem.detail.severity()
-                };
-            }
-        }
-        // Drop the list of hosts if nothing is down. Only problems with nodes and OSDs need the
-        // list, and it may have thousands of entries.
-        if !is_any_down {
-            self.topology.hosts.clear();
-        }
-    }
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(crate) struct Assessment {
+    /// For each answer, in the order in which its sentence names them.
+    pub(super) reasons: Vec<Reason>,
+    /// The answers "Clients" and "Data" in one word each. `None` if nothing tells about clients.
+    pub(crate) impact: Option<Impact>,
+    /// Whether clients reach the pools, whatever gateways and iSCSI disks do.
+    pub(super) pool_access: Option<ClientAccess>,
+    pub(crate) consequences: Consequences,
+    /// The kinds of problems that exist, and that Ceph's warnings may explain.
+    pub(crate) concerns: BTreeSet<Concern>,
 }
 
-impl Cluster {
-    /// Returns the worst harm to clients and data that a mail would mention now.
-    pub(crate) fn reported_harm(&self) -> Harm {
-        let impact = self.impact.map_or(Harm::None, Impact::harm);
-        let copies = match self.impact.map(|seen| seen.data) {
-            Some(DataRedundancy::Missing | DataRedundancy::NoRoom) => Harm::Copies,
-            _ => Harm::None,
-        };
-        self.recent_harm.harm.max(impact).max(copies)
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Reason {
+    pub statement: Statement,
+    /// The incident that reports it.
+    pub topic: Topic,
+    /// The first of the passes in a row that found it. `None` if that is not recorded.
+    pub since: Option<Timestamp>,
+}
+
+impl Assessment {
+    /// Returns all reasons, the worst first. Among equals, those of "Clients" and "Data" lead.
+    pub(crate) fn reasons(&self) -> Vec<&Reason> {
+        let mut reasons: Vec<&Reason> = self.reasons.iter().collect();
+        reasons.sort_by_key(|it| (Reverse(it.statement.urgency()), it.statement.answer()));
+        reasons
     }
 
-    /// Returns the kinds of problems that exist now.
-    pub(crate) fn concerns(&self) -> BTreeSet<Concern> {
-        let is_any = |category| self.active(category).next().is_some();
-        let impact = self.impact.unwrap_or(Impact::UNKNOWN);
-        let is_of_monitors = |(_, problem): (&Entity, &Problem)| {
-            problem
-                .detail
-                .effect()
-                .is_some_and(|it| it.traits().is_of_monitors)
-        };
-        let concerns = [
-            (
-                Concern::Osds,
-                is_any(Category::Osds) || is_any(Category::Nodes),
-            ),
-            (
-                Concern::Monitors,
-                !self.topology.monitors_down.is_empty()
-                    || impact.clients == ClientAccess::NoMonitor
-                    || self.active(Category::Health).any(is_of_monitors),
-            ),
-            (
-                Concern::Clients,
-                impact.harm().max(self.recent_harm.harm) >= Harm::Waiting
-                    || self.consequences.has(Restriction::SlowRequests),
-            ),
-            (
-                Concern::FileSystem,
-                self.consequences.file_system().is_some(),
-            ),
-            (
-                Concern::Copies,
-                impact.lacks_copies() || impact.data == DataRedundancy::Restoring,
-            ),
-            (Concern::Space, is_any(Category::Capacity)),
-        ];
-        let existing = concerns.into_iter().filter(|(_, exists)| *exists);
-        existing.map(|(concern, _)| concern).collect()
+    /// Returns how soon somebody must act, for the whole cluster.
+    pub(crate) fn urgency(&self) -> Urgency {
+        let urgencies = self.statements().map(Statement::urgency);
+        urgencies.max().unwrap_or(Urgency::No)
+    }
+
+    /// Returns the part of the urgency that this topic accounts for.
+    pub(crate) fn urgency_from(&self, topic: Topic) -> Urgency {
+        let urgencies = self.statements_of(topic).map(Statement::urgency);
+        urgencies.max().unwrap_or(Urgency::No)
+    }
+
+    /// Returns the reason for the urgency, if neither "Clients" nor "Data" shows one as bad.
+    pub(crate) fn hidden_reason(&self) -> Option<&Statement> {
+        let worst = &self.reasons().first()?.statement;
+        (worst.answer() == Answer::Other).then_some(worst)
+    }
+
+    /// Returns the worst harm that the outage does. Full storage has an incident of its own.
+    pub(crate) fn harm(&self) -> Harm {
+        let harms = self.statements_of(Topic::Outage).map(Statement::harm);
+        harms.max().unwrap_or_default()
+    }
+
+    /// Returns the part of [`Self::harm`] that this pass has seen at the clients.
+    pub(crate) fn harm_seen_at_clients(&self) -> Harm {
+        let harms = self.statements_of(Topic::Outage).filter_map(|it| match it {
+            Statement::Clients(Clients::WereBlocked(_)) => None,
+            Statement::Clients(_) => Some(it.harm()),
+            Statement::Data(_) | Statement::Other(_) => None,
+        });
+        harms.max().unwrap_or_default()
+    }
+
+    pub(crate) fn pool_access(&self) -> ClientAccess {
+        self.pool_access.unwrap_or(ClientAccess::Unknown)
+    }
+
+    pub(crate) fn clients(&self) -> impl Iterator<Item = &Clients> {
+        self.statements().filter_map(|it| match it {
+            Statement::Clients(clients) => Some(clients),
+            Statement::Data(_) | Statement::Other(_) => None,
+        })
+    }
+
+    pub(crate) fn data(&self) -> impl Iterator<Item = &Data> {
+        self.statements().filter_map(|it| match it {
+            Statement::Data(data) => Some(data),
+            Statement::Clients(_) | Statement::Other(_) => None,
+        })
+    }
+
+    /// Returns whether "Data" says that Ceph restores the missing copies, or soon will.
+    pub(crate) fn promises_repair(&self) -> bool {
+        self.data()
+            .any(|it| matches!(it, Data::Missing { repair, .. } if repair.is_promised()))
+    }
+
+    /// Returns whether Ceph has not been restoring missing copies for some time.
+    pub(crate) fn is_repair_stuck(&self, now: Timestamp) -> bool {
+        self.reasons.iter().any(|it| {
+            let has_lasted = it.since.is_some_and(|it| age(it, now) >= STUCK_REPAIR_HOLD);
+            it.statement.harm() == Harm::Copies
+                && (has_lasted || it.statement.answer() == Answer::Other)
+        })
+    }
+
+    pub(super) fn statements(&self) -> impl Iterator<Item = &Statement> {
+        self.reasons.iter().map(|it| &it.statement)
+    }
+
+    fn statements_of(&self, topic: Topic) -> impl Iterator<Item = &Statement> {
+        let reasons = self.reasons.iter().filter(move |it| it.topic == topic);
+        reasons.map(|it| &it.statement)
     }
 }

@@ -10,18 +10,23 @@ pub(crate) mod other;
 pub(crate) mod silenced;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use jiff::Timestamp;
 
-use super::Category;
 use super::cluster::{CheckResult, CheckState, Cluster};
 use super::memory::forecast::UsageHistory;
 use super::memory::topology::OsdLiveness;
 use super::problems::entity::{Entity, Name};
 use super::problems::incident::CategoryObservation;
 use super::problems::problem::{Problem, ProblemDetail, scope};
+use super::{Category, age};
 use crate::config::{CheckName, Checks, Notify};
 use crate::facts::{CheckError, OsdId};
+
+/// If checks are further apart than this, the time between them does not count towards a problem
+/// that the second one finds over.
+const LONG_GAP: Duration = Duration::from_secs(3600);
 
 #[derive(Debug, Clone, Copy)]
 pub struct EvaluationRules<'a> {
@@ -43,6 +48,7 @@ pub(super) struct Evaluation<'a> {
     pub(super) cluster: &'a mut Cluster,
     pub(super) rules: EvaluationRules<'a>,
     pub(super) now: Timestamp,
+    pub(super) previous_pass: Option<Timestamp>,
     /// Set if the previous pass found placement groups without a usable copy.
     pub(super) had_stranded_data: bool,
     /// The machines on which OSDs are up; `None` if Ceph did not answer.
@@ -118,6 +124,15 @@ impl Evaluation<'_> {
         }
     }
 
+    /// Returns until when the problems of `category` were known before this pass.
+    fn last_look(&self, category: Category) -> Option<Timestamp> {
+        let mut checks = self.before.iter();
+        let blind = checks.find(|(check, it)| {
+            Category::from_check(**check) == category && it.state == CheckState::Unknown
+        });
+        blind.map(|(_, it)| it.since).or(self.previous_pass)
+    }
+
     /// Updates the problems that belong to `category`, and lets mails report those that have lasted
     /// long enough.
     fn update_problems(&mut self, category: Category, seen: CategoryObservation<'_>) {
@@ -127,6 +142,12 @@ impl Evaluation<'_> {
         let mut topic_state = self.cluster.topics.remove(&topic).unwrap_or_default();
         let ignores_flapping = !self.rules.notify.flapping;
         topic_state.observe(category, seen, ignores_flapping, revision, now);
+        if let Some(last_seen) = self
+            .last_look(category)
+            .filter(|it| age(*it, now) > LONG_GAP)
+        {
+            topic_state.record_unseen_recoveries(category, last_seen, now);
+        }
         topic_state.announce(category, revision, now, |entity, problem| {
             self.suppression(entity, problem)
         });

@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use super::assessment::Assessment;
 use super::diagnosis::Diagnosis;
 use super::diagnosis::repair::RepairProgress;
-use super::harm::{RECOVERY_HOLD, RecentHarm};
+use super::harm::{Harm, HarmHold, RECOVERY_HOLD};
 use super::memory::consequences::Consequences;
 use super::memory::crashes::CrashCount;
 use super::memory::forecast::{UsageGrowth, UsageHistory};
@@ -16,21 +17,25 @@ use super::memory::impact::Impact;
 use super::memory::iscsi;
 use super::memory::shrinkage::Shrinkage;
 use super::memory::smart::SmartCursor;
+use super::memory::spells::Spells;
 use super::memory::topology::Topology;
 use super::problems::entity::{Entity, Name, any_of};
 use super::problems::incident::{TopicState, stored};
-use super::problems::problem::{Problem, SAME_FAILURE_WINDOW, Suppression};
+use super::problems::problem::{Problem, ProblemDetail, SAME_FAILURE_WINDOW, Suppression};
 use super::problems::silence::{OsdRange, Silence};
 use super::problems::usage::UsageReading;
 use super::{Category, Topic, age};
 use crate::config::CheckName;
-use crate::facts::{GatewayKind, Maintenance, OsdId, Presence};
+use crate::facts::{CheckErrorKind, GatewayKind, Maintenance, OsdId, Presence};
 use crate::stored::{deserialize_or_default, is_default};
 use crate::text::machine_name;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
+// `rating` wraps the derived functions, to make the assessment of a state that is loaded.
+#[serde(default, remote = "Self")]
 pub struct Cluster {
+    #[serde(skip)]
+    pub(super) assessment: Assessment,
     /// A counter that increases with every pass and every mail ([`Cluster::next_revision`]).
     /// Changes and mails are stored with its value, which shows whether a recipient already knows
     /// of a change.
@@ -75,18 +80,17 @@ pub struct Cluster {
     /// that each failure is reported only once. The key is the job's number.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub failed_jobs: BTreeMap<String, u64>,
-    /// Whether clients could read and write in the last pass, and whether copies of data were
-    /// missing. `None` if petanotify does not ask Ceph.
+    /// What Ceph's figures showed in the last pass. `None` if petanotify does not ask Ceph.
     #[serde(
         skip_serializing_if = "Option::is_none",
         deserialize_with = "deserialize_or_default"
     )]
-    pub impact: Option<Impact>,
+    pub(super) impact: Option<Impact>,
     #[serde(
         skip_serializing_if = "is_default",
         deserialize_with = "deserialize_or_default"
     )]
-    pub consequences: Consequences,
+    pub(super) consequences: Consequences,
     #[serde(
         skip_serializing_if = "is_default",
         deserialize_with = "deserialize_or_default"
@@ -114,7 +118,21 @@ pub struct Cluster {
     /// whether they still can. Mails then say so.
     #[serde(skip_serializing_if = "is_default")]
     #[serde(rename = "were_fine")]
-    pub clients_were_fine: bool,
+    pub(super) clients_were_fine: bool,
+    /// What clients suffered when petanotify last knew, while it cannot find out.
+    #[serde(
+        skip_serializing_if = "is_default",
+        deserialize_with = "deserialize_or_default"
+    )]
+    pub(super) last_known_harm: Option<Harm>,
+    #[serde(
+        skip_serializing_if = "is_default",
+        deserialize_with = "deserialize_or_default"
+    )]
+    pub spells: Spells,
+    /// OSDs that are down, and whose last slow requests Ceph still shows.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub outdated_slow_osds: Vec<OsdId>,
     /// Ceph's warnings that may explain other problems. The key is a code such as `MON_CLOCK_SKEW`,
     /// and the value is Ceph's message.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -129,7 +147,7 @@ pub struct Cluster {
         deserialize_with = "deserialize_or_default"
     )]
     #[serde(rename = "felt")]
-    pub recent_harm: RecentHarm,
+    pub harm_hold: HarmHold,
     #[serde(skip_serializing_if = "is_default")]
     pub topology: Topology,
     /// Consul's servers, and whether each of them is alive. Set only while Consul has no leader.
@@ -196,6 +214,11 @@ impl CheckState {
 }
 
 impl Cluster {
+    /// Returns how bad things were in the last pass.
+    pub(crate) fn assessment(&self) -> &Assessment {
+        &self.assessment
+    }
+
     /// Returns a new revision for a pass or a mail: the time in milliseconds, or the last revision
     /// plus one if the clock was set back. So revisions always increase, even if the next pass is
     /// on another node.
@@ -232,6 +255,14 @@ impl Cluster {
 
     pub(crate) fn is_active(&self, entity: &Entity) -> bool {
         self.problem(entity).is_some_and(Problem::is_active)
+    }
+
+    pub(crate) fn has_no_manager(&self) -> bool {
+        self.active(Category::Other)
+            .any(|(_, it)| match &it.detail {
+                ProblemDetail::CheckFailed(why) => why.kind() == CheckErrorKind::NoManager,
+                _ => false,
+            })
     }
 
     pub(crate) fn monitors_on_dead_machines(&self) -> Vec<&Name> {

@@ -25,6 +25,8 @@ pub(crate) struct Row {
     pub restriction: Option<Restriction>,
     /// What the check shows about the restoring of missing copies.
     pub outlook: Option<Outlook>,
+    /// Set if an OSD is too full to take copies from others.
+    pub lacks_room: bool,
     /// Mails about these problems quote the check. It gets no mail of its own while one lasts.
     pub explains: &'static [Concern],
     pub covered_by: Option<Coverage>,
@@ -240,3 +242,5 @@ fn blocked_seconds(summary: &str) -> Option<u64> {
 }
 
 pub(crate) const RECENT_CRASH: &str = "RECENT_CRASH";
+pub(crate) const PG_AVAILABILITY: &str = "PG_AVAILABILITY";
+pub(crate) const SLOW_OPS: &str = "SLOW_OPS";

@@ -4,8 +4,9 @@ pub(crate) mod margins;
 pub(crate) mod osd_evidence;
 pub(crate) mod pg_states;
 pub(crate) mod placement;
-pub(crate) mod questions;
+pub mod questions;
 pub(crate) mod repair;
+mod room;
 
 use std::collections::BTreeMap;
 
@@ -13,10 +14,11 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use self::margins::PoolMargins;
+use self::pg_states::UNREPORTED;
 use self::placement::Placement;
-use self::questions::{Inquiry, InquirySchedule};
+use self::questions::{FirstAnswers, Inquiry, InquirySchedule};
 use super::problems::finding::MAX_DETAILS;
-use crate::facts::{Deployment, Evidence, Health, OsdId, OsdTree};
+use crate::facts::{Deployment, Evidence, OsdId, OsdTree};
 use crate::stored::is_default;
 
 /// Ceph refuses writes once one OSD is this full, unless `ceph osd set-full-ratio` has changed
@@ -34,8 +36,14 @@ pub struct Diagnosis {
     pub details: BTreeMap<String, Vec<String>>,
     #[serde(skip_serializing_if = "is_default")]
     pub placement: Option<Placement>,
+    /// Set if the missing copies would probably fill the OSDs that are left.
+    #[serde(skip_serializing_if = "is_default")]
+    pub may_lack_room: bool,
     #[serde(skip_serializing_if = "is_default")]
     pub pools: PoolMargins,
+    /// Identifies the figures with which the maps were last asked for.
+    #[serde(skip_serializing_if = "is_default")]
+    pub figures: Option<u64>,
     /// `None` if it is unknown, or if something else than systemd or cephadm starts containers.
     #[serde(skip_serializing_if = "is_default")]
     pub deployment: Option<Deployment>,
@@ -49,10 +57,10 @@ impl Diagnosis {
         &mut self,
         inquiry: &Inquiry,
         evidence: &Evidence,
-        health: Option<&Health>,
-        tree: Option<&OsdTree>,
+        answers: FirstAnswers<'_>,
         now: Timestamp,
     ) {
+        let FirstAnswers { health, tree, .. } = answers;
         if self.schedule.map(|it| it.situation) != inquiry.situation {
             *self = Diagnosis {
                 schedule: inquiry.situation.map(|situation| InquirySchedule {
@@ -69,6 +77,10 @@ impl Diagnosis {
         if has_cephadm {
             self.deployment = Some(Deployment::Cephadm);
         }
+        if inquiry.is_due || inquiry.figures.is_some() {
+            self.figures = inquiry.figures;
+            self.read_maps(evidence, answers);
+        }
         if !inquiry.is_due {
             return;
         }
@@ -78,20 +90,29 @@ impl Diagnosis {
         if let Some(details) = &evidence.details {
             self.details = first_details(details, tree);
         }
-        let map = evidence.osd_map.as_ref();
+        if let Some(osd) = evidence.metadata.values().next().filter(|_| !has_cephadm) {
+            self.deployment = (!osd.is_in_container).then_some(Deployment::Systemd);
+        }
+    }
+
+    fn read_maps(&mut self, evidence: &Evidence, answers: FirstAnswers<'_>) {
+        let FirstAnswers { health, tree, .. } = answers;
+        let (map, crush) = (evidence.osd_map.as_ref(), evidence.crush_map.as_ref());
         self.full_percent = map.and_then(|it| it.full_percent).or(self.full_percent);
-        let maps = map.zip(evidence.crush_map.as_ref());
+        let maps = map.zip(crush);
         self.placement = maps
             .and_then(|(osds, crush)| placement::outlook(osds, crush))
             .or(self.placement.take())
             .or_else(|| placement::guess(tree?, map));
-        if let (Some(groups), Some(map), Some(tree)) = (&evidence.groups, map, tree) {
-            self.pools = margins::of_groups(groups, map, evidence.crush_map.as_ref(), tree);
-        } else if let Some((osds, crush)) = maps.filter(|_| health.is_some_and(|it| it.is_stale)) {
-            self.pools = margins::of_maps(osds, crush);
+        if let Some((osds, crush)) = maps {
+            self.may_lack_room = room::may_lack_room(osds, crush, answers);
         }
-        if let Some(osd) = evidence.metadata.values().next().filter(|_| !has_cephadm) {
-            self.deployment = (!osd.is_in_container).then_some(Deployment::Systemd);
+        let is_blind = health.is_some_and(|it| it.is_stale || pg_states::any(it, &[&UNREPORTED]));
+        if let (Some(groups), Some(map), Some(tree)) = (&evidence.groups, map, tree) {
+            let empty = answers.space.map(|it| &it.empty_pools);
+            self.pools = margins::of_groups(groups, (map, crush), tree, empty);
+        } else if let Some((osds, crush)) = maps.filter(|_| is_blind) {
+            self.pools = margins::of_maps(osds, crush);
         }
     }
 

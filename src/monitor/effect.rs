@@ -131,7 +131,7 @@ pub(crate) fn spare_monitors(down: usize, all: usize) -> usize {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Restriction {
+pub(crate) enum Restriction {
     /// An administrator has stopped all reads and writes.
     Paused,
     WritesPaused,

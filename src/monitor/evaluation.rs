@@ -9,7 +9,7 @@ use super::age;
 use super::checks::hold::STARTUP_GRACE;
 use super::checks::{Evaluation, EvaluationRules};
 use super::cluster::Cluster;
-use super::diagnosis::questions::Inquiry;
+use super::diagnosis::questions::{FirstAnswers, Inquiry};
 use super::memory::smart::SmartCursor;
 use super::memory::topology::OsdLiveness;
 use super::problems::entity::Name;
@@ -69,6 +69,10 @@ impl Observations {
     }
 }
 
+pub(crate) fn answered<T, E>(answer: &Option<Result<T, E>>) -> Option<&T> {
+    answer.as_ref()?.as_ref().ok()
+}
+
 impl Cluster {
     /// Updates the problems from the answers of one pass. If a check could not run, its problems
     /// stay as they were.
@@ -79,6 +83,7 @@ impl Cluster {
         now: Timestamp,
     ) {
         self.next_revision(now);
+        let previous_pass = self.last_evaluated;
         self.record_pass_time(observed.has_just_started, now);
         // Count the OSDs that are down but still `in`, because Ceph waits for them to return. The
         // difference between the numbers of `in` and `up` OSDs is not enough: an OSD that is up but
@@ -87,11 +92,18 @@ impl Cluster {
             let awaited = tree.down.values().filter(|osd| !osd.out).count();
             health.awaited_osds = u32::try_from(awaited).unwrap_or(u32::MAX);
             health.osds_down = tree.down.len();
+            self.drop_outdated_reports(health, tree);
         }
-        let osds = observed.osds.as_ref().and_then(|it| it.as_ref().ok());
-        let health = observed.health.as_ref().and_then(|it| it.as_ref().ok());
+        let osds = answered(&observed.osds);
+        let health = answered(&observed.health);
+        let answers = FirstAnswers {
+            health,
+            tree: osds,
+            usage: answered(&observed.capacity).copied(),
+            space: answered(&observed.space),
+        };
         self.diagnosis
-            .update(&observed.inquiry, &observed.evidence, health, osds, now);
+            .update(&observed.inquiry, &observed.evidence, answers, now);
         if let Some(cursor) = observed.smart {
             self.smart = cursor;
         }
@@ -99,8 +111,8 @@ impl Cluster {
         let is_asked = observed.capacity.is_some() || observed.health.is_some();
         self.update_maintenance(observed.maintenance, is_asked, now);
         let had_stranded_data = self.consequences.stranded_groups > 0;
-        let urgency_before = self.consequences.urgency();
-        self.update_impact(observed.health.as_ref(), |code| rules.ignores(code), now);
+        let ignores = |code: &str| rules.ignores(code);
+        self.read_figures(observed.health.as_ref(), osds, ignores, now);
         // With the flag `nodown`, Ceph reports dead OSDs as up. Single OSDs or hosts may have flags
         // that the status does not name, so assume that these include `nodown`.
         let Maintenance { flags, flagged, .. } = &self.maintenance;
@@ -115,6 +127,7 @@ impl Cluster {
             cluster: self,
             rules,
             now,
+            previous_pass,
             had_stranded_data,
             osd_liveness,
             other_problems: BTreeMap::new(),
@@ -138,8 +151,7 @@ impl Cluster {
             it.evaluate_health(seen, &observed.evidence, disks, jobs)
         });
         evaluation.evaluate_other_category(observed.iscsi, observed.contacts);
-        self.assess_problems(now);
-        self.report_late_urgency(urgency_before, now);
+        self.assess(now);
     }
 
     fn record_pass_time(&mut self, has_just_started: bool, now: Timestamp) {

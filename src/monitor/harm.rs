@@ -23,11 +23,11 @@ pub enum Urgency {
 pub enum Harm {
     #[default]
     None,
-    /// Copies have been missing for an hour, and Ceph does not restore them.
+    /// Copies are missing, and Ceph does not restore them.
     Copies,
     /// The cluster stops if one more monitor fails.
     LastMonitor,
-    /// Clients will soon be unable to read and write, unless an administrator acts.
+    /// Clients will soon be unable to read and write, or already may be.
     Soon,
     Waiting,
     ReadOnly,
@@ -48,9 +48,10 @@ impl Harm {
 pub(crate) const RECOVERY_HOLD: Duration = Duration::from_secs(180);
 
 /// The worst harm of the last minutes. A lower harm replaces it only after [`RECOVERY_HOLD`], so
-/// that mails do not call a problem solved after one good minute.
+/// that no all-clear leaves after one good minute. It decides when mails leave, never what they
+/// say.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RecentHarm {
+pub struct HarmHold {
     pub harm: Harm,
     pub seen: Option<Timestamp>,
     /// When the harm last got worse.
@@ -58,7 +59,7 @@ pub struct RecentHarm {
     pub grew: Option<Timestamp>,
 }
 
-impl RecentHarm {
+impl HarmHold {
     pub(crate) fn update(&mut self, harm: Harm, now: Timestamp) {
         if harm > self.harm {
             self.grew = Some(now);
@@ -78,7 +79,7 @@ mod tests {
 
     #[test]
     fn less_harm_counts_after_three_minutes_and_more_at_once() {
-        let mut recent_harm = RecentHarm::default();
+        let mut hold = HarmHold::default();
         let mut seen = Vec::new();
         for (minute, harm) in [
             (0, Harm::None),
@@ -89,8 +90,8 @@ mod tests {
             (5, Harm::Waiting),
             (6, Harm::ReadOnly),
         ] {
-            recent_harm.update(harm, Timestamp::from_second(minute * 60).unwrap());
-            seen.push(recent_harm.harm);
+            hold.update(harm, Timestamp::from_second(minute * 60).unwrap());
+            seen.push(hold.harm);
         }
         use Harm::{None, ReadOnly, Unreachable, Waiting};
         assert_eq!(

@@ -1,7 +1,8 @@
 //! Decides which further questions a pass asks Ceph after its first answers.
 //!
 //! A healthy pass asks none. They are asked when something new is wrong, and then at ever longer
-//! intervals, because an answer may fail or come late.
+//! intervals, because an answer may fail or come late. What is said about pools must describe this
+//! pass, so the maps are also asked for when they have changed.
 
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -12,12 +13,12 @@ use super::age;
 use super::cluster::Cluster;
 use super::codes::{self, Coverage, Mailed, RECENT_CRASH, Source, leading_number};
 use super::diagnosis::pg_states::{self, STALE, STUCK, has_missing_copies};
-use super::diagnosis::questions::{Inquiry, Questions};
+use super::diagnosis::questions::{FirstAnswers, Inquiry, Questions};
 use super::problems::entity::Entity;
 use super::problems::osd_cause::OsdCause;
 use super::problems::usage::used_percent;
 use crate::config::Checks;
-use crate::facts::{Health, HealthCheck, OsdId, OsdTree, SpaceUsage, Usage};
+use crate::facts::{Health, HealthCheck, OsdId, OsdTree};
 use crate::text::fnv1a;
 
 /// Every pass asks for crash reports until an OSD has been down for this long. ceph-crash posts
@@ -33,18 +34,13 @@ const MAX_WITH_METADATA: usize = 24;
 /// With more OSDs down than this, no single disk is to blame.
 const MAX_ON_SHARED_DISKS: usize = 100;
 
-/// The answers that every pass gets. `None` if a question was not asked or not answered.
-#[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct FirstAnswers<'a> {
-    pub health: Option<&'a Health>,
-    pub tree: Option<&'a OsdTree>,
-    pub usage: Option<Usage>,
-    pub space: Option<&'a SpaceUsage>,
-}
+/// While data is affected, the maps and groups are asked for whenever they may have changed. With
+/// more groups than this, that would burden the manager during a repair, so the schedule decides.
+const MAX_FOLLOWED_GROUPS: u64 = 20_000;
 
 impl Inquiry {
     /// `before` contains the results of the last pass.
-    pub(crate) fn plan(
+    pub fn plan(
         answers: FirstAnswers<'_>,
         checks: &Checks,
         before: &Cluster,
@@ -71,7 +67,19 @@ impl Inquiry {
         let has_manager = answers.usage.is_some_and(|it| it.mgr_available);
         let awaits_report = |osd: &Subject<'_>| osd.cause.is_none_or(OsdCause::awaits_report);
         let is_report_expected = down.0.iter().any(|it| it.is_recent && awaits_report(it));
+        let is_any_down = !down.0.is_empty();
+        let groups = has_manager && is_data_affected;
+        let figures = answers.health.map(hash_figures);
+        let is_small =
+            (answers.health).is_some_and(|it| pg_states::count(it, &[]) <= MAX_FOLLOWED_GROUPS);
+        let needs_maps = is_due
+            || (is_small
+                && (is_data_affected || (is_any_down && !has_manager))
+                && figures != before.diagnosis.figures);
         let mut questions = Questions {
+            osd_map: needs_maps && (is_any_down || is_filling || groups),
+            crush_map: needs_maps && is_any_down,
+            groups: needs_maps && groups,
             crashes: has_manager && is_report_expected,
             ..Questions::default()
         };
@@ -79,13 +87,8 @@ impl Inquiry {
             let has_crashes = answers
                 .health_checks()
                 .any(|(code, _)| code == RECENT_CRASH);
-            let is_any_down = !down.0.is_empty();
-            let groups = has_manager && is_data_affected;
             questions = Questions {
                 details: !detailed.is_empty() || (is_any_down && has_crashes),
-                osd_map: is_any_down || is_filling || groups,
-                crush_map: is_any_down,
-                groups,
                 log: down
                     .0
                     .iter()
@@ -93,14 +96,30 @@ impl Inquiry {
                 crashes: questions.crashes || (has_manager && has_crashes),
                 disks: has_manager && (2..=MAX_ON_SHARED_DISKS).contains(&down.0.len()),
                 metadata: down.without_metadata(),
+                ..questions
             };
         }
         Inquiry {
             situation: Some(situation),
             is_due,
+            figures: figures.filter(|_| needs_maps),
             questions,
         }
     }
+}
+
+fn hash_figures(health: &Health) -> u64 {
+    let states: Vec<&String> = health.pg_states.keys().collect();
+    hash_json(&serde_json::json!([
+        health.osd_epoch,
+        states,
+        pg_states::idle(health)
+    ]))
+}
+
+fn hash_json(facts: &serde_json::Value) -> u64 {
+    // JSON numbers are exact only up to 53 bits.
+    fnv1a(facts.to_string().as_bytes()) >> 16
 }
 
 /// An OSD that is down, and what earlier passes have found out about it.
@@ -163,8 +182,7 @@ impl<'a> FirstAnswers<'a> {
         let has_manager = self.usage.map(|it| it.mgr_available);
         let (numbers, flags): (Vec<_>, Vec<_>) = (numbers.collect(), flags.collect());
         let facts = serde_json::json!([down, conditions, has_manager, numbers, flags]);
-        // JSON numbers are exact only up to 53 bits.
-        fnv1a(facts.to_string().as_bytes()) >> 16
+        hash_json(&facts)
     }
 
     /// Returns whether a mail may be about this health check, and `ceph health detail` may add to
@@ -222,7 +240,7 @@ mod tests {
             let inquiry = Inquiry::plan(answers, &Checks::default(), &cluster, now);
             cluster
                 .diagnosis
-                .update(&inquiry, &Default::default(), None, Some(&tree), now);
+                .update(&inquiry, &Default::default(), answers, now);
             !inquiry.questions.is_empty()
         });
         asked.collect()

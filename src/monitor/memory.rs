@@ -9,4 +9,5 @@ pub(crate) mod impact;
 pub(crate) mod iscsi;
 pub(crate) mod shrinkage;
 pub(crate) mod smart;
+pub(crate) mod spells;
 pub(crate) mod topology;

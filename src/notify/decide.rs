@@ -10,25 +10,25 @@ use super::diff::{ProblemDiff, ProblemRef};
 use super::extent::Growth;
 use super::log::LastNotified;
 use super::queue::MailKind;
+use super::situation::{ClusterSituation, FOLLOW_UP_WINDOW};
 use crate::config::{Notify, Recipient};
-use crate::monitor::cluster::Cluster;
+use crate::monitor::age;
 use crate::monitor::effect::Effect;
-use crate::monitor::harm::{Harm, RecentHarm};
+use crate::monitor::harm::{Harm, RECOVERY_HOLD};
 use crate::monitor::memory::topology::Topology;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::problem::{
-    Problem, ProblemDetail, ProblemState, SAME_FAILURE_WINDOW, Suppression,
+    FLAPPING_RECOVERY_HOLD, Problem, ProblemDetail, ProblemState, SAME_FAILURE_WINDOW, Suppression,
 };
-use crate::monitor::{Topic, age};
 
-/// For this long after a mail, a failure that does not make the outage larger is reported only if
-/// it lasts for ten minutes ([`FOLLOW_UP_HOLD`]).
-///
-/// If some problems are over and others remain, a mail reports the end once it is this long ago.
-const FOLLOW_UP_WINDOW: Duration = Duration::from_secs(3600);
-
+/// Within [`FOLLOW_UP_WINDOW`] after a mail, a failure that does not make the outage larger is
+/// reported only if it lasts this long.
 const FOLLOW_UP_HOLD: Duration = Duration::from_secs(600);
+
+/// If nothing is wrong any more, the mail that takes back "now" waits this long for the all-clear,
+/// which would make it needless.
+const ALL_CLEAR_WAIT: Duration = Duration::from_secs(270);
 
 /// After three mails within this time, a recipient gets at most one mail per [`RATE_LIMIT_PAUSE`].
 /// More harm, and more nodes down than any mail has said, are reported all the same.
@@ -87,28 +87,6 @@ pub(crate) struct DecisionInput<'a> {
     pub now: Timestamp,
 }
 
-#[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct ClusterSituation {
-    pub recent_harm: RecentHarm,
-    /// Set if copies of data are missing, and Ceph does not restore them. After an hour, the
-    /// missing copies are reported as a separate problem, and this field is `false` again.
-    pub lacks_copies: bool,
-}
-
-impl ClusterSituation {
-    pub(crate) fn new(cluster: &Cluster, topic: Topic, now: Timestamp) -> Self {
-        let is_outage = topic == Topic::Outage;
-        ClusterSituation {
-            recent_harm: if is_outage {
-                cluster.recent_harm
-            } else {
-                RecentHarm::default()
-            },
-            lacks_copies: is_outage && cluster.lacks_copies_within_grace(now),
-        }
-    }
-}
-
 impl DecisionInput<'_> {
     /// Returns the kind of mail that the recipient needs now, or the reason why they need none.
     pub(crate) fn decide(&self) -> Decision {
@@ -120,12 +98,15 @@ impl DecisionInput<'_> {
         }
         let fresh: Vec<ProblemRef<'_>> = self.reportable_problems().collect();
         let is_pager = self.recipient.is_pager();
-        let is_worse = is_harm_unreported(self.last_notified, self.situation.recent_harm)
+        // Every message to a pager rings, so it gets none that only corrects an answer.
+        let is_corrected = !is_pager && self.situation.is_promise_broken(self.last_notified);
+        let is_worse = (is_corrected || self.situation.is_harm_unreported(self.last_notified))
             && self.wants_any_active_problem();
         let is_queued = self.has_queued_mail && self.has_queued_mail_content();
         let growth = self.growth();
         if is_worse
             || is_queued
+            || (!is_pager && self.is_relief_due())
             || self.is_end_of_failure_due()
             || self.is_first_failure(&fresh)
             || growth > Some(Growth::Machines)
@@ -160,14 +141,21 @@ impl DecisionInput<'_> {
         let wants_end = self.notify.recovery || self.recipient.is_pager();
         let has_ended = self.ended().next().is_some() || !self.diff.eased.is_empty();
         if is_notified && has_ended {
-            if self.is_unsettled() {
-                return Decision::Wait(WaitReason::Unsettled);
+            // That a problem is no longer critical is true whatever becomes of the copies.
+            let is_relief = self.is_relief_due();
+            if self.is_unsettled() && !(is_relief && !self.diff.eased.is_empty()) {
+                return if is_relief && !self.recipient.is_pager() {
+                    Decision::Send(MailKind::Updated)
+                } else {
+                    Decision::Wait(WaitReason::Unsettled)
+                };
             }
             // A recipient who wants only critical alerts also gets the all-clear when a problem
             // becomes a mere warning. The problem may become critical again and again, so limit the
             // number of mails.
             if !self.diff.eased.is_empty()
                 && !self.is_unconfirmed
+                && !is_relief
                 && let Some(next) = self.rate_limit_end()
             {
                 return Decision::Wait(WaitReason::RateLimited(next));
@@ -188,6 +176,20 @@ impl DecisionInput<'_> {
         Decision::Wait(self.first_suppression().unwrap_or(WaitReason::AllWell))
     }
 
+    /// Returns whether the last mail said "now", and that has been over for long enough.
+    fn is_relief_due(&self) -> bool {
+        let rest = if self.situation.is_restless && self.notify.flapping {
+            FLAPPING_RECOVERY_HOLD
+        } else if self.diff.active().next().is_none() && self.diff.eased.is_empty() {
+            ALL_CLEAR_WAIT
+        } else {
+            RECOVERY_HOLD
+        };
+        self.notify.recovery
+            && self.last_notified.was_urgent()
+            && self.situation.calm_for >= Some(rest)
+    }
+
     /// Returns the problems whose end is news to the recipient. An acknowledgement ends the alert
     /// about gateways without bringing them back, which only a webhook must be told.
     fn ended(&self) -> impl Iterator<Item = &ProblemRef<'_>> {
@@ -201,8 +203,7 @@ impl DecisionInput<'_> {
     fn is_unsettled(&self) -> bool {
         let well = self.ended().filter_map(|(_, it)| it.recovered_at()).max();
         let is_recent = well.is_some_and(|well| age(well, self.now) < FOLLOW_UP_WINDOW);
-        let suffers =
-            self.situation.recent_harm.harm >= Harm::Waiting || self.situation.lacks_copies;
+        let suffers = self.situation.hold.harm >= Harm::Waiting || self.situation.lacks_copies;
         is_recent && suffers && !self.is_harm_silenced()
     }
 
@@ -434,7 +435,7 @@ impl DecisionInput<'_> {
         };
         // Report the end of a problem only if a mail has reported the problem. Skip placement
         // groups that have recovered while clients still suffer from another problem.
-        let do_clients_suffer = self.situation.recent_harm.harm >= Harm::Waiting;
+        let do_clients_suffer = self.situation.hold.harm >= Harm::Waiting;
         self.ended()
             .filter(|(_, problem)| {
                 !do_clients_suffer || problem.detail.effect() != Some(Effect::Unreachable)
@@ -472,16 +473,6 @@ impl DecisionInput<'_> {
     }
 }
 
-/// Returns whether clients or data suffer more than the recipient's last mail said. Also returns
-/// `true` if the same harm has returned an hour or more after that mail.
-pub(crate) fn is_harm_unreported(last_notified: &LastNotified, recent_harm: RecentHarm) -> bool {
-    let is_back = match (last_notified.mails.last(), recent_harm.grew) {
-        (Some(last), Some(grown)) => age(*last, grown) >= FOLLOW_UP_WINDOW,
-        _ => false,
-    };
-    recent_harm.harm > last_notified.harm() || (recent_harm.harm > Harm::None && is_back)
-}
-
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
@@ -489,6 +480,7 @@ mod tests {
     use super::*;
     use crate::facts::{Absence, DownOsd, HealthCheck, HealthSeverity, OsdId};
     use crate::monitor::Topic;
+    use crate::monitor::harm::HarmHold;
     use crate::monitor::memory::topology::KnownHost;
     use crate::monitor::problems::finding::Finding;
     use crate::monitor::problems::incident::CategoryObservation;
@@ -604,12 +596,13 @@ mod tests {
                 topic_state: &self.topic_state,
                 topology: &topology,
                 situation: ClusterSituation {
-                    recent_harm: RecentHarm {
+                    harm,
+                    hold: HarmHold {
                         harm,
                         grew: self.harm_grew,
                         seen: None,
                     },
-                    lacks_copies: false,
+                    ..ClusterSituation::default()
                 },
                 recipient: &Recipient::with_all_checks("ops@example.org".parse().unwrap()),
                 last_notified: &self.known,
@@ -632,6 +625,7 @@ mod tests {
                 listed: subscription.wanted_problems(&self.topic_state),
                 severity: self.topic_state.severity(),
                 harm: Some(harm),
+                answers: None,
                 digest: 0,
                 is_reminder: kind == MailKind::Reminder,
                 extent: Extent::measure(self.topic_state.active(), &topology).with_harm(harm),

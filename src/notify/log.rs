@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::extent::Extent;
 use super::open_alerts::OpenAlerts;
 use crate::config::Severity;
-use crate::monitor::harm::Harm;
+use crate::monitor::harm::{Harm, Urgency};
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::{Category, Topic, age};
 use crate::stored::{deserialize_or_default, is_default};
@@ -85,6 +85,17 @@ impl ProblemList {
     }
 }
 
+/// The answers of a mail that a later one must correct if they become untrue.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Answers {
+    /// Set if the mail said "now", and it falls to this thread to take that back.
+    #[serde(skip_serializing_if = "is_default")]
+    pub is_urgent: bool,
+    #[serde(skip_serializing_if = "is_default")]
+    pub promises_repair: bool,
+}
+
 /// What a recipient will know once this mail has arrived. This is saved before the mail is sent, in
 /// case petanotify is killed while sending it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -102,6 +113,8 @@ pub struct SentMail {
     /// mail, and did not record the harm.
     #[serde(default, deserialize_with = "deserialize_or_default")]
     pub harm: Option<Harm>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub answers: Option<Answers>,
     /// A hash of everything that the mail reports, to notice changes. See
     /// [`ProblemDiff::digest`](super::diff::ProblemDiff::digest).
     #[serde(default)]
@@ -133,6 +146,9 @@ pub struct LastNotified {
         skip_serializing_if = "Option::is_none"
     )]
     pub harm: Option<Harm>,
+    /// `None` if an earlier release sent the last mail.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub answers: Option<Answers>,
     /// Set if an administrator has dropped a queued mail to this recipient, with
     /// `petanotify queue drop`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -187,6 +203,12 @@ impl LastNotified {
             Some(Severity::Critical) => Harm::Unreachable,
             Some(Severity::Warning) | None => Harm::None,
         })
+    }
+
+    /// Returns whether the recipient believes that they must act now.
+    pub(crate) fn was_urgent(&self) -> bool {
+        let by_harm = self.harm.is_some_and(|it| it.urgency() == Urgency::Now);
+        self.has_open_alert() && self.answers.map_or(by_harm, |it| it.is_urgent)
     }
 
     /// Returns when an administrator dropped a mail to this recipient. Returns `None` if that was
@@ -251,6 +273,7 @@ impl LastNotified {
             listed: sent.listed.clone(),
             severity: sent.severity,
             harm: sent.harm,
+            answers: sent.answers,
             dropped: None,
             mails: mails.split_off(oldest),
             reminders: if sent.is_reminder {

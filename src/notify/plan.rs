@@ -5,11 +5,12 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use jiff::Timestamp;
 use lettre::Address;
 
-use super::decide::{ClusterSituation, Decision, DecisionInput, WaitReason, is_harm_unreported};
+use super::decide::{Decision, DecisionInput, WaitReason};
 use super::diff::{ProblemDiff, Subscription};
 use super::extent::Growth;
-use super::log::{DroppedMail, LastNotified, NotificationLog, SentMail, recipient_key};
+use super::log::{Answers, DroppedMail, LastNotified, NotificationLog, SentMail, recipient_key};
 use super::queue::{MailId, MailKind, Queue, QueuedMail};
+use super::situation::ClusterSituation;
 use crate::config::quiet_hours::QuietHours;
 use crate::config::{Notify, Recipient, Severity};
 use crate::monitor::Topic;
@@ -248,7 +249,8 @@ impl Planner<'_> {
         let unconfirmed = before.as_ref().and_then(|mail| mail.unconfirmed.as_ref());
         let if_read = unconfirmed.map(|sent| assume_delivered(&known, sent, topic_state, &diff));
         let read = if_read.as_ref().unwrap_or(&known);
-        let is_urgent = is_urgent(cluster, topic, &diff, &known, read);
+        let situation = ClusterSituation::new(cluster, topic, now);
+        let is_urgent = is_urgent(cluster, (topic, situation), &diff, &known, read);
         // The last mail may have arrived, although no server confirmed it. If the situation has
         // changed, the same mail can't be sent again. So assume that it was read, and report the
         // changes.
@@ -260,7 +262,7 @@ impl Planner<'_> {
         let input = DecisionInput {
             topic_state,
             topology: &cluster.topology,
-            situation: ClusterSituation::new(cluster, topic, now),
+            situation,
             recipient,
             last_notified: &known,
             diff: &diff,
@@ -326,6 +328,8 @@ impl Planner<'_> {
                     // While `severity` is set, the recipient still gets an all-clear. If all
                     // problems are over, the dropped mail was the all-clear, so set `None`.
                     severity: last_notified.severity.min(topic_state.severity()),
+                    // The dropped mail may be the one that corrects them.
+                    answers: Some(Answers::default()),
                     ..last_notified
                 }
             }
@@ -362,28 +366,30 @@ fn refresh_queued(queued: Option<QueuedMail>, new: QueuedMail, last_change: u64)
 /// last, unconfirmed mail has arrived.
 fn is_urgent(
     cluster: &Cluster,
-    topic: Topic,
+    (topic, situation): (Topic, ClusterSituation),
     diff: &ProblemDiff<'_>,
     last_notified: &LastNotified,
     read: &LastNotified,
 ) -> bool {
     // Clients or data may suffer more than before, although no check has found a new problem. That
     // is urgent, too.
-    let recent_harm = cluster.recent_harm;
-    if topic == Topic::Outage
-        && recent_harm.harm.urgency() == Urgency::Now
+    if situation.harm.urgency() == Urgency::Now
         && diff.active().next().is_some()
-        && (is_harm_unreported(last_notified, recent_harm)
+        && (situation.is_harm_unreported(last_notified)
             || diff.growth(last_notified, &cluster.topology) == Some(Growth::Service))
     {
         return true;
     }
-    // The all-clear after a critical mail is urgent, too. Only the news that the storage has free
-    // space again can wait.
+    // Whoever was woken must learn that they may go back to bed.
+    let is_now = cluster.assessment().urgency() == Urgency::Now;
+    if read.was_urgent() && !is_now {
+        return true;
+    }
+    // So must whoever got another critical mail, unless that was about space.
     if diff.is_all_clear() && topic == Topic::Outage {
         return read.severity == Some(Severity::Critical);
     }
-    diff.severity() == Severity::Critical && cluster.urgency(topic) == Urgency::Now
+    diff.severity() == Severity::Critical && is_now
 }
 
 /// Returns what a recipient knows if the unconfirmed mail `sent` has arrived. But that mail may

@@ -12,6 +12,7 @@ use super::time_budget::PASS_TIME;
 use super::{Show, Summary, obstacles, self_monitoring};
 use crate::config::CheckName;
 use crate::ha::replica;
+use crate::monitor::Category;
 use crate::monitor::cluster::CheckState;
 use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
@@ -56,6 +57,11 @@ pub(super) fn conclude(
     state.own_obstacles.clear();
     state.last_pass = Some(last_pass.clone());
     let has_failed = should_step_down(state, context.settings.smtp.max_attempts, &counts);
+    // The next pass that finds no monitor sends an urgent mail. Another node should make it, because
+    // perhaps only this one is cut off.
+    if has_failed && has_just_lost_monitors(state) {
+        replica::prepare_to_step_down(state);
+    }
     replica::record_pass_result(state, has_failed, context.now);
     let saved = obstacles::save_as_leader(&mut locked);
     last_pass.complete &= saved.is_ok() && locked.fallback_reason.is_none();
@@ -118,6 +124,11 @@ pub(super) fn completion(
         Some(cause) => Err(CommandError::State(anyhow!(cause.clone()))),
         None => Ok(Completion::complete_if(is_complete)),
     }
+}
+
+fn has_just_lost_monitors(state: &State) -> bool {
+    let mut failed = state.cluster.active(Category::Other);
+    failed.any(|(_, it)| it.passes == 1 && it.detail.is_symptom() && !it.is_announced())
 }
 
 /// Returns whether another node should take over, because this node got no answers from Ceph or

@@ -19,9 +19,8 @@ use crate::monitor::checks::health::replication::REPLICATION;
 use crate::monitor::checks::health::smart::SMART;
 use crate::monitor::checks::hold::STARTUP_GRACE;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::diagnosis::questions::Inquiry;
-use crate::monitor::evaluation::Observations;
-use crate::monitor::inquiry::FirstAnswers;
+use crate::monitor::diagnosis::questions::{FirstAnswers, Inquiry};
+use crate::monitor::evaluation::{Observations, answered};
 use crate::monitor::memory::smart::{SmartCursor, slots_since};
 use crate::runtime::context::Context;
 use crate::state::State;
@@ -158,9 +157,6 @@ fn inquire(
     answers: &Answers,
     begin: Instant,
 ) -> (Inquiry, Evidence) {
-    fn answered<T>(answer: &Option<anyhow::Result<T>>) -> Option<&T> {
-        answer.as_ref()?.as_ref().ok()
-    }
     let first = FirstAnswers {
         health: answered(&answers.health),
         tree: answered(&answers.osd_tree),

@@ -99,7 +99,7 @@ pub fn render(state: &State, pass: &LastPass, carried: &Counters) -> String {
 /// Writes how clients and data are affected. Leaves out what is unknown, because 0 or 1 would be a
 /// guess.
 fn write_impact(page: &mut Exposition, state: &State) {
-    let Some(Impact { clients, data, .. }) = state.cluster.overall_impact() else {
+    let Some(Impact { clients, data, .. }) = state.cluster.assessment().impact else {
         return;
     };
     if clients != ClientAccess::Unknown {

@@ -11,8 +11,8 @@ use jiff::tz::TimeZone;
 
 use crate::config::CheckName;
 use crate::i18n::Catalog;
+use crate::mail::wording::answers::AnswerWriter;
 use crate::mail::wording::causes::partition_active;
-use crate::mail::wording::impact::impact_lines;
 use crate::mail::wording::lines::LineWriter;
 use crate::mail::wording::maintenance::{describe_maintenance, describe_silence};
 use crate::mail::wording::summary::{headline, summarize_topic};
@@ -98,9 +98,7 @@ pub(crate) fn render_status(
         screen.write_check(check);
     }
     screen.text.push('\n');
-    for (label, answer) in impact_lines(catalog, &state.cluster) {
-        screen.write_line(&label.to_lowercase(), unstyled, &answer);
-    }
+    screen.write_answers();
     screen.write_silences();
     for text in describe_maintenance(catalog, &state.cluster, &view.zone) {
         screen.write_line("in Ceph", Style::yellow, &text);
@@ -161,6 +159,24 @@ impl Screen<'_> {
         }
     }
 
+    fn answers(&self) -> AnswerWriter<'_> {
+        AnswerWriter {
+            cluster: &self.state.cluster,
+            catalog: self.catalog,
+            zone: &self.view.zone,
+        }
+    }
+
+    fn write_answers(&mut self) {
+        let answers = self.answers();
+        let is_pressing = self.state.cluster.assessment().urgency() > Urgency::No;
+        let urgent =
+            is_pressing.then(|| (tr!(self.catalog, "answer-urgent"), answers.urgent(false)));
+        for (label, answer) in urgent.into_iter().chain(answers.impact_lines()) {
+            self.write_line(&label.to_lowercase(), unstyled, &answer);
+        }
+    }
+
     fn write_headline(&mut self) {
         let State { cluster, queue, .. } = self.state;
         let mut found: Vec<String> = Vec::new();
@@ -186,10 +202,12 @@ impl Screen<'_> {
                 found.push(format!("no alert can leave through {name}"));
             }
         }
-        let is_urgent = |topic: Topic| cluster.urgency(topic) > Urgency::No;
-        if found.is_empty() && Topic::ALL.into_iter().any(is_urgent) {
-            let answers = impact_lines(self.catalog, cluster).into_iter();
-            found.extend(answers.map(|(label, answer)| format!("{label}: {answer}")));
+        let urgency = cluster.assessment().urgency();
+        if urgency == Urgency::Now {
+            paint = Style::red;
+        }
+        if found.is_empty() && urgency > Urgency::No {
+            found.extend(self.answers().worst_answer());
         }
         if found.is_empty() {
             paint = Style::green;
@@ -307,15 +325,20 @@ impl Screen<'_> {
             now: self.view.now,
         };
         let (wrong, resting) = partition_active(&cluster.unresolved(category).collect::<Vec<_>>());
-        let awaited = lines
-            .describe_awaited_osds()
+        let of_osds = [
+            lines.describe_awaited_osds(),
+            lines.describe_outdated_requests(),
+        ];
+        let of_osds = of_osds
+            .into_iter()
+            .flatten()
             .filter(|_| category == Category::Osds);
         let texts = [
             lines.describe_active(&wrong),
             lines.describe_osd_causes(&wrong),
             lines.details(&wrong),
         ];
-        for text in texts.into_iter().flatten().chain(awaited) {
+        for text in texts.into_iter().flatten().chain(of_osds) {
             self.write_line("", unstyled, &text);
         }
         let heading = tr!(self.catalog, "heading-resting");

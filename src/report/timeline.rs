@@ -57,7 +57,15 @@ impl Timeline<'_> {
         let began = format_time(entry.began, self.zone);
         let length = format_duration(whole_minutes(entry.length(self.now).as_secs()));
         let lasting = if entry.is_open() { " so far" } else { "" };
-        let head = format!("{began}  {length}{lasting}  {}", sanitize_name(&entry.id));
+        let least = if entry.last_seen.is_some() {
+            "at least "
+        } else {
+            ""
+        };
+        let head = format!(
+            "{began}  {least}{length}{lasting}  {}",
+            sanitize_name(&entry.id)
+        );
         let mut effect = describe_effect(self.catalog, entry.worst)
             .unwrap_or_else(|| "no effect on clients or data was seen".to_owned());
         if entry.affected_seconds > 0 {

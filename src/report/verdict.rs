@@ -6,12 +6,13 @@
 use std::net::IpAddr;
 
 use jiff::Timestamp;
+use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 
 use super::screen::{STALE_AFTER, is_queue_stuck};
 use crate::config::CheckName;
 use crate::i18n::Catalog;
-use crate::mail::wording::impact::impact_lines;
+use crate::mail::wording::answers::AnswerWriter;
 use crate::mail::wording::summary::{describe_causes, summarize_problems};
 use crate::monitor::cluster::{CheckState, Cluster};
 use crate::monitor::harm::Urgency;
@@ -77,7 +78,7 @@ impl Verdict {
     pub(crate) fn of(state: &State, catalog: &Catalog) -> Option<Verdict> {
         let last_pass = state.last_pass.as_ref()?;
         let cluster = &state.cluster;
-        let urgency = cluster.overall_urgency();
+        let urgency = cluster.assessment().urgency();
         let mut warnings = Vec::new();
         for topic in Topic::ALL.into_iter().rev() {
             let reported = problems(cluster, topic, |it| it.is_active() && !is_withheld(it));
@@ -85,10 +86,16 @@ impl Verdict {
                 warnings.push(summarize_problems(catalog, cluster, &reported));
             }
         }
-        if warnings.is_empty() && urgency > Urgency::No {
-            let answers = impact_lines(catalog, cluster).into_iter();
-            warnings.extend(answers.map(|(label, answer)| format!("{label}: {answer}")));
-        }
+        let answers = AnswerWriter {
+            cluster,
+            catalog,
+            zone: &TimeZone::UTC,
+        };
+        let mut effect = answers
+            .worst_answer()
+            .filter(|_| warnings.is_empty() && urgency > Urgency::No);
+        let is_pressing =
+            effect.is_some() && (urgency == Urgency::Now || !is_planned_work(cluster));
         let obstacles = obstacles(state, last_pass);
         warnings.extend(describe_obstacles(&obstacles));
         warnings.extend(describe_held_back(catalog, cluster));
@@ -102,10 +109,19 @@ impl Verdict {
         let level = match urgency {
             Urgency::Now => Level::Critical,
             _ if blind.len() == cluster.checks.len() => Level::Unknown,
-            _ if warnings.is_empty() && blind.is_empty() => Level::Ok,
+            _ if warnings.is_empty() && blind.is_empty() && !is_pressing => Level::Ok,
             _ => Level::Warning,
         };
-        let mut found = [warnings, blind, remarks(catalog, cluster)].concat();
+        // The line is cut at its end, so what is down comes before a long answer about data.
+        let first = Vec::from_iter(effect.take_if(|_| urgency == Urgency::Now));
+        let mut found = [
+            first,
+            warnings,
+            blind,
+            remarks(catalog, cluster),
+            Vec::from_iter(effect),
+        ]
+        .concat();
         if found.is_empty() {
             let is_off = cluster.checks.is_empty();
             found.push(
@@ -166,6 +182,15 @@ impl Verdict {
             plugin_line(self.level, &self.text, &performance),
         )
     }
+}
+
+/// Returns whether nodes or OSDs are down, and a silence covers all that are.
+fn is_planned_work(cluster: &Cluster) -> bool {
+    let down = cluster
+        .active(Category::Nodes)
+        .chain(cluster.active(Category::Osds));
+    let mut down = down.peekable();
+    down.peek().is_some() && down.all(|(_, it)| it.suppressed == Some(Suppression::Silenced))
 }
 
 /// Returns why alerts may not arrive from the leader, or from this node if it takes over.

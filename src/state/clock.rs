@@ -143,8 +143,8 @@ impl ClockJump {
         self.shift_past(&mut cluster.switched_on);
         self.shift_past(&mut cluster.lacks_copies_since);
         self.shift_past(&mut cluster.noout_since);
-        self.shift_past(&mut cluster.recent_harm.seen);
-        self.shift_past(&mut cluster.recent_harm.grew);
+        self.shift_past(&mut cluster.harm_hold.seen);
+        self.shift_past(&mut cluster.harm_hold.grew);
         self.shift_past(cluster.checks.values_mut().map(|check| &mut check.since));
         self.shift_past(
             cluster
@@ -154,6 +154,8 @@ impl ClockJump {
         );
         self.shift_past(cluster.topology.monitors_down.values_mut());
         self.shift_past(cluster.iscsi.times_mut());
+        self.shift_past(cluster.spells.times_mut());
+        self.shift_past(cluster.gateways.values_mut().flat_map(|it| it.times_mut()));
         self.shift_past(cluster.warnings_announced.values_mut());
         self.shift_past(&mut cluster.crashes.reported_at);
         self.shift_past(&mut cluster.crashes.unreported_since);
@@ -163,6 +165,7 @@ impl ClockJump {
         if let Some(schedule) = &mut cluster.diagnosis.schedule {
             self.shift_past([&mut schedule.first, &mut schedule.last]);
         }
+        cluster.reassess();
     }
 
     fn shift_topic(self, topic_state: &mut TopicState) {
@@ -175,6 +178,7 @@ impl ClockJump {
         for problem in topic_state.problems.values_mut() {
             self.shift_past([&mut problem.since]);
             self.shift_past(&mut problem.onsets);
+            self.shift_past(&mut problem.last_seen);
             self.shift_past(&mut problem.cause.crashed_at);
             match &mut problem.state {
                 ProblemState::Recovering(since)

@@ -170,6 +170,7 @@ pub fn parse_df(printed: &[u8]) -> anyhow::Result<SpaceUsage> {
     let percents = pools.clone().filter_map(|(name, stats)| {
         Some((name.to_owned(), stats["percent_used"].as_f64()? * 100.0))
     });
+    let empty = pools.clone().filter(|(_, stats)| stats["objects"] == 0);
     let quotas = pools.filter_map(|(name, stats)| {
         let (bytes, objects) = (["stored", "quota_bytes"], ["objects", "quota_objects"]);
         Some((name.to_owned(), nearest_quota(stats, bytes, objects)?))
@@ -178,6 +179,7 @@ pub fn parse_df(printed: &[u8]) -> anyhow::Result<SpaceUsage> {
         classes: classes.collect(),
         pools: percents.collect(),
         quotas: quotas.collect(),
+        empty_pools: empty.map(|(name, _)| name.to_owned()).collect(),
     })
 }
 
@@ -327,6 +329,7 @@ pub fn parse_health(printed: &[u8]) -> anyhow::Result<Health> {
             .as_array()
             .is_some_and(|modules| modules.contains(&"cephadm".into())),
         osds_up: up,
+        osd_epoch: osd_count(&whole, "epoch") as u64,
         has_no_osd_up: up == 0 && osds_down > 0,
         gateways: whole["servicemap"]["services"].as_object().map(gateways),
         is_stale: is_deaf || whole["mgrmap"]["available"] == false,

@@ -12,7 +12,6 @@ use crate::facts::{CheckErrorKind, Deployment, GatewayKind, Stop};
 use crate::mail::render::blocks::{Block, COMMAND_COLUMNS, Step};
 use crate::mail::wording::causes::{CauseGroup, partition_active};
 use crate::mail::wording::findings::{failed_daemons, fill_step, missing_gateways};
-use crate::mail::wording::impact::{flags_blocking_recovery, has_no_manager};
 use crate::mail::wording::osd_causes::describe_role;
 use crate::mail::wording::phrases;
 use crate::mail::wording::titles::{domains_down_title, may_have_lost_network};
@@ -69,7 +68,7 @@ impl ContentBuilder<'_> {
         let catalog = &self.sender.catalog;
         let notification = self.notification;
         let cluster = notification.cluster;
-        let is_last_monitor = cluster.recent_harm.harm == Harm::LastMonitor;
+        let is_last_monitor = cluster.assessment().harm() == Harm::LastMonitor;
         // If this node has lost its connection to Ceph, `ceph` commands would hang, so suggest
         // none.
         let is_cut_off = may_have_lost_network(cluster);
@@ -98,7 +97,11 @@ impl ContentBuilder<'_> {
                     self.add_steps(cause, &mut steps);
                 }
             }
-            steps.extend(has_no_manager(cluster).then(|| self.step_to_start_manager()));
+            steps.extend(
+                cluster
+                    .has_no_manager()
+                    .then(|| self.step_to_start_manager()),
+            );
         }
         steps.extend(self.step_for_disks(&mut self.osds_back_after_disk_errors()));
         // Ceph keeps reports for two weeks, so they may be of other failures.
@@ -114,15 +117,20 @@ impl ContentBuilder<'_> {
         if !needs_no_report && self.explanations().any(|(code, _)| code == RECENT_CRASH) {
             steps.push(tr!(catalog, "step-crashes"));
         }
-        if cluster.impact.map(|impact| impact.data) == Some(DataRedundancy::Missing) {
-            let flags = flags_blocking_recovery(cluster).into_iter();
-            steps.extend(flags.map(|flag| tr!(catalog, "step-unset", flag)));
-            let placement = cluster.consequences.placement.iter();
+        if cluster.assessment().impact.map(|impact| impact.data) == Some(DataRedundancy::Missing) {
+            let flags = cluster.maintenance.flags_blocking_recovery();
+            steps.extend(flags.map(|flag| tr!(catalog, "step-unset", flag = flag.as_str())));
+            let placement = cluster.assessment().consequences.placement.iter();
             let flagged = placement.filter_map(|it| it.flagged.as_ref());
             let names = flagged.map(|name| shell_quote(&name.to_string()));
             steps.extend(names.map(|name| tr!(catalog, "step-unset-own-noout", name)));
         }
-        if steps.0.is_empty() && notification.urgency() > Urgency::No {
+        let is_pressing = notification.urgency() == Urgency::Now
+            || cluster
+                .assessment()
+                .urgency_from(notification.queued.topic())
+                > Urgency::No;
+        if steps.0.is_empty() && is_pressing {
             steps.push(HEALTH_DETAIL.to_owned());
         }
         let mut seen = BTreeSet::new();
@@ -161,7 +169,13 @@ impl ContentBuilder<'_> {
         let catalog = &self.sender.catalog;
         let notification = self.notification;
         let is_outage = notification.queued.topic() == Category::Osds.topic();
-        if !is_outage || !notification.cluster.consequences.is_data_stranded() {
+        if !is_outage
+            || !notification
+                .cluster
+                .assessment()
+                .consequences
+                .is_data_stranded()
+        {
             return None;
         }
         let osds = self.startable_osds();
@@ -180,7 +194,11 @@ impl ContentBuilder<'_> {
             // The steps that lift the flags follow.
             ProblemDetail::Health(_)
                 if cause.entity.health_code() == Some("PG_DEGRADED")
-                    && !flags_blocking_recovery(cluster).is_empty() => {}
+                    && cluster
+                        .maintenance
+                        .flags_blocking_recovery()
+                        .next()
+                        .is_some() => {}
             ProblemDetail::Health(finding) => {
                 steps.push(self.step_for_finding(cause.entity, finding));
                 let first = finding.row(cause.entity).and_then(|row| row.step);
@@ -326,7 +344,7 @@ impl ContentBuilder<'_> {
                 it.restriction == Some(Restriction::Pools) && it.is_transient
             }) && self.are_all_osds_up() =>
             {
-                if cluster.consequences.is_data_stranded() {
+                if cluster.assessment().consequences.is_data_stranded() {
                     fill_step(catalog, "step-query-groups", &finding.details)
                 } else {
                     tr!(catalog, "step-manager-or-network")
@@ -340,7 +358,7 @@ impl ContentBuilder<'_> {
     }
 
     fn are_all_osds_up(&self) -> bool {
-        let impact = self.notification.cluster.impact;
+        let impact = self.notification.cluster.assessment().impact;
         impact.is_some_and(|it| it.awaited_osds == 0) && self.startable_osds().is_empty()
     }
 

@@ -21,10 +21,9 @@ use crate::facts::{
 };
 use crate::i18n::Catalog;
 use crate::mail::{Composer, MailSource, Notification, SenderSettings};
-use crate::monitor::diagnosis::questions::Inquiry;
+use crate::monitor::diagnosis::questions::{FirstAnswers, Inquiry};
 use crate::monitor::evaluation::Observations;
 use crate::monitor::harm::RECOVERY_HOLD;
-use crate::monitor::inquiry::FirstAnswers;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::incident::Ack;
 use crate::monitor::problems::silence::{self, Silence};
@@ -407,7 +406,8 @@ impl Play {
                 rules: [(0, vec![Selection { root: -1, choices }])].into(),
                 ..CrushMap::default()
             }),
-            groups: (self.pool.min_size > 0).then(|| vec![self.worst_group()]),
+            groups: (self.pool.min_size > 0 && self.usage.mgr_available)
+                .then(|| vec![self.worst_group()]),
             metadata,
             ..self.evidence.clone()
         }

@@ -467,7 +467,6 @@ pub(crate) const STORIES: &[Story] = &[
             .with(|play| play.health.gateways = Some(running))
             .told("02:11")
             .with(|play| play.health.gateways = Some(Default::default()))
-            .told("02:12")
             .told("02:13")
             .pass("02:14")
     }),

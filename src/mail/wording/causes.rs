@@ -178,7 +178,7 @@ pub(crate) fn pending_problems(cluster: &Cluster) -> Vec<ProblemRef<'_>> {
 /// Returns the health checks that show how clients suffer now, whether or not they have lasted long
 /// enough for a mail of their own.
 pub(crate) fn evidence_of_harm(cluster: &Cluster) -> Vec<ProblemRef<'_>> {
-    if cluster.reported_harm() < Harm::Waiting {
+    if cluster.assessment().harm() < Harm::Waiting {
         return Vec::new();
     }
     cluster

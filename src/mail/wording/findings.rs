@@ -48,7 +48,10 @@ pub(super) fn meaning(
         named_file_systems(catalog, &names.map(Name::from).collect(), state)
     });
     let is_total = restriction == Some(Restriction::Pools)
-        && cluster.consequences.has(Restriction::Everything);
+        && cluster
+            .assessment()
+            .consequences
+            .has(Restriction::Everything);
     match (entity, finding.effect, row.and_then(|row| row.title)) {
         _ if named.is_some() => named,
         (Entity::Gateways(kind), ..) => Some(describe_gateways(catalog, cluster, *kind)),
@@ -156,8 +159,14 @@ pub(super) fn describe_gateways(catalog: &Catalog, cluster: &Cluster, kind: Gate
 /// Returns, for example, `s3.a on node1`.
 pub(crate) fn missing_gateways(catalog: &Catalog, cluster: &Cluster, kind: GatewayKind) -> String {
     let missing = cluster.gateways.get(&kind).into_iter();
-    let names = missing.flat_map(GatewayService::missing).map(|gateway| {
-        let Gateway { host, id } = gateway;
+    list_gateways(catalog, missing.flat_map(GatewayService::missing))
+}
+
+pub(super) fn list_gateways<'a>(
+    catalog: &Catalog,
+    gateways: impl IntoIterator<Item = &'a Gateway>,
+) -> String {
+    let names = gateways.into_iter().map(|Gateway { host, id }| {
         match [id, host].map(|name| name.as_deref().map(sanitize_name)) {
             [Some(name), Some(host)] => tr!(catalog, "on-host", name, host),
             [id, host] => id.or(host).unwrap_or_default(),

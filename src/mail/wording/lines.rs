@@ -6,22 +6,26 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
 use super::causes::CauseGroup;
-use super::findings::{describe_finding, meaning, missing_gateways};
+use super::findings::{describe_finding, describe_gateways, list_gateways, meaning};
 use super::osd_causes::{
     describe_disk, describe_disks, describe_past_disk_error, describe_reasons,
 };
 use super::phrases;
 use super::selector::Selector as _;
+use super::times::{agree, group_by_time};
 use super::titles::{cause_titles, failed_check_title, may_be_isolated, recovery_titles};
-use crate::facts::{CheckErrorKind, Stop};
+use crate::facts::{CheckErrorKind, Gateway, GatewayKind, Stop};
 use crate::i18n::Catalog;
-use crate::monitor::age;
 use crate::monitor::cluster::Cluster;
+use crate::monitor::memory::gateways::GatewayService;
 use crate::monitor::memory::impact::ClientAccess;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::finding::Finding;
 use crate::monitor::problems::osd_cause::Reason;
-use crate::monitor::problems::problem::{MaintenanceStage, Problem, ProblemDetail};
+use crate::monitor::problems::problem::{
+    MaintenanceStage, Problem, ProblemDetail, SAME_FAILURE_WINDOW,
+};
+use crate::monitor::{Topic, age};
 use crate::notify::diff::ProblemRef;
 use crate::text::{format_clock_time, machine_name, one_line};
 use crate::tr;
@@ -73,10 +77,10 @@ impl LineWriter<'_> {
 
     /// Returns a line about the OSDs that blocked data waits for.
     pub(crate) fn describe_awaited_osds(&self) -> Option<String> {
-        let pools = &self.cluster.consequences.pools;
+        let pools = &self.cluster.assessment().consequences.pools;
         let ids = phrases::format_osd_ids(self.catalog, &pools.awaited);
         let vague = pools.is_awaited_vague.selector();
-        let is_blocked = self.cluster.ceph_client_access() == ClientAccess::Unreachable;
+        let is_blocked = self.cluster.assessment().pool_access() == ClientAccess::Unreachable;
         (is_blocked && !ids.is_empty()).then(|| tr!(self.catalog, "awaited-line", ids, vague))
     }
 
@@ -96,33 +100,62 @@ impl LineWriter<'_> {
             .collect()
     }
 
+    /// Returns a line about slow requests that Ceph shows although they have ended.
+    pub(crate) fn describe_outdated_requests(&self) -> Option<String> {
+        let ids = phrases::format_osd_ids(self.catalog, &self.cluster.outdated_slow_osds);
+        (!ids.is_empty()).then(|| tr!(self.catalog, "outdated-slow-line", ids))
+    }
+
     /// Returns lines about what has recovered: when that was, and how long the problem lasted.
     pub(crate) fn describe_resolved(&self, entities: &[ProblemRef<'_>]) -> Vec<String> {
-        let catalog = self.catalog;
-        let now = self.now;
-        let causes = CauseGroup::group(entities);
-        let lines = causes.iter().map(|cause| {
-            let problems = || cause.entities.iter().map(|(_, problem)| problem);
-            let from = problems().map(|problem| problem.since).min();
-            let until = problems()
-                .filter_map(|problem| problem.recovered_at())
-                .max();
-            let from = from.unwrap_or(now);
-            let until = until.unwrap_or(now);
-            let length = phrases::format_duration(catalog, age(from, until));
-            let span = tr!(
-                catalog,
-                "span",
-                time = format_clock_time(until, now, self.zone),
-                length
-            );
-            let again = recovery_titles(catalog, self.cluster, cause)
-                .into_iter()
-                .next()
-                .unwrap_or_default();
-            tr!(catalog, "title-names", what = span, names = again)
-        });
-        self.truncate(lines.collect())
+        let end = |(_, it): &ProblemRef<'_>| it.recovered_at().unwrap_or(self.now);
+        let mut lines = Vec::new();
+        for cause in CauseGroup::group(entities) {
+            // The stages of a full storage are one thing, with one title.
+            let parts = if cause.entity.topic() == Topic::Capacity {
+                vec![cause.entities]
+            } else {
+                let by_end = group_by_time(cause.entities, end).into_iter();
+                by_end
+                    .flat_map(|it| group_by_time(it, |(_, it)| it.since))
+                    .collect()
+            };
+            let causes = parts.iter().flat_map(|it| CauseGroup::group(it));
+            lines.extend(causes.map(|it| self.describe_recovery(&it)));
+        }
+        self.truncate(lines)
+    }
+
+    fn describe_recovery(&self, cause: &CauseGroup<'_>) -> String {
+        let (catalog, now) = (self.catalog, self.now);
+        let problems = || cause.entities.iter().map(|(_, problem)| problem);
+        let from = problems().map(|it| it.since).min().unwrap_or(now);
+        let until = problems().filter_map(|it| it.recovered_at()).max();
+        let until = until.unwrap_or(now);
+        let time = format_clock_time(until, now, self.zone);
+        let span = match problems().filter_map(|it| it.last_seen).min() {
+            Some(seen) => {
+                let (known, from) = (age(from, seen), format_clock_time(seen, now, self.zone));
+                let span = tr!(catalog, "span-unchecked", from, to = time);
+                if known.is_zero() {
+                    span
+                } else {
+                    let length = phrases::format_duration(catalog, known);
+                    tr!(catalog, "span-at-least", time = span, length)
+                }
+            }
+            None => {
+                let length = phrases::format_duration(catalog, age(from, until));
+                tr!(catalog, "span", time, length)
+            }
+        };
+        let again = recovery_titles(catalog, self.cluster, cause).into_iter();
+        tr!(
+            catalog,
+            "title-names",
+            what = span,
+            names = { again }.next().unwrap_or_default()
+        )
     }
 
     /// Keeps the first [`MAX_LISTED`] lines. If there are more, adds a line that says how many are
@@ -135,8 +168,13 @@ impl LineWriter<'_> {
     }
 
     fn describe_since(&self, entities: &[ProblemRef<'_>]) -> String {
-        let first = entities.iter().map(|(_, problem)| problem.since).min();
-        phrases::format_since(self.catalog, first.unwrap_or(self.now), self.now, self.zone)
+        let times = || entities.iter().map(|(_, problem)| problem.since);
+        let [first, last] = [times().min(), times().max()].map(|it| it.unwrap_or(self.now));
+        if agree(first, last) {
+            return phrases::format_since(self.catalog, first, self.now, self.zone);
+        }
+        let [from, to] = [first, last].map(|it| format_clock_time(it, self.now, self.zone));
+        tr!(self.catalog, "since-between", from, to)
     }
 
     fn describe_cause(&self, cause: &CauseGroup<'_>) -> Vec<String> {
@@ -146,7 +184,15 @@ impl LineWriter<'_> {
             |title: String| tr!(catalog, "clauses", first = title, then = since.as_str());
         match &cause.problem.detail {
             ProblemDetail::Node(_) => {
-                let mut lines = self.describe_machines(cause);
+                let (osds, earlier): (Vec<_>, Vec<_>) = cause
+                    .osds
+                    .iter()
+                    .partition(|it| has_failed_with_node(cause, it));
+                let mut lines = self.describe_machines(&CauseGroup {
+                    osds,
+                    ..cause.clone()
+                });
+                lines.extend(self.describe_osds(&earlier));
                 lines.extend(self.describe_failed_maintenance(&cause.osds));
                 lines
             }
@@ -164,8 +210,9 @@ impl LineWriter<'_> {
                 .iter()
                 .filter_map(|(entity, problem)| match &problem.detail {
                     ProblemDetail::Full(fullness) => {
-                        let line =
-                            with_since(phrases::describe_fullness(catalog, entity, fullness));
+                        let first = phrases::describe_fullness(catalog, entity, fullness);
+                        let then = self.describe_since(&[(entity, problem)]);
+                        let line = tr!(catalog, "clauses", first, then);
                         let quota = fullness
                             .quota
                             .map(|it| phrases::describe_quota(catalog, it));
@@ -175,9 +222,12 @@ impl LineWriter<'_> {
                     _ => None,
                 })
                 .collect(),
-            ProblemDetail::Health(finding) => match &finding.disk_error {
-                Some(crash) => describe_past_disk_error(catalog, crash, self.now, self.zone),
-                None => vec![self.describe_finding(cause.entity, finding, since)],
+            ProblemDetail::Health(finding) => match (&finding.disk_error, cause.entity) {
+                (Some(crash), _) => describe_past_disk_error(catalog, crash, self.now, self.zone),
+                (None, Entity::Gateways(kind)) => {
+                    self.describe_missing_gateways(*kind, cause.problem)
+                }
+                (None, _) => vec![self.describe_finding(cause.entity, finding, since)],
             },
             ProblemDetail::CheckFailed(why) if *cause.entity == Entity::ConsulWrites => {
                 let titles = cause_titles(catalog, self.cluster, cause).into_iter();
@@ -206,16 +256,36 @@ impl LineWriter<'_> {
         }
     }
 
+    fn describe_missing_gateways(&self, kind: GatewayKind, problem: &Problem) -> Vec<String> {
+        let catalog = self.catalog;
+        let service = self.cluster.gateways.get(&kind);
+        let missed = |gateway: &&Gateway| {
+            let since = service.and_then(|it| it.missing_since(gateway));
+            since.unwrap_or(problem.since)
+        };
+        let groups = group_by_time(
+            service.into_iter().flat_map(GatewayService::missing),
+            missed,
+        );
+        let lines = groups.iter().zip(1..).map(|(group, place)| {
+            let first = group.iter().map(missed).min().unwrap_or(problem.since);
+            let since = phrases::format_since(catalog, first, self.now, self.zone);
+            let names = list_gateways(catalog, group.iter().copied());
+            if place < groups.len() {
+                return tr!(catalog, "earlier-gateways-line", since, names);
+            }
+            let what = describe_gateways(catalog, self.cluster, kind);
+            tr!(catalog, "gateways-line", what, since, names)
+        });
+        lines.collect()
+    }
+
     fn describe_finding(&self, entity: &Entity, finding: &Finding, since: String) -> String {
         let catalog = self.catalog;
         let said = one_line(&finding.check.summary);
         let what = || describe_finding(catalog, self.cluster, entity, finding);
         if entity.is_event() {
             return tr!(catalog, "title-names", what = what(), names = said);
-        }
-        if let Entity::Gateways(kind) = entity {
-            let names = missing_gateways(catalog, self.cluster, *kind);
-            return tr!(catalog, "gateways-line", what = what(), since, names);
         }
         if let Some(disk) = finding.disk.as_ref().filter(|_| !said.is_empty()) {
             let disk = describe_disk(catalog, disk);
@@ -314,12 +384,24 @@ impl LineWriter<'_> {
             let of_host = hosts.entry(host.unwrap_or_default());
             of_host.or_default().push(*osd);
         }
-        hosts
-            .into_iter()
-            .map(|(host, down)| {
+        let by_time = hosts.iter().flat_map(|(host, down)| {
+            let groups = group_by_time(down.iter().copied(), |(_, it)| it.since);
+            groups.into_iter().map(move |it| (host.clone(), it))
+        });
+        let mut rows: Vec<(Name, Vec<ProblemRef<'_>>)> = by_time.collect();
+        if rows.len() > MAX_LISTED {
+            rows = hosts.into_iter().collect();
+        }
+        let is_last_of_host = |place: usize| {
+            rows.get(place + 1)
+                .is_none_or(|next| next.0 != rows[place].0)
+        };
+        rows.iter()
+            .enumerate()
+            .map(|(place, (host, down))| {
                 let often = down.iter().filter_map(|(_, osd)| osd.flap_count()).max();
                 let mut machines = down.iter().filter_map(|(_, osd)| osd.machine.as_ref());
-                let is_dark = machines.any(|machine| dark.contains(machine));
+                let is_dark = is_last_of_host(place) && machines.any(|it| dark.contains(it));
                 let notes: String = is_dark
                     .then(|| tr!(catalog, "no-osd-up"))
                     .into_iter()
@@ -327,11 +409,18 @@ impl LineWriter<'_> {
                     .map(|it| tr!(catalog, "note-separator") + &it)
                     .collect();
                 let number = down.len();
-                let ids = phrases::format_osd_ranges(catalog, &down);
+                let ids = phrases::format_osd_ranges(catalog, down);
                 let host = host.to_string();
-                let since = self.describe_since(&down);
+                let since = self.describe_since(down);
                 tr!(catalog, "osds-line", number, host, since, ids, notes)
             })
             .collect()
     }
+}
+
+/// Returns `false` for an OSD that had been down long before its node.
+fn has_failed_with_node(nodes: &CauseGroup<'_>, (_, osd): &ProblemRef<'_>) -> bool {
+    let mut nodes = nodes.entities.iter();
+    let node = nodes.find(|(entity, _)| entity.node() == osd.machine.as_ref());
+    node.is_none_or(|(_, node)| age(osd.since, node.since) < SAME_FAILURE_WINDOW)
 }

@@ -6,13 +6,13 @@ use std::collections::BTreeSet;
 
 use super::causes::{CauseGroup, partition_active, pending_problems};
 use super::findings::{describe_file_systems, finding_titles};
-use super::impact::is_only_of_file_system;
 use super::phrases;
 use super::selector::Selector as _;
 use crate::config::{CheckName, Severity};
 use crate::facts::{CheckError, CheckErrorKind};
 use crate::i18n::Catalog;
 use crate::mail::Notification;
+use crate::monitor::assessment::statement::Clients;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::harm::Harm;
@@ -86,9 +86,12 @@ pub(crate) fn title(notification: &Notification<'_>, catalog: &Catalog) -> (Stri
         MailKind::Raised | MailKind::Updated if !notification.has_only_recoveries() => {
             alert_headlines(notification, catalog)
         }
-        MailKind::Updated if notification.diff.is_failure_over() => {
+        MailKind::Updated
+            if notification.diff.is_failure_over() && !notification.diff.is_all_clear() =>
+        {
             all_clear_headlines(notification, catalog)
         }
+        MailKind::Updated if notification.is_relief() => relief_headlines(notification, catalog),
         _ => reminder_headlines(notification, catalog),
     };
     fit_subject(notification.name, headlines)
@@ -174,7 +177,8 @@ fn effect_clause(
     main: &CauseGroup<'_>,
     new: &[CauseGroup<'_>],
 ) -> Option<String> {
-    let found = &cluster.consequences;
+    let assessment = cluster.assessment();
+    let found = &assessment.consequences;
     let is_outage = match (main.entity, &main.problem.detail) {
         (_, ProblemDetail::Iscsi(fault)) => fault.is_outage(),
         (Entity::Gateways(_), detail) => {
@@ -188,35 +192,34 @@ fn effect_clause(
     if main.is_symptom() || is_outage || main.entity.topic() == Topic::Capacity {
         return None;
     }
-    if cluster.ceph_client_access() == ClientAccess::NoMonitor {
+    if assessment.pool_access() == ClientAccess::NoMonitor {
         return Some(tr!(catalog, "no-monitor-title"));
     }
-    // Use the same source as the line "Clients" at the top of the mail, so that the subject cannot
-    // contradict it.
-    let answer = cluster.overall_impact().map(|impact| impact.clients);
-    let harm = cluster.recent_harm.harm;
-    let is_felt = match harm {
-        Harm::None | Harm::Soon => false,
-        Harm::Copies => true,
-        // A title about a missing monitor already says that the cluster stops if one more fails. So
-        // add this only to titles about nodes and OSDs.
-        Harm::LastMonitor => main.entity.is_node_or_osd(),
-        Harm::Waiting | Harm::ReadOnly | Harm::Unreachable => {
-            !answer.is_some_and(ClientAccess::seems_fine)
+    let plain = |harm: Harm| tr!(catalog, "effect", effect = harm.selector());
+    let now = cluster.last_evaluated.unwrap_or_default();
+    match assessment.harm() {
+        Harm::None | Harm::Soon => return None,
+        Harm::Copies => return assessment.is_repair_stuck(now).then(|| plain(Harm::Copies)),
+        // A title about a missing monitor already says that the cluster stops if one more fails.
+        Harm::LastMonitor => {
+            return main
+                .entity
+                .is_node_or_osd()
+                .then(|| plain(Harm::LastMonitor));
         }
-    };
-    if !is_felt {
-        return None;
+        Harm::Waiting | Harm::ReadOnly | Harm::Unreachable => {}
     }
-    let is_file_system_news = new.iter().any(|it| it.restriction() == found.file_system())
-        || is_only_of_file_system(cluster, cluster.ceph_client_access());
-    Some(match found.file_system().filter(|_| is_file_system_news) {
-        _ if harm < Harm::ReadOnly => tr!(catalog, "effect", effect = harm.selector()),
-        Some(state) => describe_file_systems(catalog, cluster, state),
-        None if found.has(Restriction::Paused) => tr!(catalog, "health-paused"),
-        None if found.has(Restriction::Everything) => tr!(catalog, "effect-everything"),
-        None if found.stranded_groups > 0 => tr!(catalog, "effect-stranded"),
-        None => tr!(catalog, "effect", effect = harm.selector()),
+    let is_file_system_news = new.iter().any(|it| it.restriction() == found.file_system());
+    let of_file_system = found.file_system().filter(|_| is_file_system_news);
+    Some(match (of_file_system, assessment.clients().next()?) {
+        (Some(state), _) | (None, &Clients::FileSystem(state)) => {
+            describe_file_systems(catalog, cluster, state)
+        }
+        (None, Clients::Paused) => tr!(catalog, "health-paused"),
+        (None, Clients::ReachNothing) => tr!(catalog, "effect-everything"),
+        (None, Clients::WereBlocked(_)) => tr!(catalog, "effect-perhaps-blocked"),
+        _ if found.stranded_groups > 0 => tr!(catalog, "effect-stranded"),
+        _ => plain(assessment.harm()),
     })
 }
 
@@ -382,7 +385,7 @@ pub(super) fn may_be_isolated(cluster: &Cluster) -> bool {
 /// Returns whether this node may have lost its network. The signs are that it reaches no monitor,
 /// or that neither Ceph nor a leader of Consul answers.
 pub(crate) fn may_have_lost_network(cluster: &Cluster) -> bool {
-    match cluster.ceph_client_access() {
+    match cluster.assessment().pool_access() {
         ClientAccess::NoMonitor => true,
         ClientAccess::Unknown => cluster.leaderless.is_some(),
         _ => false,
@@ -564,6 +567,17 @@ fn reminder_headlines(notification: &Notification<'_>, catalog: &Catalog) -> Vec
             Some(tr!(catalog, "back-title", title, names))
         })
         .chain(still.iter().cloned())
+        .collect()
+}
+
+/// Returns alternative headlines for a mail that takes back "now" while the incident goes on.
+fn relief_headlines(notification: &Notification<'_>, catalog: &Catalog) -> Vec<String> {
+    let is_any_left = notification.diff.active().next().is_some();
+    let left = alert_headlines(notification, catalog)
+        .into_iter()
+        .filter(|_| is_any_left);
+    left.map(|title| tr!(catalog, "relief-title-still", title))
+        .chain([tr!(catalog, "relief-title")])
         .collect()
 }
 

@@ -15,7 +15,7 @@ use self::smart::{SMART, failing_disks, has_no_smart_answer};
 use super::Evaluation;
 use crate::facts::{CheckError, Disks, Evidence, FailedReplication, Health};
 use crate::monitor::cluster::{CheckResult, Cluster};
-use crate::monitor::codes::{self, Concern, Coverage, RECENT_CRASH, Source};
+use crate::monitor::codes::{self, Concern, Coverage, PG_AVAILABILITY, RECENT_CRASH, Source};
 use crate::monitor::effect::Effect;
 use crate::monitor::harm::Urgency;
 use crate::monitor::problems::entity::{Entity, Name, any_of};
@@ -64,6 +64,10 @@ impl Evaluation<'_> {
         if self.does_hang(&entity, &finding) {
             (finding.effect, finding.urgency) = (Some(Effect::Waiting), Some(Urgency::Now));
         }
+        let is_of_own_pool = self.cluster.consequences.is_only_own_pool_blocked;
+        if is_of_own_pool && entity.health_code() == Some(PG_AVAILABILITY) {
+            (finding.effect, finding.urgency) = (None, Some(Urgency::Today));
+        }
         (entity, ProblemDetail::Health(finding))
     }
 
@@ -84,7 +88,7 @@ impl Evaluation<'_> {
     fn report_stranded_data(&mut self) {
         let cluster = &mut *self.cluster;
         let topic_state = cluster.topics.get_mut(&Category::Health.topic());
-        let entity = Entity::Health("PG_AVAILABILITY".into());
+        let entity = Entity::Health(PG_AVAILABILITY.into());
         if let Some(problem) = topic_state.and_then(|it| it.problems.get_mut(&entity))
             && cluster.consequences.stranded_groups > 0
             && !self.had_stranded_data

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use super::Evaluation;
-use crate::config::Hold;
+use crate::config::{HealthRules, Hold, Notify, Severity};
+use crate::facts::CheckErrorKind;
 use crate::monitor::codes::Mailed;
 use crate::monitor::effect::Effect;
 use crate::monitor::problems::entity::{ContactKind, Entity, Name};
@@ -14,6 +15,10 @@ use crate::monitor::{Category, age};
 /// Wait this long before reporting that a new OSD is down, because a host may get a dozen new OSDs
 /// at once. After the whole cluster was switched on, this applies to all nodes and OSDs.
 pub(crate) const STARTUP_GRACE: Duration = Duration::from_secs(600);
+
+/// What blocks clients is reported by the second pass that sees it. After most failures, Ceph blocks
+/// some of them for seconds.
+const BLOCKING_PASSES: u32 = 2;
 
 /// Report missing iSCSI paths only after this time, because every restart of a node removes some
 /// paths for a few minutes.
@@ -63,7 +68,11 @@ impl Evaluation<'_> {
         let flaps = entity.category() != Category::Other
             && self.hold_of_code(entity, problem).is_none()
             && problem.flap_count().is_some();
-        let counts = has_lasted || flaps || entity.is_polled_rarely();
+        let is_calm = problem.detail.severity() == Severity::Warning && !entity.is_contact();
+        let counts = has_lasted
+            || flaps
+            || (is_calm && problem.keeps_returning())
+            || entity.is_polled_rarely();
         (!counts || self.may_return_by_itself(entity, problem)).then_some(Suppression::Early)
     }
 
@@ -152,9 +161,32 @@ impl Evaluation<'_> {
             | Entity::Quota(_) => (None, None),
         };
         let hold = setting.unwrap_or_default();
-        Hold {
+        let hold = Hold {
             time: hold.time.max(time),
             ..hold
+        };
+        self.hold_if_blocking(problem, hold).unwrap_or(hold)
+    }
+
+    /// Returns the shorter hold of what blocks clients. One that administrators have made longer
+    /// than the default stays, and so does the wait for a cluster that is starting.
+    fn hold_if_blocking(&self, problem: &Problem, usual: Hold) -> Option<Hold> {
+        let second_pass = Hold {
+            passes: BLOCKING_PASSES,
+            ..usual
+        };
+        match &problem.detail {
+            _ if self.cluster.switched_on.is_some() => None,
+            ProblemDetail::Health(finding) if finding.blocks_clients() => {
+                let is_short = usual.passes <= HealthRules::default().hold.passes;
+                (is_short && usual.passes > BLOCKING_PASSES).then_some(second_pass)
+            }
+            ProblemDetail::CheckFailed(why) if why.kind() == CheckErrorKind::NoMonitor => {
+                let is_short = usual.time <= Some(Notify::default().blind_after);
+                let is_due = is_short && problem.passes >= BLOCKING_PASSES;
+                is_due.then(Hold::default)
+            }
+            _ => None,
         }
     }
 

@@ -38,7 +38,7 @@ impl Evaluation<'_> {
         let topology = &mut self.cluster.topology;
         self.new_osds = topology.update(&tree, nodes.iter(), hosts);
         let total = tree.up.len() + tree.down.len();
-        let evidence = OsdEvidence::new(evidence, &tree);
+        let of_osds = OsdEvidence::new(evidence, &tree);
         let down = tree
             .down
             .into_iter()
@@ -49,8 +49,8 @@ impl Evaluation<'_> {
             is_removed: &|entity| entity.osd().is_none_or(|id| !tree.up.contains(&id)),
         };
         self.update_problems(Category::Osds, seen);
-        self.follow_maintenance();
-        self.learn_causes(&evidence);
+        self.follow_maintenance(evidence);
+        self.learn_causes(&of_osds);
         Ok(CheckResult {
             total,
             ..CheckResult::default()

@@ -26,6 +26,9 @@ impl Evaluation<'_> {
             .other_problems
             .contains_key(&Entity::Check(CheckName::Nodes))
             || self.other_problems.contains_key(&Entity::ConsulLeader);
+        if !sees_consul {
+            self.cluster.iscsi.is_unknown |= !self.cluster.iscsi.running.is_empty();
+        }
         let sees_iscsi = sees_consul && self.evaluate_iscsi(iscsi);
         let checks: BTreeSet<CheckName> = self.cluster.checks.keys().copied().collect();
         let nodes_up = self.cluster.topology.nodes_up.clone();
@@ -89,6 +92,7 @@ impl Evaluation<'_> {
         let cluster = &mut *self.cluster;
         let now = self.now;
         if cluster.leaderless.is_some() {
+            cluster.iscsi.is_unknown &= cluster.iscsi.running.is_empty();
             // Without a leader, Consul's locks do not show which disks are served. But PetaSAN
             // stops all disks after some minutes, so report all of them then.
             let leader = cluster.problem(&Entity::ConsulLeader);

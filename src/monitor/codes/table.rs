@@ -137,7 +137,7 @@ pub(super) static TABLE: &[Row] = &[
     quote(&["RECENT_MGR_MODULE_CRASH"], &[Monitors]),
 
     // Space. The check `capacity` reports these unless it is off.
-    mail(&["OSD_FULL"], Now, "step-make-room")
+    mail(&["OSD_FULL"], Now, "step-make-room").without_room()
         .means(Effect::ReadOnly).restricts(Restriction::Full).covered_by(Coverage::CapacityCheck),
     // Ceph writes "2 pools full" near a quota (`mon_pool_quota_crit_threshold`), and "2 pool(s)
     // full" when pools accept no more writes.
@@ -145,7 +145,7 @@ pub(super) static TABLE: &[Row] = &[
         .mailed(Mailed::BySeverity).covered_by(Coverage::CapacityCheck),
     mail(&["POOL_FULL"], Now, "step-quota")
         .means(Effect::ReadOnly).restricts(Restriction::Full).covered_by(Coverage::CapacityCheck),
-    mail(&["OSD_BACKFILLFULL"], Today, "step-make-room").title("health-nearly-full")
+    mail(&["OSD_BACKFILLFULL"], Today, "step-make-room").title("health-nearly-full").without_room()
         .mailed(Mailed::BySeverity).covered_by(Coverage::CapacityCheck).worse(&["OSD_FULL"]),
     mail(&["OSD_NEARFULL", "POOL_NEAR_FULL", "POOL_NEARFULL", "POOL_BACKFILLFULL"], No, "step-make-room")
         .title("health-nearly-full").mailed(Mailed::BySeverity).covered_by(Coverage::CapacityCheck)
@@ -209,6 +209,7 @@ const fn known(codes: &'static [&'static str]) -> Row {
         effect: None,
         restriction: None,
         outlook: None,
+        lacks_room: false,
         explains: &[],
         covered_by: None,
         worse: &[],
@@ -262,6 +263,11 @@ impl Row {
 
     const fn foretells(mut self, outlook: Outlook) -> Row {
         self.outlook = Some(outlook);
+        self
+    }
+
+    const fn without_room(mut self) -> Row {
+        self.lacks_room = true;
         self
     }
 

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::pg_states::{self, RECOVERING, STUCK};
-use super::placement;
+use super::pg_states::{self, NO_USABLE_COPY, RECOVERING, STUCK, UNREPORTED};
+use super::placement::{self, DomainOsds};
 use crate::facts::{CrushMap, OsdId, OsdMap, OsdTree, PlacementGroup, Pool};
 use crate::monitor::problems::entity::Name;
 use crate::stored::is_default;
@@ -20,15 +20,23 @@ const MAX_AWAITED: usize = 100;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PoolMargins {
-    /// The pool that survives the fewest further failures; `None` if all have all their copies.
+    /// Of the pools with data of clients, the one that survives the fewest further failures. `None`
+    /// if all have all their copies, or if counting could mislead.
     #[serde(skip_serializing_if = "is_default")]
     pub worst: Option<PoolMargin>,
     /// The pools whose clients wait.
     #[serde(skip_serializing_if = "is_default")]
     pub blocked: PoolList,
-    /// Without a manager: the pools whose clients may wait, going by the OSDs that are down.
+    /// The number of blocked groups, if all of them are in Ceph's own pools.
+    #[serde(skip_serializing_if = "is_default")]
+    pub own_blocked_groups: u64,
+    /// The pools of which no manager knows, and whose clients may wait, going by the OSDs that are
+    /// down.
     #[serde(skip_serializing_if = "is_default")]
     pub in_doubt: PoolList,
+    /// Groups of which the manager knows nothing, in pools that may have lost every copy.
+    #[serde(skip_serializing_if = "is_default")]
+    pub unreported_groups: u64,
     /// The OSDs that the blocked data waits for. Empty if they are too many to be named.
     #[serde(skip_serializing_if = "is_default")]
     pub awaited: Vec<OsdId>,
@@ -81,41 +89,53 @@ impl PoolMargin {
 /// What the placement groups of one pool show.
 struct Tally {
     groups: usize,
+    /// The groups of which a manager that has just started knows nothing.
+    unknown: u64,
     left: usize,
-    /// Set if a group lacks a copy, and one of those that it lists is out of date.
+    /// Set if one of the copies that a group lists is out of date.
     may_have_less: bool,
-    is_blocked: bool,
+    blocked: u64,
     /// Set if a blocked group does not list the OSDs that it lacks.
     lacks_unlisted_osds: bool,
     awaited: BTreeSet<OsdId>,
 }
 
 impl Tally {
-    /// Returns `None` if a manager that has just started knows nothing of a group yet.
-    fn new(pool: &Pool, groups: &[&PlacementGroup], tree: &OsdTree) -> Option<Self> {
+    fn new(pool: &Pool, groups: &[&PlacementGroup], tree: &OsdTree) -> Self {
         let mut tally = Tally {
             groups: groups.len(),
+            unknown: 0,
             left: pool.size,
             may_have_less: false,
-            is_blocked: false,
+            blocked: 0,
             lacks_unlisted_osds: false,
             awaited: BTreeSet::new(),
         };
         for group in groups {
-            if pg_states::matches(&group.state, &[&["unknown"]]) {
-                return None;
+            let is = |words: &[&str]| pg_states::matches(&group.state, &[words]);
+            if is(&UNREPORTED) {
+                tally.unknown += 1;
+                continue;
             }
             // A stale group keeps its old list, and even the state `active`.
-            let left = group
+            let listed = group
                 .acting
                 .iter()
                 .filter(|id| tree.up.contains(id))
                 .count();
+            // The OSDs that have taken the place of dead ones are still empty.
+            let too_few = pool.data_chunks.unwrap_or(1).saturating_sub(1);
+            // On Ceph 14, `incomplete` may only mean that there are fewer chunks than `min_size`.
+            let is_short = pool.is_erasure_coded && listed < pool.min_size && !is(&["down"]);
+            let left = if is(&NO_USABLE_COPY) && !is_short {
+                listed.min(too_few)
+            } else {
+                listed
+            };
             tally.left = tally.left.min(left);
-            tally.may_have_less |=
-                left < pool.size && pg_states::matches(&group.state, &[&RECOVERING]);
-            if left < pool.min_size || pg_states::matches(&group.state, &[&STUCK]) {
-                tally.is_blocked = true;
+            tally.may_have_less |= is(&RECOVERING) || (left >= pool.size && is(&["degraded"]));
+            if left < pool.min_size || is(&STUCK) {
+                tally.blocked += 1;
                 let down: Vec<&OsdId> = group
                     .acting
                     .iter()
@@ -125,15 +145,17 @@ impl Tally {
                 tally.awaited.extend(down);
             }
         }
-        Some(tally)
+        tally
     }
 }
 
 /// Returns `None` if another pool, or the same, may have less left than the figures show.
-fn worst_margin(pools: &[(&Pool, Tally)]) -> Option<PoolMargin> {
-    let degraded = || pools.iter().filter(|(pool, tally)| tally.left < pool.size);
+fn worst_margin<'a>(
+    pools: impl Iterator<Item = &'a (&'a Pool, Tally)> + Clone,
+) -> Option<PoolMargin> {
+    let degraded = pools.clone().filter(|(pool, tally)| tally.left < pool.size);
     let has_figures = |pool: &Pool| !pool.is_erasure_coded || pool.data_chunks.is_some();
-    let worst = degraded()
+    let worst = (degraded.clone())
         .filter(|(pool, _)| has_figures(pool))
         .map(|(pool, tally)| PoolMargin {
             pool: pool.name.as_str().into(),
@@ -143,34 +165,70 @@ fn worst_margin(pools: &[(&Pool, Tally)]) -> Option<PoolMargin> {
             data_chunks: pool.data_chunks,
         })
         .min_by_key(|it| (it.spare_for_data(), it.spare_for_clients()))?;
-    let is_exact = degraded().all(|(pool, tally)| has_figures(pool) && !tally.may_have_less);
+    let is_exact =
+        { degraded }.all(|(pool, _)| has_figures(pool) && !pool.is_count_unsafe) && { pools }
+            .all(|(_, tally)| !tally.may_have_less);
     // A figure that reassures nobody need not be exact.
     (is_exact || worst.spare_for_data() <= Some(0)).then_some(worst)
 }
 
+/// `empty` has the names of the pools without an object, if they are known.
 pub(super) fn of_groups(
     groups: &[PlacementGroup],
-    map: &OsdMap,
-    crush: Option<&CrushMap>,
+    (map, crush): (&OsdMap, Option<&CrushMap>),
     tree: &OsdTree,
+    empty: Option<&BTreeSet<String>>,
 ) -> PoolMargins {
     let mut by_pool: BTreeMap<i64, Vec<&PlacementGroup>> = BTreeMap::new();
     for group in groups {
         by_pool.entry(group.pool).or_default().push(group);
     }
-    let tallies: Option<Vec<(&Pool, Tally)>> = by_pool
+    let mut pools: Vec<(&Pool, Tally)> = by_pool
         .iter()
         .filter_map(|(id, of_pool)| Some((map.pools.get(id)?, of_pool)))
-        .map(|(pool, of_pool)| Some((pool, Tally::new(pool, of_pool, tree)?)))
+        .map(|(pool, of_pool)| (pool, Tally::new(pool, of_pool, tree)))
         .collect();
-    // The pool of which nothing is known may be the worst.
-    let Some(mut pools) = tallies else {
-        return PoolMargins::default();
-    };
-    // Ceph's own pools, such as `.mgr`, are the smallest and matter least.
-    pools.sort_by_key(|(_, tally)| Reverse(tally.groups));
-    let worst = worst_margin(&pools);
-    pools.retain(|(_, tally)| tally.is_blocked);
+    // A pool of which nothing is known may be the worst, and seems empty.
+    let is_all_known = pools.iter().all(|(_, tally)| tally.unknown == 0);
+    let empty = empty.filter(|_| is_all_known);
+    let is_idle = |pool: &Pool| pool.is_own() || empty.is_some_and(|it| it.contains(&pool.name));
+    pools.sort_by_key(|(pool, tally)| (pool.is_own(), is_idle(pool), Reverse(tally.groups)));
+    let used = pools.iter().filter(|(pool, _)| !is_idle(pool));
+    let worst = worst_margin(used).filter(|_| is_all_known);
+    let (mut in_doubt, mut unreported_groups) = (Vec::new(), 0);
+    for (pool, tally) in pools.iter_mut().filter(|(_, tally)| tally.unknown > 0) {
+        let left = crush.map_or(pool.size, |crush| {
+            least_left(pool, &placement::domains(map, crush, pool.crush_rule))
+        });
+        if left < pool.min_size && !tree.down.is_empty() {
+            (tally.blocked, tally.lacks_unlisted_osds) = (tally.blocked + tally.unknown, true);
+            in_doubt.extend((!pool.is_own()).then_some(*pool));
+            if left < pool.data_chunks.unwrap_or(1) {
+                unreported_groups += tally.unknown;
+            }
+        }
+    }
+    pools.retain(|(_, tally)| tally.blocked > 0);
+    let is_only_own = pools.iter().all(|(pool, _)| pool.is_own());
+    let blocked_groups = pools.iter().map(|(_, tally)| tally.blocked).sum();
+    let (awaited, is_awaited_vague) = awaited_osds(&pools, (map, crush), tree);
+    PoolMargins {
+        worst,
+        blocked: PoolList::new(pools.iter().map(|(pool, _)| *pool)),
+        own_blocked_groups: if is_only_own { blocked_groups } else { 0 },
+        in_doubt: PoolList::new(in_doubt.into_iter()),
+        unreported_groups,
+        awaited,
+        is_awaited_vague,
+    }
+}
+
+/// Returns the OSDs that these blocked pools wait for, and whether some of them may be needless.
+fn awaited_osds(
+    pools: &[(&Pool, Tally)],
+    (map, crush): (&OsdMap, Option<&CrushMap>),
+    tree: &OsdTree,
+) -> (Vec<OsdId>, bool) {
     let listed: BTreeSet<OsdId> = pools
         .iter()
         .flat_map(|(_, it)| &it.awaited)
@@ -187,25 +245,29 @@ pub(super) fn of_groups(
     }
     let is_awaited_vague = awaited.len() > listed.len().max(1);
     let awaited = Some(Vec::from_iter(awaited)).filter(|it| it.len() <= MAX_AWAITED);
-    PoolMargins {
-        worst,
-        blocked: PoolList::new(pools.iter().map(|(pool, _)| *pool)),
-        in_doubt: PoolList::default(),
-        awaited: awaited.unwrap_or_default(),
-        is_awaited_vague,
-    }
+    (awaited.unwrap_or_default(), is_awaited_vague)
 }
 
-/// Judges by the maps of the monitors alone. They do not show which OSDs a placement group has, so
-/// this finds the pools that are blocked if one group has an OSD in each failure domain that is
-/// hit.
+/// Returns the copies that a group has left if it has an OSD in each failure domain that is hit. A
+/// pool with fewer domains than copies lacked some before.
+fn least_left(pool: &Pool, domains: &[DomainOsds]) -> usize {
+    // The rule is unknown.
+    if domains.is_empty() {
+        return pool.size;
+    }
+    let hits = domains.iter().filter(|it| it.awaited > 0).count();
+    let used = domains.iter().filter(|it| it.up + it.awaited > 0).count();
+    pool.size.min(used).saturating_sub(hits)
+}
+
+/// Judges by the maps of the monitors alone, which do not show the OSDs of a placement group.
 pub(super) fn of_maps(map: &OsdMap, crush: &CrushMap) -> PoolMargins {
-    let mut hits_by_rule = BTreeMap::new();
+    let mut by_rule = BTreeMap::new();
     let pools = map.pools.values().filter(|pool| {
-        let hits = hits_by_rule
+        let domains = by_rule
             .entry(pool.crush_rule)
-            .or_insert_with(|| placement::domains_hit(map, crush, pool.crush_rule));
-        pool.size.saturating_sub(*hits) < pool.min_size
+            .or_insert_with(|| placement::domains(map, crush, pool.crush_rule));
+        !pool.is_own() && least_left(pool, domains) < pool.min_size
     });
     PoolMargins {
         in_doubt: PoolList::new(pools),

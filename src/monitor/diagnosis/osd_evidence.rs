@@ -60,7 +60,10 @@ impl<'a> OsdEvidence<'a> {
             cause.stop = None;
         }
         let stop = logged.map(|it| it.stop).or_else(|| stop_by_epochs(mapped?));
-        cause.stop = cause.stop.or(stop);
+        // The sign that a process runs comes later than the refused connection.
+        let is_alive = logged.is_some_and(|it| it.stop == Stop::Silent);
+        let known = cause.stop.filter(|it| *it != Stop::Ended || !is_alive);
+        cause.stop = known.or(stop);
         if let Some(metadata) = evidence.metadata.get(&id) {
             cause.disks = Some(metadata.disks.clone());
         }
@@ -113,13 +116,15 @@ pub(crate) fn wrongly_blaming(down: &BTreeMap<OsdId, (&OsdCause, Timestamp)>) ->
     wrong.map(|(id, _)| *id).collect()
 }
 
-/// Judges by the epochs in the OSD map, which do not expire. Ceph 14 lacks `dead_epoch`, and on
-/// Ceph 20 a clean stop may look like any other end of the process.
+/// Judges by the epochs in the OSD map, which do not expire. Ceph 14 lacks `dead_epoch`.
+///
+/// A `dead_epoch` from `down_at` on proves nothing: the process may have ended, or it runs and has
+/// learnt that it is down, because it is cut off or `noup` is set.
 fn stop_by_epochs(osd: &MappedOsd) -> Option<Stop> {
     let has_run = !osd.is_up && osd.up_from > 0;
-    Some(match osd.dead_epoch.filter(|_| has_run)? {
-        dead if dead < osd.up_from => Stop::Silent,
-        dead if dead < osd.down_at => Stop::Orderly,
-        _ => Stop::Ended,
-    })
+    match osd.dead_epoch.filter(|_| has_run)? {
+        dead if dead < osd.up_from => Some(Stop::Silent),
+        dead if dead < osd.down_at => Some(Stop::Orderly),
+        _ => None,
+    }
 }

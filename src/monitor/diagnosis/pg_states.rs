@@ -21,6 +21,8 @@ pub(crate) const STALE: [&str; 1] = ["stale"];
 /// The real state of placement groups with these words is unknown, because no OSD has reported it
 /// to the manager for a while.
 pub(crate) const UNKNOWN: [&str; 2] = ["stale", "unknown"];
+/// The manager has heard nothing of these groups since it started.
+pub(crate) const UNREPORTED: [&str; 1] = ["unknown"];
 /// Placement groups leave these states within seconds after an OSD has failed.
 pub(crate) const IN_TRANSITION: [&str; 2] = ["peering", "activating"];
 
@@ -43,6 +45,12 @@ pub(crate) fn count(health: &Health, lists: &[&[&str]]) -> u64 {
 
 pub(crate) fn any(health: &Health, lists: &[&[&str]]) -> bool {
     count(health, lists) > 0
+}
+
+/// Counts the placement groups that serve no client, or may not.
+pub(crate) fn idle(health: &Health) -> u64 {
+    let serving = count(health, &[&["active"]]) - count(health, &[&["active"], &PAUSED]);
+    count(health, &[]) - serving
 }
 
 pub(crate) fn is_peering(health: &Health) -> bool {

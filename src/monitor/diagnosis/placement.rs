@@ -95,16 +95,37 @@ pub(super) fn osds_of_rule(map: &OsdMap, crush: &CrushMap, rule: i64) -> Option<
     Some(selections.flat_map(|it| maps.osds_below(it.root)).collect())
 }
 
-/// Returns how many failure domains of a rule have an OSD that is down and still `in`.
-pub(super) fn domains_hit(map: &OsdMap, crush: &CrushMap, rule: i64) -> usize {
+/// Returns the OSDs with a `noout` of their own, or of their host or device class.
+pub(crate) fn osds_under_noout(map: &OsdMap, crush: &CrushMap) -> BTreeSet<OsdId> {
+    let maps = Maps { osds: map, crush };
+    maps.osds_under_noout().map(|(id, _)| id).collect()
+}
+
+/// The OSDs of one failure domain that are `in`.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct DomainOsds {
+    pub up: usize,
+    pub awaited: usize,
+}
+
+/// Returns the failure domains in which a rule keeps data.
+pub(super) fn domains(map: &OsdMap, crush: &CrushMap, rule: i64) -> Vec<DomainOsds> {
     let maps = Maps { osds: map, crush };
     let selections = crush.rules.get(&rule).into_iter().flatten();
     let domains = selections.flat_map(|it| {
         let mut kinds = it.choices.iter().map(|choice| choice.kind.as_str());
         maps.items_below(it.root, kinds.next_back().unwrap_or(OSD))
     });
-    let is_hit = |domain: &i64| maps.osds_below(*domain).any(|id| maps.is_awaited(id));
-    domains.filter(is_hit).count()
+    let count = |domain: i64| {
+        let mut found = DomainOsds::default();
+        let osds = maps.osds_below(domain).filter_map(|id| map.osds.get(&id));
+        for osd in osds.filter(|it| it.is_in) {
+            found.up += usize::from(osd.is_up);
+            found.awaited += usize::from(!osd.is_up);
+        }
+        found
+    };
+    domains.map(count).collect()
 }
 
 /// The type of the leaves of the CRUSH tree.
@@ -163,6 +184,12 @@ impl Maps<'_> {
     }
 
     fn first_noout_in_the_way(&self) -> Option<Name> {
+        let mut flagged = self.osds_under_noout();
+        flagged.find_map(|(id, name)| self.is_awaited(id).then(|| name.into()))
+    }
+
+    /// Returns each OSD with the name of the OSD, device class or bucket whose `noout` covers it.
+    fn osds_under_noout(&self) -> impl Iterator<Item = (OsdId, String)> {
         let groups = &self.osds.noout_groups;
         let own = self.osds.osds.iter().filter(|(_, osd)| osd.has_noout);
         let classes = self.crush.classes.iter();
@@ -174,7 +201,6 @@ impl Maps<'_> {
         own.map(|(id, _)| (*id, id.to_string()))
             .chain(by_class.map(|(id, class)| (*id, class.clone())))
             .chain(by_bucket)
-            .find_map(|(id, name)| self.is_awaited(id).then(|| name.into()))
     }
 }
 

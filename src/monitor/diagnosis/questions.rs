@@ -5,7 +5,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::facts::OsdId;
+use crate::facts::{Health, OsdId, OsdTree, SpaceUsage, Usage};
 use crate::monitor::age;
 
 /// A little less than the time between two passes.
@@ -13,12 +13,23 @@ const MIN_INTERVAL: Duration = Duration::from_secs(50);
 
 const MAX_INTERVAL: Duration = Duration::from_secs(3600);
 
+/// The answers that every pass gets. `None` if a question was not asked or not answered.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct FirstAnswers<'a> {
+    pub health: Option<&'a Health>,
+    pub tree: Option<&'a OsdTree>,
+    pub usage: Option<Usage>,
+    pub space: Option<&'a SpaceUsage>,
+}
+
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Inquiry {
     /// A hash of what is wrong; `None` if nothing is.
     pub(crate) situation: Option<u64>,
     /// Set if the schedule asks for all questions. Crash reports are asked for more often.
     pub(crate) is_due: bool,
+    /// A hash of what the maps and groups depend on; `None` if they are not asked for.
+    pub(crate) figures: Option<u64>,
     pub questions: Questions,
 }
 

@@ -14,7 +14,7 @@ use crate::stored::is_default;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Consequences {
+pub(crate) struct Consequences {
     #[serde(skip_serializing_if = "is_default")]
     pub restrictions: BTreeSet<Restriction>,
     /// Placement groups without a usable copy on an OSD that is up.
@@ -32,8 +32,14 @@ pub struct Consequences {
     /// `None` if no copy is missing, or if nothing is known about their restoring.
     #[serde(skip_serializing_if = "is_default")]
     pub placement: Option<Placement>,
+    /// Set if the OSDs that are left may be too full for the missing copies.
+    #[serde(skip_serializing_if = "is_default")]
+    pub may_lack_room: bool,
     #[serde(skip_serializing_if = "is_default")]
     pub pools: PoolMargins,
+    /// Set if only a pool of Ceph itself is blocked, which no client uses.
+    #[serde(skip_serializing_if = "is_default")]
+    pub is_only_own_pool_blocked: bool,
     /// The most likely time until all copies are restored. Half or double is as possible.
     #[serde(skip_serializing_if = "is_default")]
     pub repair_seconds: Option<u64>,

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::facts::{Gateway, GatewayKind};
@@ -25,10 +26,18 @@ pub struct GatewayService {
     running: BTreeSet<Gateway>,
     #[serde(skip_serializing_if = "is_default")]
     surplus_passes: u32,
+    /// When each missing gateway was first missed. Earlier releases do not record it.
+    #[serde(skip_serializing_if = "is_default")]
+    missed: Vec<(Gateway, Timestamp)>,
 }
 
 impl GatewayService {
-    fn observe(&mut self, running: BTreeSet<Gateway>) {
+    fn observe(&mut self, running: BTreeSet<Gateway>, now: Timestamp) {
+        let gone = self
+            .running
+            .difference(&running)
+            .map(|it| (it.clone(), now));
+        self.missed.extend(gone);
         let has_surplus = running.len() > self.expected.len();
         self.surplus_passes = if has_surplus {
             self.surplus_passes.saturating_add(1)
@@ -42,6 +51,18 @@ impl GatewayService {
         {
             self.expect_only_the_running();
         }
+        self.missed
+            .retain(|(it, _)| self.expected.contains(it) && !self.running.contains(it));
+    }
+
+    pub(crate) fn missing_since(&self, gateway: &Gateway) -> Option<Timestamp> {
+        let mut missed = self.missed.iter();
+        missed.find_map(|(it, since)| (it == gateway).then_some(*since))
+    }
+
+    /// Returns all stored times, so that they can be shifted when the clock jumps.
+    pub(crate) fn times_mut(&mut self) -> impl Iterator<Item = &mut Timestamp> {
+        self.missed.iter_mut().map(|(_, since)| since)
     }
 
     pub(crate) fn expect_only_the_running(&mut self) {
@@ -87,10 +108,11 @@ impl GatewayService {
 pub(crate) fn observe(
     known: &mut BTreeMap<GatewayKind, GatewayService>,
     mut running: BTreeMap<GatewayKind, BTreeSet<Gateway>>,
+    now: Timestamp,
 ) {
     for kind in GatewayKind::ALL {
         let gateways = running.remove(&kind).unwrap_or_default();
-        known.entry(kind).or_default().observe(gateways);
+        known.entry(kind).or_default().observe(gateways, now);
     }
     known.retain(|_, service| !service.expected.is_empty());
 }
@@ -107,7 +129,7 @@ mod tests {
                 host: Some(host.to_owned()),
                 id: None,
             });
-            service.observe(gateways.collect());
+            service.observe(gateways.collect(), Timestamp::UNIX_EPOCH);
         }
         service.finding(GatewayKind::Rgw)?.urgency
     }

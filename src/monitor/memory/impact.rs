@@ -9,7 +9,7 @@ use crate::stored::is_default;
 /// from best to worst, because the code compares them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum ClientAccess {
+pub(crate) enum ClientAccess {
     Fine,
     /// Clients could read and write a moment ago. Then another OSD failed, or another manager took
     /// over, and perhaps Ceph's figures do not show the effect yet.
@@ -33,7 +33,7 @@ impl ClientAccess {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum DataRedundancy {
+pub(crate) enum DataRedundancy {
     Complete,
     /// Copies are missing, but Ceph does not restore them yet. By default, it first waits 10
     /// minutes for OSDs that are down.
@@ -52,7 +52,7 @@ pub enum DataRedundancy {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Impact {
+pub(crate) struct Impact {
     pub clients: ClientAccess,
     pub data: DataRedundancy,
     /// Missing copies as a percentage of all copies, rounded down.

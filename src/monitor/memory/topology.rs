@@ -131,22 +131,6 @@ impl Topology {
         }
     }
 
-    /// Returns whether too many OSDs are down for Ceph to restore all copies.
-    ///
-    /// By default, Ceph does not restore the copies of a whole rack
-    /// (`mon_osd_down_out_subtree_limit`), or of more than a quarter of all OSDs
-    /// (`mon_osd_min_in_ratio`). It waits for these OSDs to return.
-    pub(crate) fn is_too_much_down_to_recover(&self) -> bool {
-        let up: i64 = self.hosts.values().map(|host| i64::from(host.up)).sum();
-        let all: i64 = self.osds.iter().map(|it| it.last - it.first + 1).sum();
-        // Ignore a chassis that is down. It is smaller than a rack, so Ceph restores its copies.
-        let dark = self.domains_without_host_up(|host| host.up == 0);
-        let is_rack_down = dark.keys().any(|domain| domain.kind != "chassis");
-        // Ceph takes out one OSD after the other while at least three quarters are in. So it can
-        // take out a quarter of them, and one more.
-        is_rack_down || all - up > all / 4 + 1
-    }
-
     /// Returns racks and other failure domains that are completely down, with their machines.
     ///
     /// If a whole data centre is down, returns the data centre instead of its racks. Leaves out
@@ -190,6 +174,23 @@ impl Topology {
         }
         dark
     }
+}
+
+/// Returns whether too many OSDs are down for Ceph to restore all copies.
+///
+/// By default, Ceph does not restore the copies of a whole rack (`mon_osd_down_out_subtree_limit`),
+/// or of more than a quarter of all OSDs (`mon_osd_min_in_ratio`). It waits for these OSDs to
+/// return.
+pub(crate) fn is_too_much_down_to_recover(tree: &OsdTree) -> bool {
+    let (living, dead): (Vec<_>, Vec<_>) = tree.hosts.values().partition(|host| host.up > 0);
+    let living: BTreeSet<&Domain> = living.iter().flat_map(|host| &host.domains).collect();
+    // Ignore a chassis that is down. It is smaller than a rack, so Ceph restores its copies.
+    let mut domains = dead.iter().flat_map(|host| &host.domains);
+    let is_rack_down = domains.any(|it| it.kind != "chassis" && !living.contains(it));
+    // Ceph takes out one OSD after the other while at least three quarters are in. So it can take
+    // out a quarter of them, and one more.
+    let down = tree.down.values().filter(|osd| !osd.stray).count();
+    is_rack_down || down > (tree.up.len() + down) / 4 + 1
 }
 
 /// If OSDs are up on at least this many machines, Ceph notices within half a minute when one

@@ -7,7 +7,7 @@ use super::osd_cause::OsdCause;
 use crate::facts::{Disk, HealthCheck, HealthSeverity, OsdId, Quota};
 use crate::monitor::codes::{self, Mailed, Row};
 use crate::monitor::effect::Effect;
-use crate::monitor::harm::Urgency;
+use crate::monitor::harm::{Harm, Urgency};
 use crate::stored::{deserialize_or_default, is_default};
 
 /// The number of lines of `ceph health detail` that are kept for each check. Ceph prints up to 50.
@@ -80,6 +80,12 @@ impl Finding {
             Some(effect) => effect.harm().urgency(),
             None => Urgency::No,
         })
+    }
+
+    /// A daemon is urgent only if it was the last gateway of its kind.
+    pub(crate) fn blocks_clients(&self) -> bool {
+        let can_block = |it: Effect| it.harm() >= Harm::Waiting || it == Effect::Daemon;
+        self.urgency() == Urgency::Now && self.effect.is_some_and(can_block)
     }
 
     pub(crate) fn is_critical(&self) -> bool {

@@ -139,6 +139,21 @@ impl TopicState {
         }
     }
 
+    /// Records that the problems which this pass has found over may have ended soon after
+    /// `last_seen`.
+    pub(crate) fn record_unseen_recoveries(
+        &mut self,
+        category: Category,
+        last_seen: Timestamp,
+        now: Timestamp,
+    ) {
+        for (entity, problem) in &mut self.problems {
+            if entity.category() == category && problem.recovered_at() == Some(now) {
+                problem.last_seen = Some(last_seen.max(problem.last_onset()));
+            }
+        }
+    }
+
     pub(crate) fn announce(
         &mut self,
         category: Category,

@@ -28,6 +28,9 @@ pub(crate) const FLAP_THRESHOLD: usize = 3;
 
 pub(crate) const FLAP_WINDOW: Duration = Duration::from_secs(2 * 3600);
 
+/// What is always too short for its delay is reported once it has kept returning for this long.
+const RETURNING_FOR: Duration = Duration::from_secs(3600);
+
 /// A problem that often returns must be gone for this long before it counts as over. For all
 /// others, [`RECOVERY_HOLD`] is enough.
 pub(crate) const FLAPPING_RECOVERY_HOLD: Duration = Duration::from_secs(3600);
@@ -185,6 +188,9 @@ pub struct Problem {
     /// When petanotify first saw the problem. This time stays the same if the problem disappears
     /// for a few minutes and returns.
     pub since: Timestamp,
+    /// Set if the problem ended during a long time without a check: when it was last seen.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_seen: Option<Timestamp>,
     pub passes: u32,
     /// Times at which the problem appeared or returned within [`FLAP_WINDOW`], oldest first.
     #[serde(rename = "went_wrong")]
@@ -252,6 +258,7 @@ impl Problem {
         Problem {
             state: ProblemState::Pending,
             since: now,
+            last_seen: None,
             passes: 1,
             onsets: vec![now],
             severity: detail.severity(),
@@ -332,6 +339,12 @@ impl Problem {
         (times >= FLAP_THRESHOLD).then_some(times)
     }
 
+    /// Returns whether the problem has come and gone for an hour.
+    pub(crate) fn keeps_returning(&self) -> bool {
+        let first = self.onsets.first().copied().unwrap_or(self.since);
+        self.onsets.len() > FLAP_THRESHOLD && age(first, self.last_onset()) >= RETURNING_FOR
+    }
+
     /// Moves times that lie in the future to `now`. They come from another node whose clock was
     /// ahead. Otherwise, the problem would count as too recent for a mail until the clock reaches
     /// these times.
@@ -353,6 +366,7 @@ impl Problem {
             self.onsets.retain(|then| age(*then, now) <= FLAP_WINDOW);
             self.onsets.push(now);
             self.cause = OsdCause::default();
+            (self.maintenance, self.last_seen) = (None, None);
         }
         match self.state {
             // The problem was gone only for a few minutes, so continue it instead of starting a new
@@ -362,7 +376,6 @@ impl Problem {
             }
             ProblemState::Resolved(_) | ProblemState::Removed(_) => {
                 (self.since, self.passes, self.renewed) = (now, 0, 0);
-                self.maintenance = None;
                 self.scope = AnnouncedScope::default();
                 if std::mem::take(&mut self.is_abandoned) {
                     (self.acknowledged, self.machine) = (None, None);

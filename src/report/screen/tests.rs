@@ -10,7 +10,6 @@ use crate::facts::{Absence, Flag, Maintenance, Presence, Usage};
 use crate::mail::tests::assert_golden;
 use crate::mail::tests::play::{Play, at};
 use crate::monitor::Category;
-use crate::monitor::memory::impact::{ClientAccess, DataRedundancy, Impact};
 
 const NOW: &str = "2026-11-23T02:31:08Z";
 const GIB: u64 = 1 << 30;
@@ -275,12 +274,10 @@ fn tiny_terminal_is_no_reason_to_panic() {
 #[test]
 fn all_is_not_well_while_copies_are_missing() {
     let mut state = healthy().state;
-    state.cluster.impact = Some(Impact {
-        clients: ClientAccess::Fine,
-        data: DataRedundancy::Missing,
-        missing_percent: Some(33),
-        awaited_osds: 0,
-    });
+    let mut stored = serde_json::json!(state.cluster);
+    stored["impact"] =
+        serde_json::json!({"clients": "fine", "data": "missing", "missing_percent": 33});
+    state.cluster = serde_json::from_value(stored).unwrap();
     let screen = drawn(&state, &view(100, false, false));
     assert!(!screen.contains("all is well"), "{screen}");
     let data = "33 % of the copies are missing, and Ceph does not restore all of them";

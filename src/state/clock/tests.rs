@@ -32,13 +32,14 @@ const SHIFTED: &str = "
     IscsiState.looked LastNotified.mails LastPass.started Problem.onsets Problem.since
     ProblemState.Recovering ProblemState.Removed ProblemState.Resolved QueuedMail.held_until
     QueuedMail.last_attempt QueuedMail.next_attempt QueuedMail.released QueuedMail.since
-    RecentHarm.grew RecentHarm.seen Replica.last_quorum Replica.upgraded Replica.yielded
+    HarmHold.grew HarmHold.seen Replica.last_quorum Replica.upgraded Replica.yielded
     Sample.at SentMail.at Shrinkage.since Silence.since Silence.until State.members
     StoredProblemState.well_since TopicState.begun TopicState.ended Topology.monitors_down
     Cluster.warnings_announced CrashCount.reported_at CrashCount.unreported_since
     InquirySchedule.first InquirySchedule.last OsdCause.crashed_at RepairProgress.began
     RepairProgress.fell Entry.began Entry.ended Event.at History.observed History.since
-    Hour.struct
+    Hour.struct Entry.last_seen GatewayService.missed Problem.last_seen Spells.clients_back
+    Spells.degraded_since Spells.statements Spells.urgent_ended Spells.urgent_onsets
     PendingReport.last_failure PendingReport.previous Progress.well_since ReportLog.begun";
 
 /// Types that are converted before they are stored, and so do not derive `Serialize`.
@@ -59,8 +60,8 @@ fn fill(state: &mut State) {
         &mut cluster.noout_since,
         &mut cluster.crashes.reported_at,
         &mut cluster.crashes.unreported_since,
-        &mut cluster.recent_harm.seen,
-        &mut cluster.recent_harm.grew,
+        &mut cluster.harm_hold.seen,
+        &mut cluster.harm_hold.grew,
         &mut state.replica.last_quorum,
         &mut state.replica.yielded,
         &mut state.replica.upgraded,

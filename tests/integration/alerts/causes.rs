@@ -107,9 +107,10 @@ fn log_says_why_an_osd_is_down() {
 fn map_says_what_is_certain_once_the_line_of_the_log_is_gone() {
     for (release, reasons) in [
         ("14.2.21", [None; 3]),
-        ("16.2.15", [STOPPED, ENDED, SILENT].map(Some)),
-        ("18.2.7", [STOPPED, ENDED, SILENT].map(Some)),
-        ("20.2.4", [ENDED, ENDED, SILENT].map(Some)),
+        // The map of an OSD that was killed looks like that of one which runs but is cut off.
+        ("16.2.15", [Some(STOPPED), None, Some(SILENT)]),
+        ("18.2.7", [Some(STOPPED), None, Some(SILENT)]),
+        ("20.2.4", [None, None, Some(SILENT)]),
     ] {
         for ((osd, name), reason) in (0..).zip(["stopped", "killed", "frozen"]).zip(reasons) {
             let cluster = failed(&[osd]);

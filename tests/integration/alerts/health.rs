@@ -106,7 +106,10 @@ fn errors_and_client_outages_are_reported_by_default() {
     assert!(cluster.run_minutes(4).is_empty());
     cluster.ceph.capacity(status_with(&[POOL, DAMAGED, paused]));
     let subject = "[prod] data may be damaged: 1 pg inconsistent, the cluster is paused";
-    assert_eq!(cluster.run_minutes(5), [subject]);
+    assert_eq!(
+        cluster.run_minutes(5),
+        ["[prod] the cluster is paused", subject]
+    );
 }
 
 #[test]
@@ -191,15 +194,11 @@ fn health_problem_shorter_than_two_passes_is_not_reported_by_default() {
     let run = cluster.run(&["check", "--dry-run"]);
     let would = "(1 silenced or new): PG_AVAILABILITY";
     assert!(run.exits(0).stdout.contains(would), "{}", run.stdout);
-    for _ in 0..2 {
-        assert!(cluster.pass(0).is_empty());
-    }
+    assert!(cluster.pass(0).is_empty());
     cluster.ceph.capacity(status_used(30.0));
     assert!(cluster.pass(0).is_empty());
     cluster.ceph.capacity(status_with(&[peering]));
-    for _ in 0..2 {
-        assert!(cluster.pass(0).is_empty());
-    }
+    assert!(cluster.pass(0).is_empty());
     assert_eq!(
         cluster.subjects(),
         ["[prod] clients cannot reach part of the data: 3 pgs peering"]

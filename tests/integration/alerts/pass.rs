@@ -390,7 +390,8 @@ fn check_named(document: &serde_json::Value, name: &str) -> serde_json::Value {
 
 #[test]
 fn blind_passes_repeat_nothing_and_forget_nothing() {
-    let cluster = Cluster::new();
+    let mut cluster = Cluster::new();
+    cluster.set("notify.blind_after", "\"10m\"");
     cluster.ceph.situation("18.2.7", "one-osd-down");
     assert_eq!(cluster.pass(0).len(), 1);
     cluster.ceph.fails(1, "timed out");
@@ -475,7 +476,7 @@ fn blind_pass_does_not_count_as_consecutive() {
     cluster.set("checks.osds.hold_passes", "2");
     cluster.ceph.situation("18.2.7", "one-osd-down");
     assert!(cluster.pass(0).is_empty());
-    cluster.ceph.fails(1, "timed out");
+    cluster.ceph.fails(1, "internal error");
     assert!(cluster.pass(1).is_empty());
     assert!(cluster.pass(1).is_empty());
     cluster.ceph.situation("18.2.7", "one-osd-down");
@@ -483,9 +484,23 @@ fn blind_pass_does_not_count_as_consecutive() {
 }
 
 #[test]
+fn no_monitor_is_reported_by_the_second_pass_and_other_errors_after_five_minutes() {
+    for (error, minutes) in [("timed out", 1), ("internal error", 5)] {
+        let cluster = Cluster::new();
+        assert!(cluster.pass(0).is_empty());
+        cluster.ceph.fails(1, error);
+        for _ in 0..minutes {
+            assert!(cluster.pass(1).is_empty(), "{error}");
+            cluster.advance_time(SignedDuration::from_mins(1));
+        }
+        assert_eq!(cluster.pass(1).len(), 1, "{error}");
+    }
+}
+
+#[test]
 fn blindness_is_itself_an_alert_after_blind_after() {
     let mut cluster = Cluster::new();
-    cluster.set("notify.blind_after", "\"5m\"");
+    cluster.set("notify.blind_after", "\"6m\"");
     assert!(cluster.pass(0).is_empty());
     cluster.ceph.fails(1, "timed out");
     assert!(cluster.pass(1).is_empty());

@@ -207,7 +207,8 @@ fn problem_is_mailed_to_recipients_who_do_not_know_it() {
                 "1 boss raised +4",
                 "2 boss cleared ~4",
                 "11 boss raised +4",
-                "71 boss cleared ~4",
+                // The limit on mails does not delay the end of "now".
+                "15 boss cleared ~4",
             ],
         ),
     ] {

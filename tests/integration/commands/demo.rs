@@ -139,12 +139,18 @@ const CLAIMS: &[Claim] = &[
     (
         "03:05 node5 is switched on again, and clients reach all their data.",
         |it| {
-            it.shows("03:23", &["03:05 UTC, after 25 min: node5 is up again"])
+            it.shows("03:08", &["03:05 UTC, after 25 min: node5 is up again"])
                 && it.shows("05:00", &["clients were affected for 25 min"])
         },
     ),
     ("03:05 The all-clear waits for osd.17.", |it| {
-        it.has_no_mail("03:05", "03:20")
+        it.has_no_mail("03:09", "03:20") && it.shows("03:08", &["Still wrong: osd.17"])
+    }),
+    ("03:08 A mail arrives:", |it| {
+        it.shows(
+            "03:08",
+            &["no longer urgent", "again since 03:05", "mail 3"],
+        )
     }),
     (
         "03:20 Somebody replaces the disk's cable, and osd.17 starts.",
@@ -157,7 +163,7 @@ const CLAIMS: &[Claim] = &[
             it.has_no_mail("03:20", "03:23") && it.shows("03:23", &well)
         },
     ),
-    ("03:23 A mail arrives:", |it| it.shows("03:23", &["mail 3"])),
+    ("03:23 A mail arrives:", |it| it.shows("03:23", &["mail 4"])),
     (
         "04:30 A backup takes the storage over its limit of 60 %.",
         |it| it.has_no_mail("03:24", "04:30") && it.shows("04:30", &["full (over 60 %)"]),

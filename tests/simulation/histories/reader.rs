@@ -11,6 +11,7 @@
 //!   in a mail.
 //! - After an all-clear, harm is news. It may come from a failure that was silenced.
 //! - Harm that comes back an hour after the last mail is news.
+//! - Whoever was told to act now hears when that is over, even at night.
 //! - An OSD and its node that fail together are one failure. A mail about the OSD is enough.
 //! - A mail lists ten lines of each kind and only counts the others. These count as known.
 //! - A failure is over after 3 minutes, or after an hour if it comes back often.
@@ -36,6 +37,7 @@ pub(super) struct Mail {
     subject: String,
     kind: MailKind,
     harm: Harm,
+    is_urgent: bool,
     /// Set if the mail only counts some of the things.
     is_cut: bool,
     new: Names,
@@ -69,6 +71,7 @@ impl Mail {
             subject,
             kind: kind.unwrap(),
             harm: Harm::None,
+            is_urgent: text.contains("yes, now"),
             is_cut: text.contains("more: petanotify status"),
             new: Names::new(),
             still: Names::new(),
@@ -207,6 +210,8 @@ pub(super) struct Reader {
     wrong: Names,
     /// The harm to clients according to the last mail.
     harm: Harm,
+    /// Set if the last mail said to act now.
+    is_urgent: bool,
     /// See [`Mail::machines_down`], for the last mail.
     machines_down: (usize, usize),
     /// The pass of the last mail.
@@ -243,6 +248,7 @@ impl Reader {
             mailbox: HashMap::new(),
             wrong: Names::new(),
             harm: Harm::None,
+            is_urgent: false,
             machines_down: (0, 0),
             last: 0,
             in_doubt: false,
@@ -262,7 +268,7 @@ impl Reader {
     pub(super) fn forget(&mut self) {
         self.mailbox.clear();
         self.wrong.clear();
-        self.harm = Harm::None;
+        (self.harm, self.is_urgent) = (Harm::None, false);
         self.symptoms.clear();
         self.counted.clear();
         self.before.clear();
@@ -326,6 +332,7 @@ impl Reader {
             MailKind::Cleared => Harm::None,
             _ => mail.harm,
         };
+        self.is_urgent = mail.is_urgent;
         self.last = pass;
         self.machines_down = mail.machines_down(world);
         self.in_doubt = mail.in_doubt;
@@ -369,6 +376,10 @@ impl Reader {
     fn is_larger(&self, mail: &Mail, world: &World) -> bool {
         let (machines, nodes) = mail.machines_down(world);
         machines > self.machines_down.0 || nodes > self.machines_down.1
+    }
+
+    fn is_relief(&self, mail: &Mail) -> bool {
+        self.is_urgent && !mail.is_urgent
     }
 
     fn is_harm_news(&self, mail: &Mail, world: &World) -> bool {
@@ -417,6 +428,7 @@ impl Reader {
             && !mail.over.iter().any(is_theirs)
             && mail.harm == self.harm
             && !self.is_harm_news(mail, world)
+            && !self.is_relief(mail)
             && !self.is_larger(mail, world);
         if mail.kind == MailKind::Updated && is_empty && !mail.waited {
             wrong.push("it reports nothing");
@@ -456,7 +468,7 @@ impl Reader {
             || (is_over && (self.harm > Harm::None || world.grew > self.last));
         // If the last mail may be lost, petanotify may repeat it.
         let is_awake = !self.sleeps || !is_night || self.in_doubt;
-        if !is_awake && !is_worse && !urgent.any(is_urgent) {
+        if !is_awake && !is_worse && !self.is_relief(mail) && !urgent.any(is_urgent) {
             wrong.push("it wakes them");
         }
         let is_first = mail.kind == MailKind::Raised;
@@ -467,7 +479,7 @@ impl Reader {
         let mut named = named.chain(known.filter(|_| is_reminder));
         let is_spared = |it: &Thing| world.is_down(*it) && world.is_spared(*it, is_first);
         let is_better = !mail.over.is_empty() || !mail.eased.is_empty() || mail.sees_again;
-        let is_bad = !is_better && !mail.new.is_empty();
+        let is_bad = !is_better && !self.is_relief(mail) && !mail.new.is_empty();
         if is_bad && !self.is_harm_news(mail, world) && !mail.waited && named.all(is_spared) {
             wrong.push("they are to be spared that");
         }

@@ -44,6 +44,7 @@ pub fn parse_osd_map(printed: &[u8]) -> anyhow::Result<OsdMap> {
     #[derive(Deserialize)]
     struct Answer {
         full_ratio: Option<f64>,
+        backfillfull_ratio: Option<f64>,
         #[serde(default)]
         pools: Vec<DumpedPool>,
         #[serde(default)]
@@ -70,11 +71,16 @@ pub fn parse_osd_map(printed: &[u8]) -> anyhow::Result<OsdMap> {
         kind: u8,
         #[serde(default)]
         erasure_code_profile: String,
+        #[serde(default)]
+        peering_crush_bucket_count: u32,
     }
     const ERASURE_CODED: u8 = 3;
+    /// The codes that restore the data from any `k` chunks.
+    const COUNTABLE_PLUGINS: [&str; 3] = ["jerasure", "isa", "clay"];
     #[derive(Deserialize)]
     struct Profile {
         k: Option<String>,
+        plugin: Option<String>,
     }
     #[derive(Deserialize)]
     struct ExtraInfo {
@@ -99,7 +105,10 @@ pub fn parse_osd_map(printed: &[u8]) -> anyhow::Result<OsdMap> {
         let is_erasure_coded = it.kind == ERASURE_CODED;
         let profile = answer.erasure_code_profiles.get(&it.erasure_code_profile);
         let profile = profile.filter(|_| is_erasure_coded);
+        let plugin = profile.and_then(|profile| profile.plugin.as_deref());
         let pool = Pool {
+            is_count_unsafe: it.peering_crush_bucket_count > 0
+                || plugin.is_some_and(|it| !COUNTABLE_PLUGINS.contains(&it)),
             name: it.pool_name,
             min_size: it.min_size,
             is_erasure_coded,
@@ -127,9 +136,12 @@ pub fn parse_osd_map(printed: &[u8]) -> anyhow::Result<OsdMap> {
     let groups = answer.crush_node_flags.into_iter();
     let groups = groups.chain(answer.device_class_flags);
     // Ceph keeps the ratio in single precision, so 0.95 is printed as 0.949999988.
-    let full_percent = answer.full_ratio.map(|it| (it * 1e4).round() / 100.0);
+    let percent = |ratio: Option<f64>| {
+        Some((ratio? * 1e4).round() / 100.0).filter(|it| *it > 0.0 && *it <= 100.0)
+    };
     Ok(OsdMap {
-        full_percent: full_percent.filter(|it| *it > 0.0 && *it <= 100.0),
+        full_percent: percent(answer.full_ratio),
+        backfill_full_percent: percent(answer.backfillfull_ratio),
         pools: pools.collect(),
         osds: osds.collect(),
         noout_groups: groups

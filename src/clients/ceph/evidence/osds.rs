@@ -13,7 +13,7 @@ use crate::monitor::codes::RECENT_CRASH;
 use crate::text::truncate;
 
 /// What a line of the log says about the OSD with which it begins. "marked itself dead" is no stop:
-/// an OSD that still runs says it, too.
+/// only an OSD that still runs says it.
 const STOPS: [(&str, Stop); 4] = [
     ("marked itself down", Stop::Orderly),
     ("connection refused", Stop::Ended),
@@ -40,7 +40,7 @@ pub fn parse_log(printed: &[u8]) -> anyhow::Result<BTreeMap<OsdId, LoggedStop>> 
         message: String,
     }
     let lines: Vec<Line> = parse_json(printed)?;
-    let mut stops = BTreeMap::new();
+    let mut stops: BTreeMap<OsdId, LoggedStop> = BTreeMap::new();
     for line in &lines {
         let Some((name, rest)) = line.message.split_once(' ') else {
             continue;
@@ -50,6 +50,11 @@ pub fn parse_log(printed: &[u8]) -> anyhow::Result<BTreeMap<OsdId, LoggedStop>> 
         };
         if rest.ends_with(" boot") {
             stops.remove(&osd);
+        } else if rest.starts_with("marked itself dead") {
+            // A firewall refuses connections, too.
+            if let Some(logged) = stops.get_mut(&osd).filter(|it| it.stop == Stop::Ended) {
+                logged.stop = Stop::Silent;
+            }
         } else if let Some((_, stop)) = STOPS.into_iter().find(|(words, _)| rest.contains(words)) {
             let at = line.stamp.parse().ok();
             stops.entry(osd).or_insert(LoggedStop { stop, at });

@@ -8,7 +8,6 @@ use super::Steps;
 use crate::facts::{Deployment, DiskRole, DownOsd, Flag, OsdId, Stop};
 use crate::mail::alert::ContentBuilder;
 use crate::mail::render::blocks::{COMMAND_COLUMNS, Step};
-use crate::mail::wording::impact::has_no_manager;
 use crate::mail::wording::osd_causes::{describe_role, shared_disks, suspect_disks};
 use crate::mail::wording::phrases::format_osd_ranges;
 use crate::mail::wording::selector::Selector;
@@ -43,7 +42,7 @@ impl ContentBuilder<'_> {
         }
         let mut for_disks = self.step_for_disks(&mut down);
         // While clients wait, an OSD that can be started helps sooner than a disk.
-        let is_blocked = cluster.ceph_client_access() == ClientAccess::Unreachable;
+        let is_blocked = cluster.assessment().pool_access() == ClientAccess::Unreachable;
         steps.extend(for_disks.take_if(|_| !is_blocked));
         let mut machines = ByMachine::new();
         for osd in down {
@@ -77,8 +76,8 @@ impl ContentBuilder<'_> {
         let (number, role) = (roles.len(), describe_role(catalog, *roles.first()?));
         let ids = format_osd_ranges(catalog, &suspects);
         let cluster = self.notification.cluster;
-        let may_hold_last_copy =
-            cluster.consequences.is_data_stranded() || !cluster.ceph_client_access().seems_fine();
+        let may_hold_last_copy = cluster.assessment().consequences.is_data_stranded()
+            || !cluster.assessment().pool_access().seems_fine();
         Some(if may_hold_last_copy {
             tr!(catalog, "step-rescue-disk", number, role, ids)
         } else {
@@ -160,7 +159,7 @@ impl ContentBuilder<'_> {
         let catalog = &self.sender.catalog;
         let cluster = self.notification.cluster;
         // `ceph orch` hangs without a manager.
-        let can_run = |it: &Deployment| *it != Deployment::Cephadm || !has_no_manager(cluster);
+        let can_run = |it: &Deployment| *it != Deployment::Cephadm || !cluster.has_no_manager();
         let deployment = cluster.diagnosis.deployment.filter(can_run)?;
         let ids: Vec<OsdId> = osds.iter().filter_map(|(it, _)| it.osd()).collect();
         let commands = start_commands(deployment, &ids, stop)?;

@@ -9,9 +9,7 @@ use crate::facts::{GatewayKind, Health};
 use crate::monitor::checks::Evaluation;
 use crate::monitor::codes::{Concern, leading_number};
 use crate::monitor::diagnosis::FailedDaemon;
-use crate::monitor::harm::Harm;
 use crate::monitor::memory::gateways::GatewayService;
-use crate::monitor::memory::impact::Impact;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::problem::ProblemDetail;
 use crate::monitor::{Category, age};
@@ -45,12 +43,9 @@ impl Evaluation<'_> {
         if !down_now.any(|(_, it)| age(it.last_onset(), self.now) < REPORT_LAG) {
             concerns.remove(&Concern::Osds);
         }
-        if cluster
-            .impact
-            .map(Impact::harm)
-            .max(Some(cluster.recent_harm.harm))
-            < Some(Harm::Waiting)
-        {
+        if cluster.have_clients_suffered() {
+            concerns.insert(Concern::Clients);
+        } else {
             concerns.remove(&Concern::Clients);
         }
         if cluster.topology.monitors_down.is_empty() {

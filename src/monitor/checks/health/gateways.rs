@@ -25,7 +25,7 @@ impl Evaluation<'_> {
         let is_ignored = self.rules.ignores(GATEWAYS);
         // Without a manager, nobody updates the service map.
         if let Some(running) = health.gateways.clone().filter(|_| !health.is_stale) {
-            gateways::observe(&mut cluster.gateways, running);
+            gateways::observe(&mut cluster.gateways, running, self.now);
         }
         let topic_state = cluster.topics.get_mut(&Category::Health.topic());
         for (entity, problem) in topic_state.into_iter().flat_map(|it| &mut it.problems) {

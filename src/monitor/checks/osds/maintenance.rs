@@ -1,32 +1,36 @@
 //! Notices OSDs that do not come back from a maintenance.
 
-use crate::monitor::Category;
+use crate::facts::Evidence;
 use crate::monitor::checks::Evaluation;
+use crate::monitor::diagnosis::placement::osds_under_noout;
 use crate::monitor::problems::problem::MaintenanceStage;
 
 /// Administrators may lift `noout` while the last OSDs are still starting.
 const PASSES_TO_RETURN: u32 = 5;
 
 impl Evaluation<'_> {
-    /// Reports once that `noout` has been lifted, and an OSD that was down meanwhile stays away.
-    pub(super) fn follow_maintenance(&mut self) {
+    /// Reports once that `noout` has been lifted, and an OSD that went down under it stays away.
+    pub(super) fn follow_maintenance(&mut self, evidence: &Evidence) {
+        let now = self.now;
         let cluster = &mut *self.cluster;
-        let is_held = cluster.noout_since.is_some() || cluster.maintenance.flagged > 0;
+        let is_for_all = cluster.noout_since.is_some();
+        let is_held = is_for_all || cluster.maintenance.flagged > 0;
+        let maps = evidence.osd_map.as_ref().zip(evidence.crush_map.as_ref());
+        let flagged = maps.map(|(map, crush)| osds_under_noout(map, crush));
+        let is_covered = |id| is_for_all || flagged.as_ref().is_none_or(|it| it.contains(&id));
         let revision = cluster.revision;
-        let topic_state = cluster.topics.get_mut(&Category::Osds.topic());
-        let problems = topic_state
-            .into_iter()
-            .flat_map(|it| it.problems.values_mut());
-        for problem in problems.filter(|problem| problem.is_active()) {
+        for (id, problem) in cluster.osds_down_mut() {
             let Some(osd) = problem.detail.osd() else {
                 continue;
             };
             problem.maintenance = match problem.maintenance {
                 _ if osd.is_destroyed() => None,
                 Some(MaintenanceStage::Failed) => Some(MaintenanceStage::Failed),
-                // An OSD that is `out` failed before the maintenance, or was given up during it.
-                _ if is_held => (!osd.out).then_some(MaintenanceStage::Running),
-                None => None,
+                // A flag that is set after a failure does not make it planned work.
+                None if !is_held || problem.last_onset() != now || !is_covered(id) => None,
+                None => (!osd.out).then_some(MaintenanceStage::Running),
+                // An OSD that is `out` was given up during the maintenance.
+                Some(_) if is_held => (!osd.out).then_some(MaintenanceStage::Running),
                 // The first mail about this OSD is still to come, and will say it.
                 Some(_) if !problem.is_announced() || problem.changed == revision => {
                     Some(MaintenanceStage::Failed)

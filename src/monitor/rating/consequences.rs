@@ -6,10 +6,11 @@ use super::impact::counting_rows;
 use crate::facts::Health;
 use crate::monitor::codes::{self, leading_number};
 use crate::monitor::diagnosis::Diagnosis;
-use crate::monitor::diagnosis::pg_states::{self, NO_USABLE_COPY, PAUSED, STALE, STUCK};
+use crate::monitor::diagnosis::pg_states::{
+    self, NO_USABLE_COPY, PAUSED, STALE, STUCK, UNREPORTED,
+};
 use crate::monitor::diagnosis::placement::Placement;
 use crate::monitor::effect::{Outlook, Restriction};
-use crate::monitor::harm::Urgency;
 use crate::monitor::memory::consequences::Consequences;
 use crate::monitor::memory::impact::{ClientAccess, DataRedundancy, Impact};
 
@@ -20,7 +21,7 @@ impl Consequences {
         ignores: impl Fn(&str) -> bool,
         impact: Impact,
         diagnosis: &Diagnosis,
-        was_stranded: bool,
+        before: &Consequences,
     ) -> Self {
         let rows = counting_rows(health, ignores).into_iter();
         let mut restrictions: BTreeSet<_> = rows.filter_map(|(row, _)| row.restriction).collect();
@@ -44,39 +45,20 @@ impl Consequences {
             found.pools.in_doubt = diagnosis.pools.in_doubt.clone();
         } else {
             found.pools = diagnosis.pools.clone();
-            found.stranded_groups = stranded_groups(health, impact, was_stranded);
+            if !pg_states::any(health, &[&UNREPORTED]) {
+                (found.pools.in_doubt, found.pools.unreported_groups) = Default::default();
+            }
+            found.stranded_groups = stranded_groups(health, impact, before.stranded_groups > 0)
+                + never_reported(health, &found, before);
             found.unrepaired_groups = pg_states::count(health, &[&["failed_repair"]]);
             found.moving_groups = pg_states::count(health, &[&["backfilling", "recovering"]]);
         }
         if impact.lacks_copies() || impact.data == DataRedundancy::Restoring {
             found.placement = placement_or_doubt(health, diagnosis.placement.as_ref());
+            let mut rows = (health.checks.iter()).filter_map(|(code, it)| codes::find(code, it));
+            found.may_lack_room = diagnosis.may_lack_room || rows.any(|row| row.lacks_room);
         }
         found
-    }
-
-    /// Returns how urgent the state of the pools is. Data on its last copy cannot wait for days.
-    pub(crate) fn urgency(&self) -> Urgency {
-        let worst = self.pools.worst.as_ref();
-        if self.pools.in_doubt.count > 0 {
-            Urgency::Now
-        } else if worst.is_some_and(|it| it.spare_for_data() == Some(0)) {
-            Urgency::Today
-        } else {
-            Urgency::No
-        }
-    }
-
-    /// Corrects a judgement that trusts Ceph to restore copies although it cannot. The worst state
-    /// wins: one group without a copy outranks a thousand that heal.
-    pub(super) fn correct(&self, data: DataRedundancy) -> DataRedundancy {
-        use DataRedundancy::{Awaited, Damaged, Missing, Restoring};
-        let is_stuck = self.outlook().is_some_and(Outlook::is_certainly_stuck);
-        match data {
-            Damaged => Damaged,
-            _ if self.stranded_groups > 0 => Missing,
-            Awaited | Restoring if is_stuck => Missing,
-            other => other,
-        }
     }
 }
 
@@ -96,6 +78,18 @@ fn stranded_groups(health: &Health, impact: Impact, was_stranded: bool) -> u64 {
         pg_states::count(health, &[&[&NO_USABLE_COPY[..], &STALE].concat()])
     } else {
         pg_states::count(health, &[&NO_USABLE_COPY])
+    }
+}
+
+/// A manager that has just started hears of all groups within seconds, except of those whose OSDs
+/// are all down. If it hears of none, the fault is its own or the network's.
+fn never_reported(health: &Health, found: &Consequences, before: &Consequences) -> u64 {
+    let unknown = pg_states::count(health, &[&UNREPORTED]);
+    let hears_any = unknown < pg_states::count(health, &[]) || health.has_no_osd_up;
+    if hears_any && before.pools.unreported_groups > 0 {
+        found.pools.unreported_groups.min(unknown)
+    } else {
+        0
     }
 }
 

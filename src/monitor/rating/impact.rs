@@ -2,13 +2,13 @@
 //! the data there?
 
 use crate::facts::{CheckError, CheckErrorKind, Health};
-use crate::monitor::codes::{self, Row, Source};
+use crate::monitor::codes::{self, PG_AVAILABILITY, Row, Source};
 use crate::monitor::diagnosis::pg_states::{
     self, BACKFILLING, INCOMPLETE, NO_ROOM, PAUSED, RECOVERING, STALE, STUCK, UNKNOWN,
     has_missing_copies, is_peering, missing_percent,
 };
 use crate::monitor::effect::{Effect, Restriction};
-use crate::monitor::harm::{Harm, Urgency};
+use crate::monitor::harm::Harm;
 use crate::monitor::memory::impact::{ClientAccess, DataRedundancy, Impact};
 
 impl Impact {
@@ -31,7 +31,7 @@ impl Impact {
             data_redundancy(health, before)
         };
         Impact {
-            clients: client_access(health, &rows, counts("PG_AVAILABILITY"), before),
+            clients: client_access(health, &rows, counts(PG_AVAILABILITY), before),
             data,
             missing_percent: missing_percent(health)
                 .filter(|_| !matches!(data, DataRedundancy::Complete | DataRedundancy::Unknown)),
@@ -39,18 +39,13 @@ impl Impact {
         }
     }
 
-    pub(crate) fn from_result(
-        health: &Result<Health, CheckError>,
-        ignores: impl Fn(&str) -> bool,
-        before: Option<Impact>,
-    ) -> Self {
+    pub(super) fn from_error(error: &CheckError, before: Option<Impact>) -> Self {
         let was_fine = before.is_some_and(|was| was.clients.seems_fine());
-        let clients = match health {
-            Ok(health) => return Impact::from_health(health, ignores, before),
-            Err(error) if error.kind() != CheckErrorKind::NoMonitor => ClientAccess::Unknown,
+        let clients = match error.kind() {
             // A monitor may just have failed. The others then need some seconds to elect a leader.
-            Err(_) if was_fine => ClientAccess::Pausing,
-            Err(_) => ClientAccess::NoMonitor,
+            CheckErrorKind::NoMonitor if was_fine => ClientAccess::Pausing,
+            CheckErrorKind::NoMonitor => ClientAccess::NoMonitor,
+            CheckErrorKind::NoManager | CheckErrorKind::Other => ClientAccess::Unknown,
         };
         Impact {
             clients,
@@ -58,17 +53,7 @@ impl Impact {
         }
     }
 
-    pub(crate) fn urgency(self) -> Urgency {
-        match (self.clients, self.data) {
-            (ClientAccess::Unknown, _)
-            | (_, DataRedundancy::Missing | DataRedundancy::NoRoom | DataRedundancy::Damaged) => {
-                Urgency::Today
-            }
-            _ => Urgency::No,
-        }
-    }
-
-    pub(crate) fn harm(self) -> Harm {
+    pub(super) fn harm(self) -> Harm {
         match self.clients {
             ClientAccess::Waiting => Harm::Waiting,
             ClientAccess::ReadOnly => Harm::ReadOnly,
@@ -91,7 +76,7 @@ impl ClientAccess {
 }
 
 /// Returns the row and the effect of each known health check that is neither muted nor ignored.
-pub(crate) fn counting_rows(
+pub(super) fn counting_rows(
     health: &Health,
     ignores: impl Fn(&str) -> bool,
 ) -> Vec<(&'static Row, Option<Effect>)> {

@@ -1,0 +1,302 @@
+//! Writes the answers "Urgent", "Clients" and "Data": one clause for each statement of the
+//! assessment.
+
+use jiff::tz::TimeZone;
+
+use super::causes::CauseGroup;
+use super::findings::{describe_finding, describe_gateways, file_system_names};
+use super::phrases::{format_duration, format_estimate, list, list_iscsi_disks, storage_name};
+use super::selector::Selector as _;
+use super::titles::cause_titles;
+use crate::i18n::Catalog;
+use crate::monitor::assessment::statement::{Answer, Clients, Data, Other, Repair, Statement};
+use crate::monitor::cluster::Cluster;
+use crate::monitor::diagnosis::margins::{PoolList, PoolMargin};
+use crate::monitor::diagnosis::placement::Placement;
+use crate::monitor::harm::{Harm, Urgency};
+use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
+use crate::monitor::problems::entity::{Entity, Name};
+use crate::text::format_clock_time;
+use crate::tr;
+
+/// The line "Clients" names at most this many pools.
+const MAX_POOLS: usize = 4;
+
+const MAX_ISCSI_DISKS: usize = 10;
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct AnswerWriter<'a> {
+    pub cluster: &'a Cluster,
+    pub catalog: &'a Catalog,
+    pub zone: &'a TimeZone,
+}
+
+impl AnswerWriter<'_> {
+    /// Returns the answer "Urgent", with its reason unless another answer shows that.
+    pub(crate) fn urgent(&self, is_all_clear: bool) -> String {
+        let urgency = match self.cluster.assessment().urgency() {
+            Urgency::No if is_all_clear => "Over",
+            urgency => urgency.selector(),
+        };
+        let urgent = tr!(self.catalog, "urgent", urgency);
+        match self.cluster.assessment().hidden_reason() {
+            Some(reason) => tr!(
+                self.catalog,
+                "urgent-because",
+                urgent,
+                reason = self.describe(reason)
+            ),
+            None => urgent,
+        }
+    }
+
+    /// Returns the one answer that gives the urgency, for a headline.
+    pub(crate) fn worst_answer(&self) -> Option<String> {
+        let worst = &self.cluster.assessment().reasons().first()?.statement;
+        let (label, answer) = match worst.answer() {
+            Answer::Clients => self.impact_lines().into_iter().next()?,
+            Answer::Data => self.impact_lines().pop()?,
+            Answer::Other => return Some(self.describe(worst)),
+        };
+        Some(format!("{label}: {answer}"))
+    }
+
+    /// Returns the lines "Clients" and "Data", each as its label and its text. Returns none if
+    /// petanotify does not ask Ceph.
+    pub(crate) fn impact_lines(&self) -> Vec<(String, String)> {
+        let (catalog, assessment) = (self.catalog, self.cluster.assessment());
+        let clients = (assessment.clients().map(|it| self.describe_clients(it)))
+            .reduce(|first, then| tr!(catalog, "clauses", first, then));
+        let data = (assessment.data().map(|it| describe_data(catalog, it)))
+            .reduce(|first, then| tr!(catalog, "sentences", first, then = capitalize(&then)));
+        let clients = clients.map(|it| (tr!(catalog, "answer-clients"), it));
+        let data = data.map(|it| (tr!(catalog, "answer-data"), it));
+        clients.into_iter().chain(data).collect()
+    }
+
+    pub(crate) fn describe(&self, statement: &Statement) -> String {
+        let catalog = self.catalog;
+        match statement {
+            Statement::Clients(clients) => self.describe_clients(clients),
+            Statement::Data(data) => describe_data(catalog, data),
+            Statement::Other(Other::Problem { entity, .. }) => self.describe_problem(entity),
+            Statement::Other(Other::LastMonitor) => {
+                tr!(catalog, "effect", effect = Harm::LastMonitor.selector())
+            }
+            Statement::Other(Other::FullSoon(class)) => {
+                tr!(
+                    catalog,
+                    "full-soon",
+                    storage = storage_name(catalog, class.as_ref())
+                )
+            }
+        }
+    }
+
+    fn describe_problem(&self, entity: &Entity) -> String {
+        let (catalog, cluster) = (self.catalog, self.cluster);
+        let Some(problem) = cluster.problem(entity) else {
+            return entity.to_string();
+        };
+        if let Some(finding) = problem.detail.finding() {
+            return describe_finding(catalog, cluster, entity, finding);
+        }
+        let causes = CauseGroup::group(&[(entity, problem)]);
+        let mut titles = causes
+            .iter()
+            .flat_map(|it| cause_titles(catalog, cluster, it));
+        titles.next_back().unwrap_or_default()
+    }
+
+    fn describe_clients(&self, clients: &Clients) -> String {
+        let (catalog, cluster) = (self.catalog, self.cluster);
+        let plain = |access: ClientAccess| tr!(catalog, "clients", clients = access.selector());
+        let disks = |ids: &[Name]| list_iscsi_disks(catalog, ids, MAX_ISCSI_DISKS);
+        match clients {
+            Clients::Paused => tr!(catalog, "clients-paused"),
+            Clients::WritesPaused => tr!(catalog, "clients-writes-paused"),
+            Clients::ReachNothing => tr!(catalog, "clients-reach-nothing"),
+            Clients::Blocked(pools) if pools.count == 0 => plain(ClientAccess::Unreachable),
+            Clients::Blocked(pools) => {
+                let (number, names) = list_pools(catalog, pools);
+                tr!(catalog, "clients-of-pools", number, names)
+            }
+            Clients::PoolsFull => plain(ClientAccess::ReadOnly),
+            Clients::Waiting => plain(ClientAccess::Waiting),
+            Clients::FileSystem(state) => {
+                let (number, names) = file_system_names(catalog, cluster, *state);
+                let what = tr!(catalog, "file-systems", number, names);
+                tr!(
+                    catalog,
+                    "clients-file-system",
+                    state = state.selector(),
+                    what
+                )
+            }
+            Clients::NoGateway { kind, .. } => {
+                tr!(catalog, "clients-no-gateway", kind = kind.as_str())
+            }
+            Clients::IscsiUnreachable(ids) => {
+                tr!(catalog, "clients-iscsi-unreachable", disks = disks(ids))
+            }
+            Clients::IscsiEnding => tr!(catalog, "clients-iscsi-ending"),
+            Clients::NoMonitor { .. } => plain(ClientAccess::NoMonitor),
+            Clients::InDoubt(pools) => {
+                let (number, names) = list_pools(catalog, pools);
+                tr!(catalog, "clients-of-pools-in-doubt", number, names)
+            }
+            Clients::WereBlocked(harm) => {
+                tr!(catalog, "clients-were-blocked", harm = harm.selector())
+            }
+            Clients::DamagedData => tr!(catalog, "clients-damaged-data"),
+            Clients::NoManager => tr!(catalog, "clients", clients = "NoManager"),
+            Clients::Unverified => tr!(catalog, "clients-unverified"),
+            Clients::Unknown { were_fine: false } => plain(ClientAccess::Unknown),
+            Clients::Unknown { were_fine: true } | Clients::Lagging => {
+                plain(ClientAccess::WereFine)
+            }
+            Clients::Pausing => plain(ClientAccess::Pausing),
+            Clients::Slow => tr!(catalog, "clients-slow"),
+            Clients::FewerGateways(kind) => {
+                let what = describe_gateways(catalog, cluster, *kind);
+                tr!(catalog, "clients-fewer-gateways", what)
+            }
+            Clients::FailedDaemon => tr!(catalog, "clients-failed-daemon"),
+            Clients::IscsiMoving(ids) => tr!(catalog, "clients-iscsi-moving", disks = disks(ids)),
+            Clients::IscsiUnknown => tr!(catalog, "clients-iscsi-unknown"),
+            Clients::OwnPoolBlocked(pools) => {
+                tr!(
+                    catalog,
+                    "clients-own-pool",
+                    pool = list_pools(catalog, pools).1
+                )
+            }
+            Clients::Fine { again_since: None } => plain(ClientAccess::Fine),
+            Clients::Fine {
+                again_since: Some(since),
+            } => {
+                let now = cluster.last_evaluated.unwrap_or(*since);
+                let time = format_clock_time(*since, now, self.zone);
+                tr!(
+                    catalog,
+                    "again-since",
+                    what = plain(ClientAccess::Fine),
+                    time
+                )
+            }
+        }
+    }
+}
+
+/// Returns the number of these pools, and the names of the first.
+fn list_pools(catalog: &Catalog, pools: &PoolList) -> (usize, String) {
+    let shown = pools.names.iter().take(MAX_POOLS);
+    let named = list(catalog, shown.clone());
+    let names = match pools.count.saturating_sub(shown.count()) {
+        0 => named,
+        number => tr!(catalog, "list-and-more", list = named, number),
+    };
+    (pools.count, names)
+}
+
+fn describe_data(catalog: &Catalog, data: &Data) -> String {
+    let plain = |data: DataRedundancy| tr!(catalog, "data", data = data.selector(), copies = "");
+    match *data {
+        Data::Stranded(number) => tr!(catalog, "data-stranded", number),
+        Data::Unfound(number) => tr!(catalog, "data-unfound", number),
+        Data::Unrepaired(number) => tr!(catalog, "data-unrepaired", number),
+        Data::Damaged => plain(DataRedundancy::Damaged),
+        Data::Margin(ref margin) => describe_margin(catalog, margin),
+        Data::Missing {
+            percent,
+            ref repair,
+        } => {
+            let copies = match percent {
+                None => tr!(catalog, "copies-some"),
+                Some(percent) => tr!(catalog, "copies-percent", percent),
+            };
+            describe_repair(catalog, repair, &copies)
+        }
+        Data::Unknown => plain(DataRedundancy::Unknown),
+        Data::Complete => plain(DataRedundancy::Complete),
+    }
+}
+
+fn capitalize(text: &str) -> String {
+    let mut chars = text.chars();
+    let first = chars.next().into_iter().flat_map(char::to_uppercase);
+    first.chain(chars).collect()
+}
+
+/// Returns, for example, `pool vms has 2 of 3 copies left; one more failure can stop its clients`.
+fn describe_margin(catalog: &Catalog, margin: &PoolMargin) -> String {
+    let pool = margin.pool.to_string();
+    let (outlook, number) = match (margin.spare_for_data(), margin.spare_for_clients()) {
+        (None, _) => return tr!(catalog, "margin-none", pool),
+        (Some(0), _) => ("LastCopy", 0),
+        (Some(spare), None) => ("Blocked", spare),
+        (Some(_), Some(0)) => ("LastForClients", 0),
+        (Some(_), Some(spare)) => ("Spare", spare),
+    };
+    let PoolMargin { left, size, .. } = *margin;
+    let coded = margin.data_chunks.is_some().selector();
+    tr!(catalog, "margin", pool, left, size, coded, outlook, number)
+}
+
+/// Returns, for example, `16 % of the copies are missing; Ceph is restoring them`.
+fn describe_repair(catalog: &Catalog, repair: &Repair, copies: &str) -> String {
+    let plain = |data: DataRedundancy| tr!(catalog, "data", data = data.selector(), copies);
+    match repair {
+        Repair::DoneIn(time) => {
+            tr!(
+                catalog,
+                "data-restored-in",
+                copies,
+                range = format_estimate(catalog, *time)
+            )
+        }
+        Repair::Running => plain(DataRedundancy::Restoring),
+        Repair::PartlyRunning => tr!(catalog, "data-partly-restoring", copies),
+        Repair::Awaited => plain(DataRedundancy::Awaited),
+        Repair::Undecided => plain(DataRedundancy::Undecided),
+        Repair::PlaceUnknown => tr!(catalog, "data-place-unknown", copies),
+        Repair::InDoubt(doubt) => describe_obstacle(catalog, doubt, copies),
+        Repair::MayLackRoom => tr!(catalog, "data-may-lack-room", copies),
+        Repair::Overdue(time) => {
+            tr!(
+                catalog,
+                "data-overdue",
+                copies,
+                length = format_duration(catalog, *time)
+            )
+        }
+        Repair::NoRoom => plain(DataRedundancy::NoRoom),
+        Repair::Stuck { obstacle, flags } => {
+            let answer = match obstacle {
+                Some(obstacle) => describe_obstacle(catalog, obstacle, copies),
+                None => plain(DataRedundancy::Missing),
+            };
+            if flags.is_empty() {
+                return answer;
+            }
+            let flags = list(catalog, flags.iter().map(|it| it.as_str()));
+            answer + &tr!(catalog, "notes", notes = tr!(catalog, "flags-set", flags))
+        }
+    }
+}
+
+/// Says that these `copies` are missing, and why Ceph will not restore them, or may not.
+fn describe_obstacle(catalog: &Catalog, placement: &Placement, copies: &str) -> String {
+    let [pool, domain, flagged] = [&placement.pool, &placement.domain, &placement.flagged]
+        .map(|name| name.as_ref().map(ToString::to_string).unwrap_or_default());
+    let outlook = placement.outlook.selector();
+    tr!(
+        catalog,
+        "data-not-restored",
+        outlook,
+        copies,
+        pool,
+        domain,
+        flagged
+    )
+}

@@ -1,0 +1,259 @@
+//! What can be said about the cluster, and how urgent each of it is. Each statement becomes one
+//! clause in [`answers`](crate::mail::wording::answers).
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+use serde::Serialize;
+
+use crate::facts::{Flag, GatewayKind};
+use crate::monitor::diagnosis::margins::{PoolList, PoolMargin};
+use crate::monitor::diagnosis::placement::Placement;
+use crate::monitor::effect::Restriction;
+use crate::monitor::harm::{Harm, Urgency};
+use crate::monitor::problems::entity::{Entity, Name};
+
+/// The line at the top of a mail that shows a statement.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Answer {
+    Clients,
+    Data,
+    /// "Urgent" shows it, if nothing is worse.
+    Other,
+}
+
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum Statement {
+    Clients(Clients),
+    Data(Data),
+    Other(Other),
+}
+
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum Clients {
+    Paused,
+    WritesPaused,
+    ReachNothing,
+    /// The list is empty if the pools are not known.
+    Blocked(PoolList),
+    PoolsFull,
+    Waiting,
+    FileSystem(Restriction),
+    /// It is confirmed once its alert is due. A restart takes a gateway away for a moment.
+    NoGateway {
+        kind: GatewayKind,
+        is_confirmed: bool,
+    },
+    IscsiUnreachable(Vec<Name>),
+    /// Consul has no leader, so PetaSAN will stop its disks.
+    IscsiEnding,
+    /// Until it is confirmed, perhaps only this node has lost its network for a moment.
+    NoMonitor {
+        is_confirmed: bool,
+    },
+    /// Ceph cannot tell, but enough OSDs are down to block these pools.
+    InDoubt(PoolList),
+    /// Ceph cannot tell, and this was so when it last could.
+    WereBlocked(Harm),
+    DamagedData,
+    NoManager,
+    Unverified,
+    /// `were_fine` is what the last pass that could tell has found.
+    Unknown {
+        were_fine: bool,
+    },
+    /// Ceph's figures may not show a new failure yet.
+    Lagging,
+    Pausing,
+    Slow,
+    FewerGateways(GatewayKind),
+    FailedDaemon,
+    /// No node serves these disks, but one may be taking them over.
+    IscsiMoving(Vec<Name>),
+    IscsiUnknown,
+    OwnPoolBlocked(PoolList),
+    /// Every way to the data is known to be good.
+    Fine {
+        again_since: Option<Timestamp>,
+    },
+}
+
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum Data {
+    /// The number of placement groups without a usable copy.
+    Stranded(u64),
+    /// The number of objects.
+    Unfound(u64),
+    /// The number of placement groups whose repair has failed.
+    Unrepaired(u64),
+    Damaged,
+    Margin(PoolMargin),
+    Missing {
+        percent: Option<u32>,
+        repair: Repair,
+    },
+    Unknown,
+    Complete,
+}
+
+/// What becomes of missing copies.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum Repair {
+    /// The most likely time that is left.
+    DoneIn(Duration),
+    Running,
+    /// Ceph restores nothing of an OSD that is down but not yet out.
+    PartlyRunning,
+    /// There are a copy, a place, room and no flag in the way.
+    Awaited,
+    Undecided,
+    PlaceUnknown,
+    InDoubt(Placement),
+    MayLackRoom,
+    /// An OSD has been down for this long, and Ceph has not marked it out.
+    Overdue(Duration),
+    NoRoom,
+    Stuck {
+        obstacle: Option<Placement>,
+        flags: Vec<Flag>,
+    },
+}
+
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum Other {
+    /// A problem that is urgent by itself, such as the full disk of a monitor.
+    Problem {
+        entity: Entity,
+        urgency: Urgency,
+        harm: Harm,
+    },
+    LastMonitor,
+    /// This device class, or else the whole storage, will be full within half a day.
+    FullSoon(Option<Name>),
+}
+
+/// A row of the table that rates statements. The name is part of `status --json`, so it must not
+/// change.
+struct Rating(&'static str, Urgency, Harm);
+
+impl Statement {
+    pub(crate) fn answer(&self) -> Answer {
+        match self {
+            Statement::Clients(_) => Answer::Clients,
+            Statement::Data(_) => Answer::Data,
+            Statement::Other(_) => Answer::Other,
+        }
+    }
+
+    pub(crate) fn name(&self) -> &'static str {
+        self.rating().0
+    }
+
+    pub(crate) fn urgency(&self) -> Urgency {
+        self.rating().1
+    }
+
+    /// Mails are compared by it: more harm than the last one said is reported at once.
+    pub(crate) fn harm(&self) -> Harm {
+        self.rating().2
+    }
+
+    fn rating(&self) -> Rating {
+        match self {
+            Statement::Clients(clients) => clients.rating(),
+            Statement::Data(data) => data.rating(),
+            Statement::Other(Other::Problem { urgency, harm, .. }) => {
+                Rating("problem", *urgency, *harm)
+            }
+            Statement::Other(Other::LastMonitor) => {
+                Rating("last_monitor", Urgency::Today, Harm::LastMonitor)
+            }
+            Statement::Other(Other::FullSoon(_)) => Rating("full_soon", Urgency::Now, Harm::None),
+        }
+    }
+}
+
+impl Clients {
+    pub(crate) fn is_urgent(&self) -> bool {
+        self.rating().1 == Urgency::Now
+    }
+
+    #[rustfmt::skip]
+    fn rating(&self) -> Rating {
+        use Harm::{None, ReadOnly, Soon, Unreachable, Waiting};
+        use Restriction::FileSystemReadOnly;
+        use Urgency::{No, Now, Today};
+        match self {
+            Self::Paused                                 => Rating("paused", Now, Unreachable),
+            Self::WritesPaused                           => Rating("writes_paused", Now, ReadOnly),
+            Self::ReachNothing                           => Rating("reach_nothing", Now, Unreachable),
+            Self::Blocked(_)                             => Rating("blocked", Now, Unreachable),
+            Self::PoolsFull                              => Rating("pools_full", Now, ReadOnly),
+            Self::Waiting                                => Rating("waiting", Now, Waiting),
+            Self::FileSystem(FileSystemReadOnly)         => Rating("file_system", Now, ReadOnly),
+            Self::FileSystem(_)                          => Rating("file_system", Now, Unreachable),
+            Self::NoGateway { is_confirmed: true, .. }   => Rating("no_gateway", Now, Unreachable),
+            Self::NoGateway { is_confirmed: false, .. }  => Rating("no_gateway", Now, None),
+            Self::IscsiUnreachable(_)                    => Rating("iscsi_unreachable", Now, Unreachable),
+            Self::IscsiEnding                            => Rating("iscsi_ending", Now, Soon),
+            Self::NoMonitor { is_confirmed: true }       => Rating("no_monitor", Now, Unreachable),
+            Self::NoMonitor { is_confirmed: false }      => Rating("no_monitor", Today, None),
+            Self::InDoubt(_)                             => Rating("in_doubt", Now, Soon),
+            Self::WereBlocked(harm)                      => Rating("were_blocked", Now, *harm),
+            Self::DamagedData                            => Rating("damaged_data", Now, None),
+            Self::NoManager                              => Rating("no_manager", Today, None),
+            Self::Unverified                             => Rating("unverified", Today, None),
+            Self::Unknown { .. }                         => Rating("clients_unknown", Today, None),
+            Self::Lagging                                => Rating("lagging", No, None),
+            Self::Pausing                                => Rating("pausing", No, None),
+            Self::Slow                                   => Rating("slow", No, None),
+            Self::FewerGateways(_)                       => Rating("fewer_gateways", No, None),
+            Self::FailedDaemon                           => Rating("failed_daemon", No, None),
+            Self::IscsiMoving(_)                         => Rating("iscsi_moving", No, None),
+            Self::IscsiUnknown                           => Rating("iscsi_unknown", No, None),
+            Self::OwnPoolBlocked(_)                      => Rating("own_pool_blocked", Today, None),
+            Self::Fine { .. }                            => Rating("fine", No, None),
+        }
+    }
+}
+
+impl Data {
+    #[rustfmt::skip]
+    fn rating(&self) -> Rating {
+        use Harm::{Copies, None};
+        use Urgency::{No, Today};
+        let is_on_last_copy = |it: &PoolMargin| it.spare_for_data() <= Some(0);
+        match self {
+            Self::Stranded(_)                                 => Rating("stranded", Today, Copies),
+            Self::Unfound(_)                                  => Rating("unfound", Today, None),
+            Self::Unrepaired(_)                               => Rating("unrepaired", Today, None),
+            Self::Damaged                                     => Rating("damaged", Today, None),
+            Self::Margin(it) if is_on_last_copy(it)           => Rating("last_copy", Today, None),
+            Self::Margin(_)                                   => Rating("margin", No, None),
+            Self::Missing { repair, .. } if repair.is_stuck() => Rating("not_restored", Today, Copies),
+            Self::Missing { .. }                              => Rating("missing", No, None),
+            Self::Unknown                                     => Rating("data_unknown", No, None),
+            Self::Complete                                    => Rating("complete", No, None),
+        }
+    }
+}
+
+impl Repair {
+    pub(super) fn is_promised(&self) -> bool {
+        match self {
+            Self::DoneIn(_) | Self::Running | Self::PartlyRunning | Self::Awaited => true,
+            Self::Undecided
+            | Self::PlaceUnknown
+            | Self::InDoubt(_)
+            | Self::MayLackRoom
+            | Self::Overdue(_)
+            | Self::NoRoom
+            | Self::Stuck { .. } => false,
+        }
+    }
+
+    fn is_stuck(&self) -> bool {
+        matches!(self, Self::Overdue(_) | Self::NoRoom | Self::Stuck { .. })
+    }
+}

@@ -1,0 +1,98 @@
+//! Since when the statements of the assessment have held, and when the cluster was urgent.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::monitor::age;
+use crate::monitor::problems::problem::{FLAP_THRESHOLD, FLAP_WINDOW};
+use crate::stored::is_default;
+
+/// For this long, "Clients" says since when they work again.
+const RECOVERY_MENTIONED: Duration = Duration::from_secs(3600);
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Spells {
+    /// By the name of the statement. Leaves out those of a healthy cluster.
+    #[serde(skip_serializing_if = "is_default")]
+    pub statements: BTreeMap<String, Timestamp>,
+    /// Since when copies have been missing, whether Ceph restores them or not.
+    #[serde(skip_serializing_if = "is_default")]
+    pub degraded_since: Option<Timestamp>,
+    #[serde(skip_serializing_if = "is_default")]
+    pub clients_back: Option<Timestamp>,
+    /// When the cluster last became urgent, at most [`FLAP_THRESHOLD`] times, oldest first.
+    #[serde(skip_serializing_if = "is_default")]
+    pub urgent_onsets: Vec<Timestamp>,
+    #[serde(skip_serializing_if = "is_default")]
+    pub urgent_ended: Option<Timestamp>,
+}
+
+/// Whether something was so in the previous pass, and whether it is in this one.
+pub(crate) type Change = (bool, bool);
+
+impl Spells {
+    pub(crate) fn record_statements<'a>(
+        &mut self,
+        names: impl Iterator<Item = &'a str>,
+        now: Timestamp,
+    ) {
+        let before = std::mem::take(&mut self.statements);
+        let since = |name| before.get(name).map_or(now, |it: &Timestamp| now.min(*it));
+        self.statements = names.map(|it| (it.to_owned(), since(it))).collect();
+    }
+
+    pub(crate) fn record_harm_to_clients(&mut self, change: Change, now: Timestamp) {
+        self.clients_back = match change {
+            (_, true) => None,
+            (true, false) => Some(now),
+            (false, false) => self
+                .clients_back
+                .filter(|it| age(*it, now) < RECOVERY_MENTIONED),
+        };
+    }
+
+    pub(crate) fn record_urgency(&mut self, change: Change, now: Timestamp) {
+        match change {
+            (true, true) => {}
+            (false, true) => {
+                self.urgent_onsets.retain(|it| age(*it, now) <= FLAP_WINDOW);
+                self.urgent_onsets.push(now);
+                let surplus = self.urgent_onsets.len().saturating_sub(FLAP_THRESHOLD);
+                self.urgent_onsets.drain(..surplus);
+                self.urgent_ended = None;
+            }
+            (true, false) => self.urgent_ended = Some(now),
+            (false, false) => {
+                if self.calm_for(now) > FLAP_WINDOW {
+                    (self.urgent_onsets, self.urgent_ended) = (Vec::new(), None);
+                }
+            }
+        }
+    }
+
+    /// Returns how long ago the last urgent spell ended, given that none lasts.
+    pub(crate) fn calm_for(&self, now: Timestamp) -> Duration {
+        self.urgent_ended.map_or(Duration::MAX, |it| age(it, now))
+    }
+
+    /// Returns whether the last urgent spell was the third within two hours.
+    pub(crate) fn is_restless(&self) -> bool {
+        let first = self.urgent_onsets.first().zip(self.urgent_ended);
+        self.urgent_onsets.len() >= FLAP_THRESHOLD
+            && first.is_some_and(|(first, ended)| age(*first, ended) <= FLAP_WINDOW)
+    }
+
+    /// Returns all stored times, so that they can be shifted when the clock jumps.
+    pub(crate) fn times_mut(&mut self) -> impl Iterator<Item = &mut Timestamp> {
+        self.statements
+            .values_mut()
+            .chain(&mut self.degraded_since)
+            .chain(&mut self.clients_back)
+            .chain(&mut self.urgent_onsets)
+            .chain(&mut self.urgent_ended)
+    }
+}

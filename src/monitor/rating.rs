@@ -1,0 +1,206 @@
+//! Makes the [`Assessment`]. Every rule that rates the whole cluster is in this module.
+//!
+//! It takes two steps. Before the checks run, [`figures`] reads what Ceph's figures show, and the
+//! state stores that. After them, [`Assessment::of`] joins it with the problems. That function reads
+//! only the state, so the assessment is not stored: it is made again when a state is loaded, even
+//! one that an earlier release has written.
+
+mod clients;
+mod concerns;
+mod consequences;
+mod data;
+mod figures;
+mod impact;
+mod problems;
+#[cfg(test)]
+mod tests;
+
+use jiff::Timestamp;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use super::Topic;
+use super::assessment::statement::{Clients, Data, Other, Statement};
+use super::assessment::{Assessment, Reason};
+use super::cluster::Cluster;
+use super::harm::{Harm, Urgency};
+use super::memory::impact::{ClientAccess, DataRedundancy, Impact};
+use super::problems::entity::Entity;
+use crate::config::Severity;
+
+impl Assessment {
+    pub(crate) fn of(cluster: &Cluster) -> Assessment {
+        let clients = clients::statements(cluster);
+        let is_service_lost = clients
+            .iter()
+            .any(|it| matches!(it, Clients::NoGateway { .. } | Clients::IscsiUnreachable(_)));
+        let pool_access = cluster.impact.map(|_| clients::pool_access(cluster));
+        let access = is_service_lost
+            .then_some(ClientAccess::Unreachable)
+            .or(pool_access);
+        let data = if clients.is_empty() {
+            Vec::new()
+        } else {
+            data::statements(cluster)
+        };
+        let statements = (clients.into_iter().map(Statement::Clients))
+            .chain(data.into_iter().map(Statement::Data))
+            .chain(
+                problems::statements(cluster)
+                    .into_iter()
+                    .map(Statement::Other),
+            );
+        Assessment {
+            reasons: statements.map(|it| cluster.reason(it)).collect(),
+            impact: access.map(|clients| Impact {
+                clients,
+                ..cluster.impact.unwrap_or(Impact::UNKNOWN)
+            }),
+            pool_access,
+            consequences: cluster.consequences.clone(),
+            concerns: cluster.concerns(),
+        }
+    }
+
+    fn is_data_on_last_copy(&self) -> bool {
+        let mut margins = self.statements();
+        margins
+            .any(|it| matches!(it, Statement::Data(Data::Margin(_))) && it.urgency() > Urgency::No)
+    }
+
+    fn are_clients_harmed(&self) -> bool {
+        let mut statements = self.statements();
+        statements.any(|it| matches!(it, Statement::Clients(_)) && it.harm() >= Harm::Waiting)
+    }
+}
+
+impl Cluster {
+    /// Makes the assessment of this pass, and updates what follows from it.
+    pub(super) fn assess(&mut self, now: Timestamp) {
+        self.locate_problems();
+        let before = std::mem::take(&mut self.assessment);
+        self.record_spells(&before, &Assessment::of(self), now);
+        // The times of the reasons are known only now.
+        self.reassess();
+        let harm = match self.assessment.harm() {
+            // Mails wait an hour for a repair that no mail has promised.
+            Harm::Copies if !self.is_recovery_overdue(now) => Harm::None,
+            harm => harm,
+        };
+        self.harm_hold.update(harm, now);
+        self.rate_severities();
+        self.report_late_margin(&before, now);
+    }
+
+    /// Makes the assessment again, after the state has been loaded or changed outside of a pass.
+    pub(crate) fn reassess(&mut self) {
+        self.assessment = Assessment::of(self);
+    }
+
+    fn reason(&self, statement: Statement) -> Reason {
+        let (topic, since) = match &statement {
+            Statement::Other(Other::Problem { entity, .. }) => {
+                (entity.topic(), self.problem(entity).map(|it| it.since))
+            }
+            Statement::Other(Other::FullSoon(_)) => (Topic::Capacity, None),
+            Statement::Clients(Clients::PoolsFull) if self.is_active(&Entity::Full) => {
+                (Topic::Capacity, None)
+            }
+            Statement::Clients(Clients::Fine { again_since }) => (Topic::Outage, *again_since),
+            Statement::Clients(_) | Statement::Data(_) | Statement::Other(Other::LastMonitor) => {
+                (Topic::Outage, None)
+            }
+        };
+        let recorded = self.spells.statements.get(statement.name());
+        Reason {
+            since: since.or(recorded.copied()),
+            statement,
+            topic,
+        }
+    }
+
+    fn record_spells(&mut self, before: &Assessment, found: &Assessment, now: Timestamp) {
+        let spells = &mut self.spells;
+        let dated = found.statements().filter(|it| {
+            !matches!(
+                it,
+                Statement::Clients(Clients::Fine { .. })
+                    | Statement::Data(Data::Complete)
+                    | Statement::Other(Other::Problem { .. })
+            )
+        });
+        spells.record_statements(dated.map(Statement::name), now);
+        let harmed = (before.are_clients_harmed(), found.are_clients_harmed());
+        spells.record_harm_to_clients(harmed, now);
+        let is_urgent = |it: &Assessment| it.urgency() == Urgency::Now;
+        spells.record_urgency((is_urgent(before), is_urgent(found)), now);
+        match found.impact.map(|it| it.data) {
+            None | Some(DataRedundancy::Complete) => spells.degraded_since = None,
+            Some(DataRedundancy::Unknown) => {}
+            Some(_) => _ = spells.degraded_since.get_or_insert(now),
+        }
+    }
+
+    /// Records the machine of each node and OSD that is down.
+    fn locate_problems(&mut self) {
+        let mut is_any_down = false;
+        let topic_states = self.topics.values_mut();
+        for (entity, problem) in topic_states.flat_map(|topic_state| &mut topic_state.problems) {
+            is_any_down |= entity.is_node_or_osd();
+            if problem.machine.is_none() {
+                let host = problem.detail.host();
+                let of_host = host.map(|host| self.topology.machine_of(host));
+                problem.machine = entity.node().cloned().or(of_host);
+            }
+        }
+        // Only problems with nodes and OSDs need the list, and it may have thousands of entries.
+        if !is_any_down {
+            self.topology.hosts.clear();
+        }
+    }
+
+    /// Nodes and OSDs that are down are critical while the harm is urgent, and stay so while it
+    /// rests. A problem that is over keeps its severity, so that recipients of only critical alerts
+    /// learn of its end.
+    fn rate_severities(&mut self) {
+        let is_felt = self.assessment.harm().urgency() == Urgency::Now;
+        let is_resting = self.harm_hold.harm.urgency() == Urgency::Now;
+        let topic_states = self.topics.values_mut();
+        let problems = topic_states.flat_map(|topic_state| &mut topic_state.problems);
+        for (entity, problem) in problems.filter(|(_, it)| it.is_active()) {
+            let stays_critical = is_resting && problem.severity == Severity::Critical;
+            problem.severity = if entity.is_node_or_osd() && (is_felt || stays_critical) {
+                Severity::Critical
+            } else {
+                problem.detail.severity()
+            };
+        }
+    }
+
+    /// Corrects "nobody has to get up" if the answer about the pools came only after the alert.
+    fn report_late_margin(&mut self, before: &Assessment, now: Timestamp) {
+        let is_news = self.assessment.is_data_on_last_copy()
+            && before.urgency_from(Topic::Outage) == Urgency::No;
+        // An OSD that has just failed gets its mail by the usual rules.
+        if !is_news || self.osds_down_mut().any(|(_, it)| it.last_onset() == now) {
+            return;
+        }
+        let revision = self.revision;
+        for (_, problem) in self.osds_down_mut().filter(|(_, it)| it.renewed == 0) {
+            problem.renew(revision);
+        }
+    }
+}
+
+impl Serialize for Cluster {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        Cluster::serialize(self, serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for Cluster {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let mut cluster = Cluster::deserialize(deserializer)?;
+        cluster.reassess();
+        Ok(cluster)
+    }
+}

@@ -1,0 +1,66 @@
+//! Finds the kinds of problems that Ceph's warnings may explain.
+
+use std::collections::BTreeSet;
+
+use crate::monitor::Category;
+use crate::monitor::cluster::Cluster;
+use crate::monitor::codes::Concern;
+use crate::monitor::effect::Restriction;
+use crate::monitor::harm::Harm;
+use crate::monitor::memory::impact::{ClientAccess, DataRedundancy, Impact};
+use crate::monitor::problems::entity::Entity;
+use crate::monitor::problems::problem::Problem;
+
+impl Cluster {
+    /// Returns whether clients suffer, or did minutes ago. Their warnings outlast the harm.
+    pub(in crate::monitor) fn have_clients_suffered(&self) -> bool {
+        let harm = self.impact.map_or(Harm::None, Impact::harm);
+        harm.max(self.harm_hold.harm) >= Harm::Waiting
+    }
+
+    pub(in crate::monitor) fn concerns(&self) -> BTreeSet<Concern> {
+        let is_any = |category| self.active(category).next().is_some();
+        let impact = self.impact.unwrap_or(Impact::UNKNOWN);
+        let is_of_monitors = |(_, problem): (&Entity, &Problem)| {
+            problem
+                .detail
+                .effect()
+                .is_some_and(|it| it.traits().is_of_monitors)
+        };
+        let is_waiting = |(_, problem): (&Entity, &Problem)| {
+            problem
+                .detail
+                .effect()
+                .is_some_and(|it| it.harm() >= Harm::Waiting)
+        };
+        let concerns = [
+            (
+                Concern::Osds,
+                is_any(Category::Osds) || is_any(Category::Nodes),
+            ),
+            (
+                Concern::Monitors,
+                !self.topology.monitors_down.is_empty()
+                    || impact.clients == ClientAccess::NoMonitor
+                    || self.active(Category::Health).any(is_of_monitors),
+            ),
+            (
+                Concern::Clients,
+                impact.harm() >= Harm::Waiting
+                    || self.consequences.has(Restriction::SlowRequests)
+                    || self.active(Category::Health).any(is_waiting),
+            ),
+            (
+                Concern::FileSystem,
+                self.consequences.file_system().is_some(),
+            ),
+            (
+                Concern::Copies,
+                impact.lacks_copies() || impact.data == DataRedundancy::Restoring,
+            ),
+            (Concern::Space, is_any(Category::Capacity)),
+        ];
+        let existing = concerns.into_iter().filter(|(_, exists)| *exists);
+        existing.map(|(concern, _)| concern).collect()
+    }
+}

@@ -1,0 +1,78 @@
+//! Finds the answer "Data": which data is in danger, and what becomes of missing copies.
+
+use std::time::Duration;
+
+use crate::monitor::assessment::statement::{Data, Repair};
+use crate::monitor::cluster::Cluster;
+use crate::monitor::effect::Outlook;
+use crate::monitor::memory::impact::{DataRedundancy, Impact};
+use crate::monitor::{Category, age};
+
+/// Ceph marks an OSD out 10 minutes after its failure (`mon_osd_down_out_interval`).
+const OUT_OVERDUE: Duration = Duration::from_secs(12 * 60);
+
+pub(super) fn statements(cluster: &Cluster) -> Vec<Data> {
+    let impact = cluster.impact.unwrap_or(Impact::UNKNOWN);
+    let found = &cluster.consequences;
+    let counted = |number: u64, statement: fn(u64) -> Data| (number > 0).then(|| statement(number));
+    let dangers = [
+        counted(found.stranded_groups, Data::Stranded),
+        counted(found.unfound_objects, Data::Unfound),
+        counted(found.unrepaired_groups, Data::Unrepaired),
+    ];
+    let mut statements: Vec<Data> = dangers.into_iter().flatten().collect();
+    let worst = found.pools.worst.clone();
+    let worst = worst.filter(|_| impact.data != DataRedundancy::Complete);
+    let has_no_copy = worst
+        .as_ref()
+        .is_some_and(|it| it.spare_for_data().is_none());
+    if has_no_copy {
+        statements.extend(worst.map(Data::Margin));
+    } else if statements.is_empty() {
+        // A pool that lacks only some copies must not distract from data that has none.
+        statements.extend(worst.map(Data::Margin));
+        statements.push(of_copies(cluster, impact));
+    }
+    statements
+}
+
+fn of_copies(cluster: &Cluster, impact: Impact) -> Data {
+    let found = &cluster.consequences;
+    let repair = match impact.data {
+        DataRedundancy::Complete => return Data::Complete,
+        DataRedundancy::Damaged => return Data::Damaged,
+        DataRedundancy::Unknown => return Data::Unknown,
+        DataRedundancy::Undecided => Repair::Undecided,
+        DataRedundancy::Awaited => awaited_repair(cluster),
+        DataRedundancy::Restoring => match found.repair_seconds {
+            Some(seconds) => Repair::DoneIn(Duration::from_secs(seconds)),
+            None if impact.awaited_osds > 0 => Repair::PartlyRunning,
+            None => Repair::Running,
+        },
+        DataRedundancy::NoRoom => Repair::NoRoom,
+        DataRedundancy::Missing => Repair::Stuck {
+            obstacle: (found.placement.clone()).filter(|it| it.outlook.is_certainly_stuck()),
+            flags: cluster.maintenance.flags_blocking_recovery().collect(),
+        },
+    };
+    let percent = impact.missing_percent;
+    Data::Missing { percent, repair }
+}
+
+/// Promises a repair only if nothing known is in its way, and until its time has passed.
+fn awaited_repair(cluster: &Cluster) -> Repair {
+    let found = &cluster.consequences;
+    let awaited = cluster
+        .active(Category::Osds)
+        .filter(|(_, it)| it.detail.osd().is_some_and(|osd| !osd.out));
+    let first = awaited.map(|(_, it)| it.last_onset()).min();
+    let waited = first.zip(cluster.last_evaluated);
+    let waited = waited.map_or(Duration::ZERO, |(first, now)| age(first, now));
+    match &found.placement {
+        Some(doubt) if doubt.outlook != Outlook::Restores => Repair::InDoubt(doubt.clone()),
+        _ if waited >= OUT_OVERDUE => Repair::Overdue(waited),
+        _ if found.may_lack_room => Repair::MayLackRoom,
+        None => Repair::PlaceUnknown,
+        Some(_) => Repair::Awaited,
+    }
+}

@@ -1,0 +1,180 @@
+//! Reads what Ceph's figures of this pass show about clients and data.
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+
+use crate::facts::{CheckError, Health, OsdId, OsdTree};
+use crate::monitor::age;
+use crate::monitor::cluster::Cluster;
+use crate::monitor::codes::{self, PG_AVAILABILITY, SLOW_OPS, subjects};
+use crate::monitor::diagnosis::pg_states::{self, UNKNOWN};
+use crate::monitor::diagnosis::repair::RepairProgress;
+use crate::monitor::effect::{Outlook, Restriction};
+use crate::monitor::harm::Harm;
+use crate::monitor::memory::consequences::Consequences;
+use crate::monitor::memory::impact::{ClientAccess, DataRedundancy, Impact};
+use crate::monitor::memory::topology::is_too_much_down_to_recover;
+
+/// How long to wait for Ceph to restore missing copies. Ceph normally begins after 10 minutes. If
+/// it has not begun after this time, something prevents it.
+const RECOVERY_GRACE: Duration = Duration::from_secs(3600);
+
+impl Cluster {
+    /// Takes slow requests out of `health` if all their OSDs are down. Some releases of Ceph show
+    /// the last report of such an OSD until the manager is restarted, even after the OSD's removal.
+    pub(in crate::monitor) fn drop_outdated_reports(
+        &mut self,
+        health: &mut Health,
+        tree: &OsdTree,
+    ) {
+        let before = std::mem::take(&mut self.outdated_slow_osds);
+        let Some(check) = health.checks.get(SLOW_OPS) else {
+            return;
+        };
+        // Ceph cuts a long list of daemons with dots.
+        let names = subjects::names(&check.summary);
+        let is_gone = |id: &OsdId| {
+            tree.down.contains_key(id) || (before.contains(id) && !tree.up.contains(id))
+        };
+        let gone: Option<Vec<OsdId>> = names
+            .iter()
+            .map(|name| OsdId::from_name(name).filter(is_gone))
+            .collect();
+        if let Some(gone) = gone.filter(|it| !it.is_empty() && !check.summary.contains("...")) {
+            self.outdated_slow_osds = gone;
+            health.checks.remove(SLOW_OPS);
+        }
+    }
+
+    /// `ignores` returns whether administrators ignore a health check.
+    pub(in crate::monitor) fn read_figures(
+        &mut self,
+        health: Option<&Result<Health, CheckError>>,
+        tree: Option<&OsdTree>,
+        ignores: impl Fn(&str) -> bool + Copy,
+        now: Timestamp,
+    ) {
+        let before = (self.impact, std::mem::take(&mut self.consequences));
+        (self.impact, self.consequences) = match health {
+            None => (None, Consequences::default()),
+            Some(Err(error)) => (
+                Some(Impact::from_error(error, before.0)),
+                Consequences::default(),
+            ),
+            Some(Ok(health)) => {
+                let (impact, found) = self.judge(health, tree, ignores, &before.1, now);
+                (Some(impact), found)
+            }
+        };
+        let health = health.and_then(|it| it.as_ref().ok());
+        self.remember_last_known(before.0, &before.1, health);
+        match self.impact {
+            Some(impact) if impact.lacks_copies() => _ = self.lacks_copies_since.get_or_insert(now),
+            Some(impact) if impact.data == DataRedundancy::Unknown => {}
+            _ => self.lacks_copies_since = None,
+        }
+        if let Some(health) = health {
+            self.read_quorum_and_warnings(health, ignores, now);
+        }
+    }
+
+    fn judge(
+        &mut self,
+        health: &Health,
+        tree: Option<&OsdTree>,
+        ignores: impl Fn(&str) -> bool + Copy,
+        before: &Consequences,
+        now: Timestamp,
+    ) -> (Impact, Consequences) {
+        let own_groups = self.diagnosis.pools.own_blocked_groups;
+        let is_only_own = !health.is_stale && (1..=own_groups).contains(&pg_states::idle(health));
+        let ignores = |code: &str| ignores(code) || (is_only_own && code == PG_AVAILABILITY);
+        let shown = Impact::from_health(health, ignores, self.impact);
+        let mut found = Consequences::new(health, ignores, shown, &self.diagnosis, before);
+        found.is_only_own_pool_blocked = is_only_own;
+        let is_unreported = found.pools.in_doubt.count > 0 && !health.is_stale;
+        let is_stuck = found.outlook().is_some_and(Outlook::is_certainly_stuck);
+        let is_overdue = self.is_recovery_overdue(now);
+        // The states of placement groups show what Ceph does, but not what it will be able to do.
+        // The worst state wins: one group without a copy outranks a thousand that heal.
+        let data = match shown.data {
+            DataRedundancy::Damaged => DataRedundancy::Damaged,
+            _ if found.stranded_groups > 0 => DataRedundancy::Missing,
+            _ if is_unreported => DataRedundancy::Unknown,
+            DataRedundancy::Awaited | DataRedundancy::Restoring if is_stuck => {
+                DataRedundancy::Missing
+            }
+            DataRedundancy::Awaited | DataRedundancy::Undecided if is_overdue => {
+                DataRedundancy::Missing
+            }
+            DataRedundancy::Awaited if tree.is_some_and(is_too_much_down_to_recover) => {
+                DataRedundancy::Missing
+            }
+            other => other,
+        };
+        let progress = RepairProgress::next(self.repair, health, now);
+        self.repair = progress.filter(|_| data == DataRedundancy::Restoring);
+        let remaining = self.repair.and_then(|it| it.remaining(now));
+        found.repair_seconds = remaining.map(|it| it.as_secs());
+        (Impact { data, ..shown }, found)
+    }
+
+    /// Keeps what was last known about clients while Ceph cannot tell.
+    fn remember_last_known(
+        &mut self,
+        before: Option<Impact>,
+        had: &Consequences,
+        health: Option<&Health>,
+    ) {
+        let was = before.map(|it| it.clients);
+        let access = self.impact.map(|it| it.clients);
+        let is_unknown = access == Some(ClientAccess::Unknown);
+        self.clients_were_fine =
+            is_unknown && (self.clients_were_fine || was.is_some_and(ClientAccess::seems_fine));
+        // The monitors know by themselves whether any other harm has ended.
+        let reported_by_osds = match was {
+            Some(ClientAccess::Waiting) => Some(Harm::Waiting),
+            Some(ClientAccess::Unreachable) if had.has(Restriction::Pools) => {
+                Some(Harm::Unreachable)
+            }
+            _ => None,
+        };
+        let lacks_reports = health.is_none_or(|it| it.is_stale || pg_states::any(it, &[&UNKNOWN]));
+        let is_blind = lacks_reports && (is_unknown || access == Some(ClientAccess::NoMonitor));
+        self.last_known_harm = reported_by_osds
+            .or(self.last_known_harm)
+            .filter(|_| is_blind);
+    }
+
+    fn read_quorum_and_warnings(
+        &mut self,
+        health: &Health,
+        ignores: impl Fn(&str) -> bool + Copy,
+        now: Timestamp,
+    ) {
+        let is_any_down = health.checks.contains_key("MON_DOWN");
+        self.topology
+            .update_monitors(&health.quorum, is_any_down, now);
+        let explaining = health
+            .checks
+            .iter()
+            .filter(|(code, _)| health.is_wanted(code, ignores))
+            .filter(|(code, check)| {
+                codes::find(code, check).is_some_and(|row| !row.explains.is_empty())
+            })
+            .map(|(code, check)| (code.clone(), check.summary.clone()));
+        self.explanatory_checks = explaining.collect();
+    }
+
+    /// Returns whether copies have been missing for less than an hour, and Ceph does not restore
+    /// them. They are no problem of their own yet.
+    pub(crate) fn lacks_copies_within_grace(&self, now: Timestamp) -> bool {
+        self.lacks_copies_since.is_some() && !self.is_recovery_overdue(now)
+    }
+
+    pub(in crate::monitor) fn is_recovery_overdue(&self, now: Timestamp) -> bool {
+        let since = self.lacks_copies_since;
+        since.is_some_and(|since| age(since, now) >= RECOVERY_GRACE)
+    }
+}

@@ -1,0 +1,479 @@
+//! Plays failures a minute at a time, and reads the mails.
+
+#![allow(clippy::unwrap_used)]
+
+use jiff::SignedDuration;
+
+use crate::config::{CheckName, Language, Severity};
+use crate::facts::HealthSeverity::{Error, Warning};
+use crate::facts::{
+    Flag, Gateway, GatewayKind, HealthCheck, HealthSeverity, IscsiDisk, IscsiPath, Stop,
+};
+use crate::mail::render::webhook_message::WebhookMessage;
+use crate::mail::tests::play::{Play, at};
+use crate::mail::wording::answers::AnswerWriter;
+use crate::monitor::cluster::Cluster;
+use crate::monitor::harm::Urgency;
+use crate::report::verdict::{Level, Verdict};
+
+/// A cluster that was healthy at 02:00.
+struct Night(Play);
+
+impl Night {
+    fn new() -> Night {
+        Night::of(Play::small())
+    }
+
+    fn of(play: Play) -> Night {
+        Night(play.with(|it| it.pool.min_size = 2).told("02:00"))
+    }
+
+    fn then(&mut self, change: impl FnOnce(Play) -> Play) -> &mut Self {
+        self.0 = change(self.0.clone());
+        self
+    }
+
+    /// Unlike [`Play::reports`], this keeps the default settings.
+    fn reports(&mut self, severity: HealthSeverity, code: &str, summary: &str) -> &mut Self {
+        let summary = summary.to_owned();
+        let checks = &mut self.0.health.checks;
+        checks.insert(code.to_owned(), HealthCheck { severity, summary });
+        self
+    }
+
+    fn clears(&mut self) -> &mut Self {
+        self.0.health.checks.clear();
+        self
+    }
+
+    /// Returns each mail in one line: its time, subject and text.
+    fn minutes(&mut self, number: u32) -> Vec<String> {
+        let mut mails = Vec::new();
+        for _ in 0..number {
+            let time = self.0.now + SignedDuration::from_mins(1);
+            let planned = self.0.clone().pass(&time.to_string());
+            for mail in planned.due() {
+                let sender = planned.sender(Language::English);
+                let message = WebhookMessage::new(&planned.notice(&mail), &sender);
+                let text = format!(
+                    "{} {} {} incident {}",
+                    time.strftime("%H:%M"),
+                    message.subject,
+                    message.text,
+                    message.incident
+                );
+                mails.push(Vec::from_iter(text.split_whitespace()).join(" "));
+            }
+            self.then(|it| it.told(&time.to_string()));
+            // A node that loads the state must say what the pass has said.
+            let cluster = &self.0.state.cluster;
+            let loaded: Cluster = serde_json::from_value(serde_json::json!(cluster)).unwrap();
+            assert_eq!(loaded.assessment(), cluster.assessment());
+        }
+        mails
+    }
+
+    #[track_caller]
+    fn only_mail(&mut self, minutes: u32) -> String {
+        let mut mails = self.minutes(minutes);
+        assert_eq!(mails.len(), 1, "{mails:#?}");
+        mails.remove(0)
+    }
+
+    fn answers(&self) -> String {
+        let sender = self.0.sender(Language::English);
+        let writer = AnswerWriter {
+            cluster: &self.0.state.cluster,
+            catalog: &sender.catalog,
+            zone: &sender.zone,
+        };
+        let lines = writer.impact_lines().into_iter().map(|(_, text)| text);
+        Vec::from_iter([writer.urgent(false)].into_iter().chain(lines)).join(" | ")
+    }
+
+    fn verdict(&self) -> (Level, String) {
+        let catalog = self.0.sender(Language::English).catalog;
+        Verdict::of(&self.0.state, &catalog)
+            .unwrap()
+            .report(self.0.now)
+    }
+}
+
+#[track_caller]
+fn assert_says(text: &str, said: &[&str], unsaid: &[&str]) {
+    for words in said {
+        assert!(text.contains(words), "no {words:?} in {text}");
+    }
+    for words in unsaid {
+        assert!(!text.contains(words), "{words:?} in {text}");
+    }
+}
+
+/// osd.1 failed at 02:01, and osd.13 has blocked clients since 02:04.
+fn blocked(play: Play) -> Night {
+    let mut night = Night::of(play);
+    night.then(|it| it.down("osd.1")).minutes(3);
+    let mail = night.then(|it| it.down("osd.13")).only_mail(2);
+    assert_says(&mail, &["Urgent: yes, now. Clients: cannot reach"], &[]);
+    night
+}
+
+#[test]
+fn urgency_is_that_of_the_cluster_whatever_the_mail_is_about() {
+    let mut night = Night::new();
+    night
+        .reports(Error, "OSD_FULL", "1 full osd(s)")
+        .only_mail(1);
+    let mail = night.then(|it| it.down("osd.1")).only_mail(1);
+    assert_says(
+        &mail,
+        &["osd.1", "Urgent: yes, now. Clients: cannot write"],
+        &[],
+    );
+    // The thread about space takes "now" back, and the other one need not.
+    let mail = night.clears().only_mail(8);
+    assert_says(&mail, &["room again", "Urgent: no"], &[]);
+}
+
+#[test]
+fn reason_that_neither_answer_shows_stands_in_the_first() {
+    let mut night = Night::new();
+    let summary = "mon node1 is very low on available space";
+    night.reports(Error, "MON_DISK_CRIT", summary).only_mail(3);
+    let mail = night.then(|it| it.used(612)).only_mail(1);
+    let said = [
+        "61 % full",
+        "Urgent: yes, now. Reason: a monitor may stop soon",
+    ];
+    assert_says(&mail, &said, &[]);
+}
+
+#[test]
+fn harm_that_is_over_makes_nothing_urgent() {
+    let mut night = Night::new();
+    night.reports(Warning, "OSDMAP_FLAGS", "pauserd,pausewr flag(s) set");
+    assert_eq!(night.minutes(1), [""; 0]);
+    night.clears().minutes(1);
+    assert_eq!(night.verdict().0, Level::Ok);
+    let mail = night.then(|it| it.down("osd.1")).only_mail(1);
+    assert_says(
+        &mail,
+        &["Urgent: no", "everything, again since 02:02 UTC"],
+        &[],
+    );
+}
+
+#[test]
+fn whoever_was_woken_hears_when_clients_work_again() {
+    let critical = Play::small().with(|it| it.recipient.severity = Severity::Critical);
+    let asleep = Play::small().with(|it| it.recipient.quiet_hours = "22:00-07:00".parse().ok());
+    for (play, subject) in [
+        (Play::small(), "no longer urgent; still: 1 OSD down"),
+        (asleep, "no longer urgent; still: 1 OSD down"),
+        (critical, "no longer critical: 1 OSD down"),
+    ] {
+        let mut night = blocked(play);
+        assert_eq!(night.then(|it| it.up("osd.13")).minutes(1), [""; 0]);
+        assert_eq!(night.0.state.cluster.assessment().urgency(), Urgency::No);
+        let said = [
+            "02:09 ",
+            subject,
+            "Urgent: no",
+            "after 2 min: osd.13 is up again",
+        ];
+        assert_says(&night.only_mail(30), &said, &[]);
+    }
+}
+
+#[test]
+fn relief_keeps_the_thread_open_for_an_all_clear_that_has_to_wait() {
+    let mut night = blocked(Play::small());
+    night
+        .0
+        .health
+        .pg_states
+        .insert("active+undersized+degraded".to_owned(), 1);
+    let mail = night.then(|it| it.up("osd.1 osd.13")).only_mail(20);
+    assert_says(&mail, &["] no longer urgent Urgent: not now"], &[]);
+    night.0.health.pg_states.clear();
+    assert_says(
+        &night.only_mail(5),
+        &["all OSDs are up again", "Urgent: no."],
+        &[],
+    );
+}
+
+#[test]
+fn third_urgent_spell_in_two_hours_rests_for_an_hour() {
+    let mut night = Night::new();
+    night.then(|it| it.down("osd.1")).minutes(12);
+    let mut reliefs = Vec::new();
+    for _ in 0..3 {
+        night.reports(Warning, "OSDMAP_FLAGS", "pauserd,pausewr flag(s) set");
+        assert_says(&night.only_mail(2), &["Urgent: yes"], &[]);
+        reliefs.push(night.clears().minutes(10).len());
+    }
+    assert_eq!(reliefs, [1, 1, 0]);
+    assert_says(&night.only_mail(55), &["no longer urgent"], &[]);
+}
+
+#[test]
+fn losing_the_manager_lowers_no_urgency() {
+    let mut night = blocked(Play::small());
+    (night.0.health.is_stale, night.0.usage.mgr_available) = (true, false);
+    night.then(|it| it.up("osd.13")).minutes(2);
+    let said = ["yes, now | unknown; when last checked, they could not reach"];
+    assert_says(&night.answers(), &said, &[]);
+}
+
+#[test]
+fn pool_that_lacked_a_place_is_in_doubt_after_one_more_failure() {
+    let mut night = Night::of(Play::of((1..=3).map(|it| format!("node{it}")), 1));
+    night.then(|it| it.out("osd.0")).minutes(2);
+    (night.0.health.is_stale, night.0.usage.mgr_available) = (true, false);
+    let mail = night.then(|it| it.down("osd.1")).only_mail(1);
+    assert_says(
+        &mail,
+        &["yes, now", "may not reach part of the data in pool vms"],
+        &[],
+    );
+}
+
+#[test]
+fn no_repair_is_promised_without_room() {
+    let mut night = Night::new();
+    night
+        .reports(Warning, "OSD_BACKFILLFULL", "1 backfillfull osd(s)")
+        .minutes(1);
+    let two_each = Play::of((1..=3).map(|it| format!("node{it}")), 2).used(510);
+    for mut night in [night, Night::of(two_each)] {
+        let mail = night.then(|it| it.down("osd.1")).only_mail(1);
+        assert_says(&mail, &["may have no room"], &["after 10 min"]);
+    }
+}
+
+#[test]
+fn promise_that_a_later_flag_breaks_is_corrected_once() {
+    let mut night = Night::new();
+    assert_says(
+        &night.then(|it| it.down("node5")).only_mail(6),
+        &["after 10 min"],
+        &[],
+    );
+    night.0.maintenance.flags.insert(Flag::Noout);
+    let said = [
+        "02:17 ",
+        "node5, Ceph does not restore",
+        "(set in Ceph: noout)",
+    ];
+    assert_says(&night.only_mail(120), &said, &[]);
+    // It failed before the flag was set, so no maintenance has kept it away.
+    night.0.maintenance.flags.clear();
+    assert_eq!(night.minutes(10), [""; 0]);
+}
+
+#[test]
+fn osd_that_fails_again_after_a_maintenance_has_been_back() {
+    let mut night = Night::new();
+    night.0.maintenance.flags.insert(Flag::Noout);
+    night.then(|it| it.down("osd.1")).minutes(2);
+    night.0.maintenance.flags.clear();
+    night.then(|it| it.up("osd.1")).minutes(1);
+    let mails = night.then(|it| it.down("osd.1")).minutes(9);
+    assert_says(&mails.concat(), &[], &["not back", "maintenance"]);
+}
+
+#[test]
+fn slow_requests_of_a_dead_osd_keep_no_client_waiting() {
+    let mut night = Night::new();
+    let summary = "23 slow ops, oldest one blocked for 251 sec, osd.7 has slow ops";
+    assert_says(
+        &night.reports(Warning, "SLOW_OPS", summary).only_mail(4),
+        &["yes, now"],
+        &[],
+    );
+    let mail = night
+        .then(|it| it.stopped("osd.7", Stop::Ended))
+        .only_mail(15);
+    assert_says(&mail, &["Urgent: no", "restarting the manager clears"], &[]);
+    night.then(|it| it.removed("osd.7")).minutes(2);
+    assert_says(&night.answers(), &["no, nobody"], &[]);
+}
+
+#[test]
+fn iscsi_disks_must_be_known_to_work() {
+    let path = IscsiPath {
+        node: Some("node1".to_owned()),
+        is_served: true,
+    };
+    let disk = IscsiDisk {
+        paths: vec![path],
+        ..IscsiDisk::default()
+    };
+    let play = Play::small().with(|it| it.iscsi.disks = [("00001".to_owned(), disk)].into());
+    let mut night = Night::of(play.clone());
+    night
+        .then(|it| it.blind(&[CheckName::Nodes], "Consul: connection refused"))
+        .minutes(1);
+    assert_says(
+        &night.answers(),
+        &["iSCSI disks are not checked"],
+        &["can read"],
+    );
+    let mut night = Night::of(play);
+    night.0.iscsi.disks.get_mut("00001").unwrap().paths[0].is_served = false;
+    night.minutes(1);
+    assert_says(
+        &night.answers(),
+        &["iSCSI disk 00001, which no node serves"],
+        &[],
+    );
+}
+
+#[test]
+fn margin_is_given_only_where_counting_is_right_and_data_at_stake() {
+    let changes: [(fn(&mut Play), bool); 4] = [
+        (|_| {}, true),
+        (|it| it.pool.is_count_unsafe = true, false),
+        (|it| it.pool.name = ".mgr".to_owned(), false),
+        (
+            |it| _ = it.space.empty_pools.insert("vms".to_owned()),
+            false,
+        ),
+    ];
+    for (change, has_margin) in changes {
+        let mut night = Night::of(Play::small().with(change));
+        let mail = night.then(|it| it.down("osd.1")).only_mail(1);
+        assert_eq!(mail.contains("2 of 3 copies left"), has_margin, "{mail}");
+    }
+}
+
+#[test]
+fn own_pool_of_ceph_alone_wakes_nobody() {
+    let mut night = Night::of(Play::small().with(|it| it.pool.name = ".mgr".to_owned()));
+    let mail = night.then(|it| it.down("osd.1 osd.13")).only_mail(3);
+    assert_says(
+        &mail,
+        &["but today", "only Ceph's own pool .mgr is blocked"],
+        &[],
+    );
+    // The answer about the pools is older than this group.
+    night.0.health.pg_states.insert("peered".to_owned(), 1);
+    assert_says(&night.only_mail(1), &["yes, now"], &[]);
+}
+
+#[test]
+fn margin_follows_a_change_of_the_pool() {
+    let mut night = Night::new();
+    night.0.maintenance.flags.insert(Flag::Noout);
+    night.then(|it| it.down("osd.1")).minutes(30);
+    (night.0.pool.size, night.0.health.osd_epoch) = (4, 1);
+    night.minutes(1);
+    assert_says(&night.answers(), &["3 of 4 copies left"], &[]);
+}
+
+#[test]
+fn each_osd_and_gateway_has_its_own_times() {
+    let mut night = Night::new();
+    night.then(|it| it.down("osd.1")).minutes(20);
+    night.then(|it| it.down("osd.4")).minutes(15);
+    let mail = night.then(|it| it.up("osd.1 osd.4")).only_mail(5);
+    assert_says(
+        &mail,
+        &["after 35 min: osd.1 is", "after 15 min: osd.4 is"],
+        &[],
+    );
+
+    let running = |hosts: &'static [&str]| {
+        let gateways = hosts.iter().map(|host| Gateway {
+            host: Some((*host).to_owned()),
+            id: None,
+        });
+        let running = [(GatewayKind::Iscsi, gateways.collect())];
+        |play: Play| play.with(|it| it.health.gateways = Some(running.into()))
+    };
+    let mut night = Night::of(running(&["gw1", "gw2"])(Play::small()));
+    night.then(running(&["gw2"])).minutes(30);
+    let said = ["since 02:01 UTC (30 min): gw1.", "since 02:31 UTC: gw2;"];
+    assert_says(&night.then(running(&[])).only_mail(2), &said, &[]);
+}
+
+#[test]
+fn days_without_a_check_are_no_days_of_outage() {
+    let mut night = Night::new();
+    night.then(|it| it.down("osd.1")).minutes(6);
+    night.0.now = at("2026-11-27T02:00:00Z");
+    let mail = night.then(|it| it.up("osd.1")).only_mail(5);
+    assert_says(
+        &mail,
+        &["02:06 UTC and 02:01 UTC, after at least 5 min"],
+        &["4 d"],
+    );
+}
+
+#[test]
+fn all_clear_has_the_incident_id_of_its_alert() {
+    let mut night = Night::new();
+    night.0.recipient.quiet_hours = "02:05-03:00".parse().ok();
+    let id = "incident outage-20261123T020100Z";
+    assert_says(&night.then(|it| it.down("osd.1")).only_mail(5), &[id], &[]);
+    night.then(|it| it.up("osd.1")).minutes(10);
+    night.then(|it| it.down("osd.2")).minutes(5);
+    let mail = night.then(|it| it.up("osd.2")).only_mail(45);
+    assert_says(
+        &mail,
+        &[id, "after 5 min: osd.1", "after 5 min: osd.2"],
+        &[],
+    );
+}
+
+#[test]
+fn mail_that_quiet_hours_held_claims_no_failed_delivery() {
+    let mut night = Night::new();
+    night.0.recipient.quiet_hours = "02:00-02:30".parse().ok();
+    night.then(|it| it.down("osd.1")).minutes(5);
+    let mail = night.then(|it| it.up("osd.1")).only_mail(30);
+    assert_says(&mail, &["quiet hours"], &["could be delivered"]);
+}
+
+#[test]
+fn warning_that_is_always_too_short_gets_one_calm_mail_after_an_hour() {
+    let mut night = Night::new();
+    let mut mails = Vec::new();
+    for _ in 0..12 {
+        mails.extend(
+            night
+                .reports(Warning, "MON_CLOCK_SKEW", "clock skew detected")
+                .minutes(5),
+        );
+        mails.extend(night.clears().minutes(10));
+    }
+    assert_eq!(mails.len(), 1, "{mails:#?}");
+    assert_says(&mails[0], &["03:01 ", "clocks differ", "Urgent: no"], &[]);
+}
+
+#[test]
+fn reboot_under_a_silence_is_ok_and_names_the_node_first() {
+    let three = Play::of((1..=3).map(|it| format!("node{it}")), 4);
+    let mut night = Night::of(three.silence("node2", "03:00", None));
+    assert_eq!(night.then(|it| it.down("node2")).minutes(5), [""; 0]);
+    let (level, line) = night.verdict();
+    assert_eq!(level, Level::Ok, "{line}");
+    assert_says(
+        &line,
+        &["prod: silenced or new: node down: node2; Data: "],
+        &[],
+    );
+    night.then(|it| it.down("osd.0")).minutes(1);
+    assert_eq!(night.verdict().0, Level::Critical);
+}
+
+#[test]
+fn osds_that_become_nearly_full_one_by_one_are_one_mail() {
+    let mut night = Night::new();
+    let mails = (1..=8).flat_map(|number| {
+        let summary = format!("{number} nearfull osd(s)");
+        night.reports(Warning, "OSD_NEARFULL", &summary).minutes(2)
+    });
+    assert_eq!(mails.count(), 1);
+}
