@@ -137,10 +137,12 @@ impl<'a> Notification<'a> {
     pub(crate) fn has_only_recoveries(&self) -> bool {
         let is_clear =
             !self.diff.resolved.is_empty() || !self.diff.eased.is_empty() || self.is_relief();
+        let mut new = self.diff.new.iter();
+        let has_news = new.any(|(_, it)| it.is_active() || !self.is_relief());
         let situation = ClusterSituation::new(self.cluster, self.queued.topic(), self.now);
         let is_worse = situation.is_harm_unreported(&self.last_notified);
         self.queued.unconfirmed.is_none()
-            && self.diff.new.is_empty()
+            && !has_news
             && is_clear
             && !is_worse
             && self

@@ -311,6 +311,7 @@ impl State {
         let is_own = assessment.urgency_from(mail.topic()) == Urgency::Now;
         Answers {
             is_urgent: is_own || (assessment.urgency() == Urgency::Now && !is_owned_elsewhere),
+            is_calm: assessment.urgency() < Urgency::Now,
             promises_repair: assessment.promises_repair(),
         }
     }

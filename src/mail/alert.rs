@@ -131,7 +131,8 @@ impl ContentBuilder<'_> {
         let (new, mut resting) = partition_active(&diff.new);
         let (mut still, others) = partition_active(&diff.unchanged);
         still.retain(|(entity, _)| !is_included(entity, &diff.new));
-        resting.extend(others);
+        let (eased, resting_eased) = partition_active(&diff.eased);
+        resting.extend(others.into_iter().chain(resting_eased));
         let mut withheld = pending_problems(cluster);
         withheld.retain(|_| is_over);
         view.push(Block::Lines(lines.describe_active(&new)));
@@ -181,10 +182,7 @@ impl ContentBuilder<'_> {
         view.push(Block::Lines(self.ceph_quotes()));
         for (heading, section) in [
             (tr!(catalog, "heading-still"), lines.describe_active(&still)),
-            (
-                tr!(catalog, "heading-eased"),
-                lines.describe_active(&diff.eased),
-            ),
+            (tr!(catalog, "heading-eased"), lines.describe_active(&eased)),
             (
                 tr!(catalog, "heading-resting"),
                 lines.describe_resolved(&resting),

@@ -8,7 +8,7 @@ pub mod questions;
 pub(crate) mod repair;
 mod room;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -53,11 +53,13 @@ pub struct Diagnosis {
 }
 
 impl Diagnosis {
+    /// `restored` has the OSDs that are down, and whose copies are known to be restored.
     pub(super) fn update(
         &mut self,
         inquiry: &Inquiry,
         evidence: &Evidence,
         answers: FirstAnswers<'_>,
+        restored: &BTreeSet<OsdId>,
         now: Timestamp,
     ) {
         let FirstAnswers { health, tree, .. } = answers;
@@ -79,7 +81,7 @@ impl Diagnosis {
         }
         if inquiry.is_due || inquiry.figures.is_some() {
             self.figures = inquiry.figures;
-            self.read_maps(evidence, answers);
+            self.read_maps(evidence, answers, restored);
         }
         if !inquiry.is_due {
             return;
@@ -95,7 +97,12 @@ impl Diagnosis {
         }
     }
 
-    fn read_maps(&mut self, evidence: &Evidence, answers: FirstAnswers<'_>) {
+    fn read_maps(
+        &mut self,
+        evidence: &Evidence,
+        answers: FirstAnswers<'_>,
+        restored: &BTreeSet<OsdId>,
+    ) {
         let FirstAnswers { health, tree, .. } = answers;
         let (map, crush) = (evidence.osd_map.as_ref(), evidence.crush_map.as_ref());
         self.full_percent = map.and_then(|it| it.full_percent).or(self.full_percent);
@@ -110,9 +117,9 @@ impl Diagnosis {
         let is_blind = health.is_some_and(|it| it.is_stale || pg_states::any(it, &[&UNREPORTED]));
         if let (Some(groups), Some(map), Some(tree)) = (&evidence.groups, map, tree) {
             let empty = answers.space.map(|it| &it.empty_pools);
-            self.pools = margins::of_groups(groups, (map, crush), tree, empty);
+            self.pools = margins::of_groups(groups, (map, crush), tree, empty, restored);
         } else if let Some((osds, crush)) = maps.filter(|_| is_blind) {
-            self.pools = margins::of_maps(osds, crush);
+            self.pools = margins::of_maps(osds, crush, restored);
         }
     }
 

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 
-use super::age;
 use super::checks::hold::STARTUP_GRACE;
 use super::checks::{Evaluation, EvaluationRules};
 use super::cluster::Cluster;
@@ -13,10 +12,11 @@ use super::diagnosis::questions::{FirstAnswers, Inquiry};
 use super::memory::smart::SmartCursor;
 use super::memory::topology::OsdLiveness;
 use super::problems::entity::Name;
+use super::{Category, age};
 use crate::config::CheckName;
 use crate::facts::{
     self, CheckError, Disks, Evidence, FailedReplication, Flag, Health, Maintenance, Membership,
-    OsdTree, SpaceUsage, Usage,
+    OsdId, OsdTree, SpaceUsage, Usage,
 };
 
 /// The answers of Ceph and Consul in one pass. `None` means that a check is off, and `Err` that it
@@ -102,8 +102,14 @@ impl Cluster {
             usage: answered(&observed.capacity).copied(),
             space: answered(&observed.space),
         };
-        self.diagnosis
-            .update(&observed.inquiry, &observed.evidence, answers, now);
+        let restored = self.restored_osds();
+        self.diagnosis.update(
+            &observed.inquiry,
+            &observed.evidence,
+            answers,
+            &restored,
+            now,
+        );
         if let Some(cursor) = observed.smart {
             self.smart = cursor;
         }
@@ -152,6 +158,15 @@ impl Cluster {
         });
         evaluation.evaluate_other_category(observed.iscsi, observed.contacts);
         self.assess(now);
+    }
+
+    /// Returns the OSDs that were already down when a pass last found all copies there.
+    fn restored_osds(&self) -> BTreeSet<OsdId> {
+        let since = self.spells.incomplete_since;
+        self.active(Category::Osds)
+            .filter(|(_, it)| since.is_none_or(|since| it.last_onset() < since))
+            .filter_map(|(entity, _)| entity.osd())
+            .collect()
     }
 
     fn record_pass_time(&mut self, has_just_started: bool, now: Timestamp) {

@@ -240,7 +240,7 @@ mod tests {
             let inquiry = Inquiry::plan(answers, &Checks::default(), &cluster, now);
             cluster
                 .diagnosis
-                .update(&inquiry, &Default::default(), answers, now);
+                .update(&inquiry, &Default::default(), answers, &[].into(), now);
             !inquiry.questions.is_empty()
         });
         asked.collect()

@@ -131,12 +131,18 @@ impl Cluster {
         spells.record_statements(dated.map(Statement::name), now);
         let harmed = (before.are_clients_harmed(), found.are_clients_harmed());
         spells.record_harm_to_clients(harmed, now);
+        // They may be blocked and freed again unseen.
+        if matches!(
+            found.pool_access(),
+            ClientAccess::NoMonitor | ClientAccess::Unknown
+        ) {
+            spells.clients_back = None;
+        }
         let is_urgent = |it: &Assessment| it.urgency() == Urgency::Now;
         spells.record_urgency((is_urgent(before), is_urgent(found)), now);
         match found.impact.map(|it| it.data) {
-            None | Some(DataRedundancy::Complete) => spells.degraded_since = None,
-            Some(DataRedundancy::Unknown) => {}
-            Some(_) => _ = spells.degraded_since.get_or_insert(now),
+            None | Some(DataRedundancy::Complete) => spells.incomplete_since = None,
+            Some(_) => _ = spells.incomplete_since.get_or_insert(now),
         }
     }
 

@@ -92,6 +92,9 @@ pub struct Answers {
     /// Set if the mail said "now", and it falls to this thread to take that back.
     #[serde(skip_serializing_if = "is_default")]
     pub is_urgent: bool,
+    /// Set if the mail said that nobody has to act now.
+    #[serde(skip_serializing_if = "is_default")]
+    pub is_calm: bool,
     #[serde(skip_serializing_if = "is_default")]
     pub promises_repair: bool,
 }
@@ -209,6 +212,13 @@ impl LastNotified {
     pub(crate) fn was_urgent(&self) -> bool {
         let by_harm = self.harm.is_some_and(|it| it.urgency() == Urgency::Now);
         self.has_open_alert() && self.answers.map_or(by_harm, |it| it.is_urgent)
+    }
+
+    /// Records that a mail of another topic has said that nobody has to act now. If the harm
+    /// returns, that is news again.
+    pub(super) fn calm_down(&mut self) {
+        self.harm = Some(self.harm().min(Harm::LastMonitor));
+        self.answers.get_or_insert_default().is_urgent = false;
     }
 
     /// Returns when an administrator dropped a mail to this recipient. Returns `None` if that was

@@ -314,6 +314,21 @@ impl Planner<'_> {
         };
         let to = mail.address().map(recipient_key).unwrap_or_default();
         let last_notified = self.log.get(&to, topic).cloned().unwrap_or_default();
+        if let QueueExit::Delivered(sent) = &ending
+            && sent.answers.is_some_and(|it| it.is_calm)
+        {
+            for other in Topic::ALL.into_iter().filter(|it| *it != topic) {
+                if let Some(mut known) = self
+                    .log
+                    .get(&to, other)
+                    .filter(|it| it.was_urgent())
+                    .cloned()
+                {
+                    known.calm_down();
+                    self.log.set(&to, other, known);
+                }
+            }
+        }
         let last_notified = match ending {
             QueueExit::Delivered(sent) => last_notified.after_mail(&SentMail { at: now, ..*sent }),
             QueueExit::Dropped(revision) => {

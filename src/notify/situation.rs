@@ -43,7 +43,7 @@ impl ClusterSituation {
                 hold: cluster.harm_hold,
                 lacks_copies: cluster.lacks_copies_within_grace(now),
                 stuck_repair: spells
-                    .degraded_since
+                    .incomplete_since
                     .filter(|_| assessment.is_repair_stuck(now)),
                 ..of_any_topic
             },

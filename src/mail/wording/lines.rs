@@ -112,7 +112,9 @@ impl LineWriter<'_> {
         let mut lines = Vec::new();
         for cause in CauseGroup::group(entities) {
             // The stages of a full storage are one thing, with one title.
-            let parts = if cause.entity.topic() == Topic::Capacity {
+            let is_of_monitors =
+                matches!(cause.problem.detail, ProblemDetail::CheckFailed(_)) && cause.is_symptom();
+            let mut parts = if cause.entity.topic() == Topic::Capacity {
                 vec![cause.entities]
             } else {
                 let by_end = group_by_time(cause.entities, end).into_iter();
@@ -120,6 +122,10 @@ impl LineWriter<'_> {
                     .flat_map(|it| group_by_time(it, |(_, it)| it.since))
                     .collect()
             };
+            // A check that had failed before the monitors did had another reason then.
+            if is_of_monitors {
+                parts.drain(..parts.len().saturating_sub(1));
+            }
             let causes = parts.iter().flat_map(|it| CauseGroup::group(it));
             lines.extend(causes.map(|it| self.describe_recovery(&it)));
         }

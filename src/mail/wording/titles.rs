@@ -592,11 +592,18 @@ fn recovered_cause<'a, 'c>(over: &'a [CauseGroup<'c>]) -> Option<&'a CauseGroup<
 fn all_clear_headlines(notification: &Notification<'_>, catalog: &Catalog) -> Vec<String> {
     let diff = &notification.diff;
     let cluster = notification.cluster;
-    if let Some(cause) = CauseGroup::group(&diff.eased).first() {
-        let titles = cause_titles(catalog, cluster, cause)
+    let (lasting, resting) = partition_active(&diff.eased);
+    let eased = match CauseGroup::group(&lasting).first() {
+        Some(cause) => Some(cause_titles(catalog, cluster, cause)),
+        None => CauseGroup::group(&resting)
+            .first()
+            .map(|it| recovery_titles(catalog, cluster, it)),
+    };
+    if let Some(titles) = eased {
+        return titles
             .into_iter()
-            .map(|title| tr!(catalog, "eased-title", title));
-        return titles.collect();
+            .map(|title| tr!(catalog, "eased-title", title))
+            .collect();
     }
     let over = CauseGroup::group(&diff.resolved);
     let mut left = pending_problems(cluster);

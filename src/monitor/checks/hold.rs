@@ -177,7 +177,11 @@ impl Evaluation<'_> {
         };
         match &problem.detail {
             _ if self.cluster.switched_on.is_some() => None,
-            ProblemDetail::Health(finding) if finding.blocks_clients() => {
+            // Their cause belongs in the same mail.
+            ProblemDetail::Health(finding)
+                if finding.blocks_clients()
+                    || (finding.is_critical() && self.cluster.have_clients_suffered()) =>
+            {
                 let is_short = usual.passes <= HealthRules::default().hold.passes;
                 (is_short && usual.passes > BLOCKING_PASSES).then_some(second_pass)
             }

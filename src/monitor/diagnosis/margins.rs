@@ -178,6 +178,7 @@ pub(super) fn of_groups(
     (map, crush): (&OsdMap, Option<&CrushMap>),
     tree: &OsdTree,
     empty: Option<&BTreeSet<String>>,
+    restored: &BTreeSet<OsdId>,
 ) -> PoolMargins {
     let mut by_pool: BTreeMap<i64, Vec<&PlacementGroup>> = BTreeMap::new();
     for group in groups {
@@ -198,7 +199,10 @@ pub(super) fn of_groups(
     let (mut in_doubt, mut unreported_groups) = (Vec::new(), 0);
     for (pool, tally) in pools.iter_mut().filter(|(_, tally)| tally.unknown > 0) {
         let left = crush.map_or(pool.size, |crush| {
-            least_left(pool, &placement::domains(map, crush, pool.crush_rule))
+            least_left(
+                pool,
+                &placement::domains(map, crush, pool.crush_rule, |id| restored.contains(&id)),
+            )
         });
         if left < pool.min_size && !tree.down.is_empty() {
             (tally.blocked, tally.lacks_unlisted_osds) = (tally.blocked + tally.unknown, true);
@@ -261,12 +265,12 @@ fn least_left(pool: &Pool, domains: &[DomainOsds]) -> usize {
 }
 
 /// Judges by the maps of the monitors alone, which do not show the OSDs of a placement group.
-pub(super) fn of_maps(map: &OsdMap, crush: &CrushMap) -> PoolMargins {
+pub(super) fn of_maps(map: &OsdMap, crush: &CrushMap, restored: &BTreeSet<OsdId>) -> PoolMargins {
     let mut by_rule = BTreeMap::new();
     let pools = map.pools.values().filter(|pool| {
-        let domains = by_rule
-            .entry(pool.crush_rule)
-            .or_insert_with(|| placement::domains(map, crush, pool.crush_rule));
+        let domains = by_rule.entry(pool.crush_rule).or_insert_with(|| {
+            placement::domains(map, crush, pool.crush_rule, |id| restored.contains(&id))
+        });
         !pool.is_own() && least_left(pool, domains) < pool.min_size
     });
     PoolMargins {

@@ -101,15 +101,21 @@ pub(crate) fn osds_under_noout(map: &OsdMap, crush: &CrushMap) -> BTreeSet<OsdId
     maps.osds_under_noout().map(|(id, _)| id).collect()
 }
 
-/// The OSDs of one failure domain that are `in`.
+/// The OSDs of one failure domain that hold data.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct DomainOsds {
     pub up: usize,
     pub awaited: usize,
 }
 
-/// Returns the failure domains in which a rule keeps data.
-pub(super) fn domains(map: &OsdMap, crush: &CrushMap, rule: i64) -> Vec<DomainOsds> {
+/// Returns the failure domains of a rule. An OSD that is down and `out` counts as awaited unless
+/// `is_restored` accepts it.
+pub(super) fn domains(
+    map: &OsdMap,
+    crush: &CrushMap,
+    rule: i64,
+    is_restored: impl Fn(OsdId) -> bool,
+) -> Vec<DomainOsds> {
     let maps = Maps { osds: map, crush };
     let selections = crush.rules.get(&rule).into_iter().flatten();
     let domains = selections.flat_map(|it| {
@@ -118,8 +124,10 @@ pub(super) fn domains(map: &OsdMap, crush: &CrushMap, rule: i64) -> Vec<DomainOs
     });
     let count = |domain: i64| {
         let mut found = DomainOsds::default();
-        let osds = maps.osds_below(domain).filter_map(|id| map.osds.get(&id));
-        for osd in osds.filter(|it| it.is_in) {
+        let osds = maps
+            .osds_below(domain)
+            .filter_map(|id| Some((id, map.osds.get(&id)?)));
+        for (_, osd) in osds.filter(|(id, it)| it.is_in || (!it.is_up && !is_restored(*id))) {
             found.up += usize::from(osd.is_up);
             found.awaited += usize::from(!osd.is_up);
         }

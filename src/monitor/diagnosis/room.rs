@@ -31,7 +31,7 @@ pub(super) fn may_lack_room(map: &OsdMap, crush: &CrushMap, answers: FirstAnswer
     layouts.sort_unstable();
     layouts.dedup();
     layouts.into_iter().any(|(rule, size)| {
-        let growth = growth(&placement::domains(map, crush, rule), size);
+        let growth = growth(&placement::domains(map, crush, rule, |_| true), size);
         growth > 1.0 && used * growth >= limit
     })
 }

@@ -19,9 +19,9 @@ pub struct Spells {
     /// By the name of the statement. Leaves out those of a healthy cluster.
     #[serde(skip_serializing_if = "is_default")]
     pub statements: BTreeMap<String, Timestamp>,
-    /// Since when copies have been missing, whether Ceph restores them or not.
+    /// Since when no pass has found all copies there.
     #[serde(skip_serializing_if = "is_default")]
-    pub degraded_since: Option<Timestamp>,
+    pub incomplete_since: Option<Timestamp>,
     #[serde(skip_serializing_if = "is_default")]
     pub clients_back: Option<Timestamp>,
     /// When the cluster last became urgent, at most [`FLAP_THRESHOLD`] times, oldest first.
@@ -90,7 +90,7 @@ impl Spells {
     pub(crate) fn times_mut(&mut self) -> impl Iterator<Item = &mut Timestamp> {
         self.statements
             .values_mut()
-            .chain(&mut self.degraded_since)
+            .chain(&mut self.incomplete_since)
             .chain(&mut self.clients_back)
             .chain(&mut self.urgent_onsets)
             .chain(&mut self.urgent_ended)

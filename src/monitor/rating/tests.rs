@@ -477,3 +477,23 @@ fn osds_that_become_nearly_full_one_by_one_are_one_mail() {
     });
     assert_eq!(mails.count(), 1);
 }
+
+#[test]
+fn osd_that_went_out_unwatched_does_not_count_as_restored() {
+    let mut night = Night::new();
+    (night.0.health.is_stale, night.0.usage.mgr_available) = (true, false);
+    night.then(|it| it.down("osd.1")).minutes(15);
+    night.then(|it| it.down("osd.13")).minutes(15);
+    assert_says(&night.answers(), &["yes, now | may not reach"], &[]);
+}
+
+#[test]
+fn calm_mail_about_space_makes_returning_harm_news() {
+    let mut night = Night::new();
+    let paused = "pauserd,pausewr flag(s) set";
+    night.reports(Warning, "OSDMAP_FLAGS", paused).only_mail(2);
+    let mail = night.clears().then(|it| it.used(700)).only_mail(1);
+    assert_says(&mail, &["Urgent: no"], &[]);
+    let mail = night.reports(Warning, "OSDMAP_FLAGS", paused).only_mail(2);
+    assert_says(&mail, &["Urgent: yes"], &[]);
+}

@@ -39,7 +39,7 @@ const SHIFTED: &str = "
     InquirySchedule.first InquirySchedule.last OsdCause.crashed_at RepairProgress.began
     RepairProgress.fell Entry.began Entry.ended Event.at History.observed History.since
     Hour.struct Entry.last_seen GatewayService.missed Problem.last_seen Spells.clients_back
-    Spells.degraded_since Spells.statements Spells.urgent_ended Spells.urgent_onsets
+    Spells.incomplete_since Spells.statements Spells.urgent_ended Spells.urgent_onsets
     PendingReport.last_failure PendingReport.previous Progress.well_since ReportLog.begun";
 
 /// Types that are converted before they are stored, and so do not derive `Serialize`.
