@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """A Ceph cluster's administrator, who stays connected: starting the `ceph` command anew for each question costs a hundred
 times as much.
 
@@ -72,11 +71,11 @@ class Administrator:
                 there.remove_object(name)
 
 
-def main(conf):
+def main(conf, kind=Administrator):
     # What one of Ceph's modules prints must not be taken for an answer.
     answers = os.fdopen(os.dup(1), "w")
     os.dup2(2, 1)
-    administrator = Administrator(conf)
+    administrator = kind(conf)
     for line in sys.stdin:
         task, *arguments = json.loads(line)
         try:

@@ -9,8 +9,8 @@ import threading
 import uuid
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
+from . import REPOSITORY
 from .disk import Disk
 from .processes import Daemon, PartFailed, answers, free_ports, run, tail, wait_until
 
@@ -576,14 +576,15 @@ class Ceph:
 
 
 class Administrator:
-    """Who is connected to the monitors all the time; see administrator.py."""
+    """Who is connected to the monitors all the time; see administrator.py. Another `module` may add tasks."""
 
-    def __init__(self, conf, log):
+    def __init__(self, conf, log, module="tests.system.parts.administrator"):
         self._log = log
         self._lock = threading.Lock()
         with open(log, "ab") as output:
             self._process = subprocess.Popen(
-                [Path(__file__).with_name("administrator.py"), conf],
+                ["/usr/bin/python3", "-B", "-m", module, conf],
+                cwd=REPOSITORY,
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
                 stderr=output,
