@@ -140,7 +140,8 @@ impl<'a> Notification<'a> {
         let mut new = self.diff.new.iter();
         let has_news = new.any(|(_, it)| it.is_active() || !self.is_relief());
         let situation = ClusterSituation::new(self.cluster, self.queued.topic(), self.now);
-        let is_worse = situation.is_harm_unreported(&self.last_notified);
+        let is_worse = situation.is_harm_unreported(&self.last_notified)
+            || situation.is_promise_broken(&self.last_notified);
         self.queued.unconfirmed.is_none()
             && !has_news
             && is_clear

@@ -277,6 +277,7 @@ clients-were-blocked = unbekannt; bei der letzten Prüfung { $harm ->
 clients-own-pool = werden bedient; nur Cephs eigener Pool { $pool } ist blockiert
 clients-unverified = unbekannt; Ceph bezweifelt, dass sie alle OSDs erreichen
 clients-slow = können lesen und schreiben, aber manche Anfragen dauern über 30 s
+clients-muted = sind vielleicht blockiert; die Warnung dazu ist stummgeschaltet oder wird ignoriert
 clients-damaged-data = werden bedient, können die beschädigten Daten aber vielleicht nicht lesen
 clients-file-system = { $state ->
     [FileSystemOffline] können { $what } nicht nutzen (offline)

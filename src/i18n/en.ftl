@@ -274,6 +274,7 @@ clients-were-blocked = unknown; when last checked, { $harm ->
 clients-own-pool = are served; only Ceph's own pool { $pool } is blocked
 clients-unverified = unknown; Ceph doubts that they can connect to all OSDs
 clients-slow = can read and write, but some requests take more than 30 s
+clients-muted = may be blocked; the warning about that is muted or ignored
 clients-damaged-data = are served, but may be unable to read the damaged data
 clients-file-system = { $state ->
     [FileSystemOffline] cannot use { $what } (offline)

@@ -258,6 +258,7 @@ clients-were-blocked = 未知；上次检查时{ $harm ->
 clients-own-pool = 可以获得服务；只有 Ceph 自用的 Pool { $pool } 被阻塞
 clients-unverified = 未知；Ceph 怀疑客户端无法连接所有 OSD
 clients-slow = 可以读写，但部分请求耗时超过 30 秒
+clients-muted = 可能被阻塞；相关警告已被静音或忽略
 clients-damaged-data = 可以获得服务，但可能无法读取损坏的数据
 clients-file-system = { $state ->
     [FileSystemOffline] 无法使用{ $what }（已离线）

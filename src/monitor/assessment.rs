@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use self::statement::{Answer, Clients, Data, Statement};
+use self::statement::{Answer, Clients, Data, Other, Statement};
 use super::codes::Concern;
 use super::harm::{Harm, Urgency};
 use super::memory::consequences::Consequences;
@@ -115,8 +115,9 @@ impl Assessment {
     pub(crate) fn is_repair_stuck(&self, now: Timestamp) -> bool {
         self.reasons.iter().any(|it| {
             let has_lasted = it.since.is_some_and(|it| age(it, now) >= STUCK_REPAIR_HOLD);
-            it.statement.harm() == Harm::Copies
-                && (has_lasted || it.statement.answer() == Answer::Other)
+            // Missing copies become a problem of their own only after an hour.
+            let is_problem = matches!(it.statement, Statement::Other(Other::Problem { .. }));
+            it.statement.harm() == Harm::Copies && (has_lasted || is_problem)
         })
     }
 

@@ -141,13 +141,13 @@ impl Evaluation<'_> {
         let topic = category.topic();
         let mut topic_state = self.cluster.topics.remove(&topic).unwrap_or_default();
         let ignores_flapping = !self.rules.notify.flapping;
-        topic_state.observe(category, seen, ignores_flapping, revision, now);
-        if let Some(last_seen) = self
+        if let Some(last_look) = self
             .last_look(category)
             .filter(|it| age(*it, now) > LONG_GAP)
         {
-            topic_state.record_unseen_recoveries(category, last_seen, now);
+            topic_state.record_gap(category, last_look);
         }
+        topic_state.observe(category, seen, ignores_flapping, revision, now);
         topic_state.announce(category, revision, now, |entity, problem| {
             self.suppression(entity, problem)
         });

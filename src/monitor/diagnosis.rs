@@ -80,7 +80,10 @@ impl Diagnosis {
             self.deployment = Some(Deployment::Cephadm);
         }
         if inquiry.is_due || inquiry.figures.is_some() {
-            self.figures = inquiry.figures;
+            // If the answers fail, the pools are unknown, and not as they were.
+            if std::mem::replace(&mut self.figures, inquiry.figures) != inquiry.figures {
+                self.pools = PoolMargins::default();
+            }
             self.read_maps(evidence, answers, restored);
         }
         if !inquiry.is_due {

@@ -9,6 +9,7 @@ use super::checks::hold::STARTUP_GRACE;
 use super::checks::{Evaluation, EvaluationRules};
 use super::cluster::Cluster;
 use super::diagnosis::questions::{FirstAnswers, Inquiry};
+use super::memory::impact::DataRedundancy;
 use super::memory::smart::SmartCursor;
 use super::memory::topology::OsdLiveness;
 use super::problems::entity::Name;
@@ -163,8 +164,11 @@ impl Cluster {
     /// Returns the OSDs that were already down when a pass last found all copies there.
     fn restored_osds(&self) -> BTreeSet<OsdId> {
         let since = self.spells.incomplete_since;
+        let is_complete = self
+            .impact
+            .is_some_and(|it| it.data == DataRedundancy::Complete);
         self.active(Category::Osds)
-            .filter(|(_, it)| since.is_none_or(|since| it.last_onset() < since))
+            .filter(|(_, it)| is_complete || Some(it.last_onset()) < since)
             .filter_map(|(entity, _)| entity.osd())
             .collect()
     }

@@ -18,13 +18,13 @@ mod tests;
 use jiff::Timestamp;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::Topic;
 use super::assessment::statement::{Clients, Data, Other, Statement};
 use super::assessment::{Assessment, Reason};
 use super::cluster::Cluster;
 use super::harm::{Harm, Urgency};
 use super::memory::impact::{ClientAccess, DataRedundancy, Impact};
 use super::problems::entity::Entity;
+use super::{Category, Topic};
 use crate::config::Severity;
 
 impl Assessment {
@@ -119,6 +119,12 @@ impl Cluster {
     }
 
     fn record_spells(&mut self, before: &Assessment, found: &Assessment, now: Timestamp) {
+        // An earlier release does not record since when copies have been missing.
+        let was_complete = before
+            .impact
+            .is_some_and(|it| it.data == DataRedundancy::Complete);
+        let onsets = self.active(Category::Osds).map(|(_, it)| it.last_onset());
+        let incomplete_since = onsets.min().filter(|_| !was_complete).unwrap_or(now);
         let spells = &mut self.spells;
         let dated = found.statements().filter(|it| {
             !matches!(
@@ -139,10 +145,14 @@ impl Cluster {
             spells.clients_back = None;
         }
         let is_urgent = |it: &Assessment| it.urgency() == Urgency::Now;
-        spells.record_urgency((is_urgent(before), is_urgent(found)), now);
+        let is_harmful = |it: &Assessment| {
+            it.harm().urgency().max(it.urgency_from(Topic::Capacity)) == Urgency::Now
+        };
+        let has_harm_begun = is_harmful(found) && !is_harmful(before);
+        spells.record_urgency((is_urgent(before), is_urgent(found)), has_harm_begun, now);
         match found.impact.map(|it| it.data) {
             None | Some(DataRedundancy::Complete) => spells.incomplete_since = None,
-            Some(_) => _ = spells.incomplete_since.get_or_insert(now),
+            Some(_) => _ = spells.incomplete_since.get_or_insert(incomplete_since),
         }
     }
 

@@ -141,9 +141,10 @@ impl DecisionInput<'_> {
         let wants_end = self.notify.recovery || self.recipient.is_pager();
         let has_ended = self.ended().next().is_some() || !self.diff.eased.is_empty();
         if is_notified && has_ended {
-            // That a problem is no longer critical is true whatever becomes of the copies.
             let is_relief = self.is_relief_due();
-            if self.is_unsettled() && !(is_relief && !self.diff.eased.is_empty()) {
+            // "No longer critical" is no all-clear, so it need not wait for the copies.
+            let only_eases = is_relief && !self.diff.eased.is_empty();
+            if self.is_unsettled() && !only_eases {
                 return if is_relief && !self.recipient.is_pager() {
                     Decision::Send(MailKind::Updated)
                 } else {
@@ -185,9 +186,7 @@ impl DecisionInput<'_> {
         } else {
             RECOVERY_HOLD
         };
-        self.notify.recovery
-            && self.last_notified.was_urgent()
-            && self.situation.calm_for >= Some(rest)
+        self.notify.recovery && self.situation.is_relieved(self.last_notified, rest)
     }
 
     /// Returns the problems whose end is news to the recipient. An acknowledgement ends the alert

@@ -218,7 +218,8 @@ impl LastNotified {
     /// returns, that is news again.
     pub(super) fn calm_down(&mut self) {
         self.harm = Some(self.harm().min(Harm::LastMonitor));
-        self.answers.get_or_insert_default().is_urgent = false;
+        let answers = self.answers.get_or_insert_default();
+        (answers.is_urgent, answers.is_calm) = (false, true);
     }
 
     /// Returns when an administrator dropped a mail to this recipient. Returns `None` if that was

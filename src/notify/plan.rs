@@ -1,6 +1,7 @@
 //! Builds the queue of pending mails, and records what a recipient knows after a mail was sent.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
+use std::time::Duration;
 
 use jiff::Timestamp;
 use lettre::Address;
@@ -388,7 +389,7 @@ fn is_urgent(
 ) -> bool {
     // Clients or data may suffer more than before, although no check has found a new problem. That
     // is urgent, too.
-    if situation.harm.urgency() == Urgency::Now
+    if situation.is_urgent()
         && diff.active().next().is_some()
         && (situation.is_harm_unreported(last_notified)
             || diff.growth(last_notified, &cluster.topology) == Some(Growth::Service))
@@ -396,15 +397,14 @@ fn is_urgent(
         return true;
     }
     // Whoever was woken must learn that they may go back to bed.
-    let is_now = cluster.assessment().urgency() == Urgency::Now;
-    if read.was_urgent() && !is_now {
+    if situation.is_relieved(read, Duration::ZERO) {
         return true;
     }
     // So must whoever got another critical mail, unless that was about space.
     if diff.is_all_clear() && topic == Topic::Outage {
         return read.severity == Some(Severity::Critical);
     }
-    diff.severity() == Severity::Critical && is_now
+    diff.severity() == Severity::Critical && cluster.assessment().urgency() == Urgency::Now
 }
 
 /// Returns what a recipient knows if the unconfirmed mail `sent` has arrived. But that mail may

@@ -156,6 +156,7 @@ impl AnswerWriter<'_> {
                 plain(ClientAccess::WereFine)
             }
             Clients::Pausing => plain(ClientAccess::Pausing),
+            Clients::Muted => tr!(catalog, "clients-muted"),
             Clients::Slow => tr!(catalog, "clients-slow"),
             Clients::FewerGateways(kind) => {
                 let what = describe_gateways(catalog, cluster, *kind);

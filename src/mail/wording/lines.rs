@@ -124,7 +124,8 @@ impl LineWriter<'_> {
             };
             // A check that had failed before the monitors did had another reason then.
             if is_of_monitors {
-                parts.drain(..parts.len().saturating_sub(1));
+                let latest = parts.iter().flatten().map(|(_, it)| it.since).max();
+                parts.retain(|part| part.iter().any(|(_, it)| Some(it.since) == latest));
             }
             let causes = parts.iter().flat_map(|it| CauseGroup::group(it));
             lines.extend(causes.map(|it| self.describe_recovery(&it)));
@@ -135,7 +136,10 @@ impl LineWriter<'_> {
     fn describe_recovery(&self, cause: &CauseGroup<'_>) -> String {
         let (catalog, now) = (self.catalog, self.now);
         let problems = || cause.entities.iter().map(|(_, problem)| problem);
-        let from = problems().map(|it| it.since).min().unwrap_or(now);
+        // A stage of a full storage may belong to an earlier spell.
+        let latest = problems().map(|it| it.since).max();
+        let of_last_spell = problems().filter(|it| it.recovered_at() >= latest);
+        let from = of_last_spell.map(|it| it.since).min().unwrap_or(now);
         let until = problems().filter_map(|it| it.recovered_at()).max();
         let until = until.unwrap_or(now);
         let time = format_clock_time(until, now, self.zone);

@@ -66,6 +66,8 @@ pub(crate) enum Clients {
     /// Ceph's figures may not show a new failure yet.
     Lagging,
     Pausing,
+    /// Administrators have muted or ignore a health check that shows harm.
+    Muted,
     Slow,
     FewerGateways(GatewayKind),
     FailedDaemon,
@@ -207,6 +209,7 @@ impl Clients {
             Self::Unknown { .. }                         => Rating("clients_unknown", Today, None),
             Self::Lagging                                => Rating("lagging", No, None),
             Self::Pausing                                => Rating("pausing", No, None),
+            Self::Muted                                  => Rating("muted", No, None),
             Self::Slow                                   => Rating("slow", No, None),
             Self::FewerGateways(_)                       => Rating("fewer_gateways", No, None),
             Self::FailedDaemon                           => Rating("failed_daemon", No, None),
@@ -223,12 +226,14 @@ impl Data {
     fn rating(&self) -> Rating {
         use Harm::{Copies, None};
         use Urgency::{No, Today};
-        let is_on_last_copy = |it: &PoolMargin| it.spare_for_data() <= Some(0);
+        let is_on_last_copy = |it: &PoolMargin| it.spare_for_data() == Some(0);
+        let has_no_copy = |it: &PoolMargin| it.spare_for_data().is_none();
         match self {
             Self::Stranded(_)                                 => Rating("stranded", Today, Copies),
             Self::Unfound(_)                                  => Rating("unfound", Today, None),
             Self::Unrepaired(_)                               => Rating("unrepaired", Today, None),
             Self::Damaged                                     => Rating("damaged", Today, None),
+            Self::Margin(it) if has_no_copy(it)               => Rating("no_copy", Today, None),
             Self::Margin(it) if is_on_last_copy(it)           => Rating("last_copy", Today, None),
             Self::Margin(_)                                   => Rating("margin", No, None),
             Self::Missing { repair, .. } if repair.is_stuck() => Rating("not_restored", Today, Copies),

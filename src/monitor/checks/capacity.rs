@@ -131,6 +131,7 @@ impl Evaluation<'_> {
         {
             wrong.extend(self.pools_near_quota(space));
         }
+        self.expect_nearly_full_osds(&wrong);
         let seen = CategoryObservation {
             problems: wrong,
             is_unobserved: &|entity| match entity {
@@ -158,6 +159,24 @@ impl Evaluation<'_> {
             error: error.map(String::from),
             ..CheckResult::default()
         })
+    }
+
+    /// In a storage above its critical limit, one OSD after the other becomes nearly full. Each is a
+    /// symptom, and no news.
+    fn expect_nearly_full_osds(&mut self, found: &BTreeMap<Entity, ProblemDetail>) {
+        let entity = Entity::NearlyFull;
+        let is_critical = self
+            .cluster
+            .storage
+            .is_some_and(|it| it.level == UsageLevel::Critical);
+        let topic_state = self.cluster.topics.get_mut(&entity.topic());
+        if let Some(problem) = topic_state.and_then(|it| it.problems.get_mut(&entity))
+            && let Some(detail) = found.get(&entity)
+            && is_critical
+            && problem.is_announced()
+        {
+            problem.scope.include(&entity, detail);
+        }
     }
 
     fn full_storages(&self) -> impl Iterator<Item = (Entity, ProblemDetail)> {

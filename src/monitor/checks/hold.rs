@@ -1,5 +1,6 @@
 //! Decides when mails may report a problem: once it has lasted, and unless it is silenced.
 
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use super::Evaluation;
@@ -19,6 +20,9 @@ pub(crate) const STARTUP_GRACE: Duration = Duration::from_secs(600);
 /// What blocks clients is reported by the second pass that sees it. After most failures, Ceph blocks
 /// some of them for seconds.
 const BLOCKING_PASSES: u32 = 2;
+
+static DEFAULT_HEALTH_PASSES: LazyLock<u32> = LazyLock::new(|| HealthRules::default().hold.passes);
+static DEFAULT_BLIND_AFTER: LazyLock<Duration> = LazyLock::new(|| Notify::default().blind_after);
 
 /// Report missing iSCSI paths only after this time, because every restart of a node removes some
 /// paths for a few minutes.
@@ -182,11 +186,11 @@ impl Evaluation<'_> {
                 if finding.blocks_clients()
                     || (finding.is_critical() && self.cluster.have_clients_suffered()) =>
             {
-                let is_short = usual.passes <= HealthRules::default().hold.passes;
+                let is_short = usual.passes <= *DEFAULT_HEALTH_PASSES;
                 (is_short && usual.passes > BLOCKING_PASSES).then_some(second_pass)
             }
             ProblemDetail::CheckFailed(why) if why.kind() == CheckErrorKind::NoMonitor => {
-                let is_short = usual.time <= Some(Notify::default().blind_after);
+                let is_short = usual.time <= Some(*DEFAULT_BLIND_AFTER);
                 let is_due = is_short && problem.passes >= BLOCKING_PASSES;
                 is_due.then(Hold::default)
             }

@@ -92,6 +92,7 @@ impl Evaluation<'_> {
         let cluster = &mut *self.cluster;
         let now = self.now;
         if cluster.leaderless.is_some() {
+            // What becomes of disks that ran is known, although Consul cannot be asked.
             cluster.iscsi.is_unknown &= cluster.iscsi.running.is_empty();
             // Without a leader, Consul's locks do not show which disks are served. But PetaSAN
             // stops all disks after some minutes, so report all of them then.

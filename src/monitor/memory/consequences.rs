@@ -40,6 +40,9 @@ pub(crate) struct Consequences {
     /// Set if only a pool of Ceph itself is blocked, which no client uses.
     #[serde(skip_serializing_if = "is_default")]
     pub is_only_own_pool_blocked: bool,
+    /// Set if clients would count as harmed but for a health check that is muted or ignored.
+    #[serde(skip_serializing_if = "is_default")]
+    pub is_harm_muted: bool,
     /// The most likely time until all copies are restored. Half or double is as possible.
     #[serde(skip_serializing_if = "is_default")]
     pub repair_seconds: Option<u64>,

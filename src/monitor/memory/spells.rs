@@ -55,16 +55,16 @@ impl Spells {
         };
     }
 
-    pub(crate) fn record_urgency(&mut self, change: Change, now: Timestamp) {
+    /// `has_harm_begun` is `false` for an urgency that no mail reports, such as one failed check.
+    pub(crate) fn record_urgency(&mut self, change: Change, has_harm_begun: bool, now: Timestamp) {
+        if has_harm_begun {
+            self.urgent_onsets.retain(|it| age(*it, now) <= FLAP_WINDOW);
+            self.urgent_onsets.push(now);
+            let surplus = self.urgent_onsets.len().saturating_sub(FLAP_THRESHOLD);
+            self.urgent_onsets.drain(..surplus);
+        }
         match change {
-            (true, true) => {}
-            (false, true) => {
-                self.urgent_onsets.retain(|it| age(*it, now) <= FLAP_WINDOW);
-                self.urgent_onsets.push(now);
-                let surplus = self.urgent_onsets.len().saturating_sub(FLAP_THRESHOLD);
-                self.urgent_onsets.drain(..surplus);
-                self.urgent_ended = None;
-            }
+            (_, true) => self.urgent_ended = None,
             (true, false) => self.urgent_ended = Some(now),
             (false, false) => {
                 if self.calm_for(now) > FLAP_WINDOW {

@@ -139,17 +139,12 @@ impl TopicState {
         }
     }
 
-    /// Records that the problems which this pass has found over may have ended soon after
-    /// `last_seen`.
-    pub(crate) fn record_unseen_recoveries(
-        &mut self,
-        category: Category,
-        last_seen: Timestamp,
-        now: Timestamp,
-    ) {
+    /// Records that the problems of `category` may have ended soon after `last_look`.
+    pub(crate) fn record_gap(&mut self, category: Category, last_look: Timestamp) {
         for (entity, problem) in &mut self.problems {
-            if entity.category() == category && problem.recovered_at() == Some(now) {
-                problem.last_seen = Some(last_seen.max(problem.last_onset()));
+            if entity.category() == category && problem.is_active() {
+                let seen = last_look.max(problem.last_onset());
+                problem.last_seen.get_or_insert(seen);
             }
         }
     }

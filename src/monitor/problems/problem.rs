@@ -188,7 +188,7 @@ pub struct Problem {
     /// When petanotify first saw the problem. This time stays the same if the problem disappears
     /// for a few minutes and returns.
     pub since: Timestamp,
-    /// Set if the problem ended during a long time without a check: when it was last seen.
+    /// Set if no pass has seen the problem since a long time without a check: when one last did.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_seen: Option<Timestamp>,
     pub passes: u32,
@@ -366,8 +366,9 @@ impl Problem {
             self.onsets.retain(|then| age(*then, now) <= FLAP_WINDOW);
             self.onsets.push(now);
             self.cause = OsdCause::default();
-            (self.maintenance, self.last_seen) = (None, None);
+            self.maintenance = None;
         }
+        self.last_seen = None;
         match self.state {
             // The problem was gone only for a few minutes, so continue it instead of starting a new
             // one.

@@ -5,9 +5,10 @@ use crate::config::Severity;
 use crate::monitor::Category;
 use crate::monitor::assessment::statement::Clients;
 use crate::monitor::cluster::Cluster;
+use crate::monitor::codes::{self, Source};
 use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::harm::{Harm, Urgency};
-use crate::monitor::memory::impact::ClientAccess;
+use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
 use crate::monitor::problems::entity::{Entity, Name};
 
 /// Returns nothing if Ceph is not asked, and no iSCSI disk is in trouble.
@@ -35,15 +36,19 @@ pub(super) fn pool_access(cluster: &Cluster) -> ClientAccess {
         .map_or(ClientAccess::Unknown, |it| it.clients);
     // A symptom that has lasted is no passing state, and only its problem shows that a file system
     // hangs. Both values for "unknown" compare higher.
-    let lasting = ClientAccess::from_harm(announced_harm(cluster));
+    let has_figures = cluster
+        .impact
+        .is_some_and(|it| it.data != DataRedundancy::Unknown);
+    let is_current = |code: &str| has_figures || codes::source(code) != Source::OsdReports;
+    let lasting = ClientAccess::from_harm(announced_harm(cluster, is_current));
     lasting.map_or(shown, |it| it.max(shown))
 }
 
 /// Returns the worst harm among the health checks that mails report.
-fn announced_harm(cluster: &Cluster) -> Harm {
+fn announced_harm(cluster: &Cluster, counts: impl Fn(&str) -> bool) -> Harm {
     let announced = cluster
         .active(Category::Health)
-        .filter(|(_, it)| it.is_announced());
+        .filter(|(entity, it)| it.is_announced() && entity.health_code().is_some_and(&counts));
     let harms = announced.filter_map(|(_, it)| it.detail.effect().map(Effect::harm));
     harms.max().unwrap_or_default()
 }
@@ -61,6 +66,10 @@ fn of_pools(cluster: &Cluster, access: ClientAccess) -> Clients {
     let found = &cluster.consequences;
     match access {
         ClientAccess::Fine => of_working_pools(cluster),
+        // A manager has just taken over, and hears nothing of some groups.
+        ClientAccess::WereFine | ClientAccess::Pausing if found.pools.in_doubt.count > 0 => {
+            Clients::InDoubt(found.pools.in_doubt.clone())
+        }
         ClientAccess::WereFine => Clients::Lagging,
         ClientAccess::Pausing => Clients::Pausing,
         ClientAccess::Waiting => Clients::Waiting,
@@ -87,7 +96,7 @@ fn is_monitor_outage_confirmed(cluster: &Cluster) -> bool {
 
 fn last_known_harm(cluster: &Cluster) -> Option<Harm> {
     let harm = cluster.last_known_harm.unwrap_or_default();
-    Some(harm.max(announced_harm(cluster))).filter(|it| *it >= Harm::Waiting)
+    Some(harm.max(announced_harm(cluster, |_| true))).filter(|it| *it >= Harm::Waiting)
 }
 
 /// Not knowing never lowers an urgency that was known.
@@ -123,6 +132,10 @@ fn of_working_pools(cluster: &Cluster) -> Clients {
     let moving = unserved_disks(cluster, false);
     if has_lost_data {
         Clients::DamagedData
+    } else if found.is_only_own_pool_blocked {
+        Clients::OwnPoolBlocked(found.pools.blocked.clone())
+    } else if found.is_harm_muted {
+        Clients::Muted
     } else if !moving.is_empty() {
         Clients::IscsiMoving(moving)
     } else if found.has(Restriction::SlowRequests) {
@@ -133,8 +146,6 @@ fn of_working_pools(cluster: &Cluster) -> Clients {
         Clients::FailedDaemon
     } else if cluster.iscsi.is_unknown {
         Clients::IscsiUnknown
-    } else if found.is_only_own_pool_blocked {
-        Clients::OwnPoolBlocked(found.pools.blocked.clone())
     } else {
         let again_since = cluster.spells.clients_back;
         Clients::Fine { again_since }

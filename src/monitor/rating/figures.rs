@@ -1,5 +1,6 @@
 //! Reads what Ceph's figures of this pass show about clients and data.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use jiff::Timestamp;
@@ -93,6 +94,13 @@ impl Cluster {
         let shown = Impact::from_health(health, ignores, self.impact);
         let mut found = Consequences::new(health, ignores, shown, &self.diagnosis, before);
         found.is_only_own_pool_blocked = is_only_own;
+        found.is_harm_muted = shown.harm() == Harm::None && !is_only_own && {
+            let unmuted = Health {
+                muted: BTreeSet::new(),
+                ..health.clone()
+            };
+            Impact::from_health(&unmuted, |_| false, self.impact).clients != shown.clients
+        };
         let is_unreported = found.pools.in_doubt.count > 0 && !health.is_stale;
         let is_stuck = found.outlook().is_some_and(Outlook::is_certainly_stuck);
         let is_overdue = self.is_recovery_overdue(now);
@@ -105,6 +113,7 @@ impl Cluster {
             DataRedundancy::Awaited | DataRedundancy::Restoring if is_stuck => {
                 DataRedundancy::Missing
             }
+            DataRedundancy::Undecided if found.moving_groups > 0 => DataRedundancy::Undecided,
             DataRedundancy::Awaited | DataRedundancy::Undecided if is_overdue => {
                 DataRedundancy::Missing
             }
@@ -132,19 +141,18 @@ impl Cluster {
         let is_unknown = access == Some(ClientAccess::Unknown);
         self.clients_were_fine =
             is_unknown && (self.clients_were_fine || was.is_some_and(ClientAccess::seems_fine));
-        // The monitors know by themselves whether any other harm has ended.
-        let reported_by_osds = match was {
+        // Monitors that answer know by themselves whether any other harm has ended.
+        let known = match was {
             Some(ClientAccess::Waiting) => Some(Harm::Waiting),
-            Some(ClientAccess::Unreachable) if had.has(Restriction::Pools) => {
+            Some(ClientAccess::Unreachable) if had.has(Restriction::Pools) || health.is_none() => {
                 Some(Harm::Unreachable)
             }
+            Some(ClientAccess::ReadOnly) if health.is_none() => Some(Harm::ReadOnly),
             _ => None,
         };
         let lacks_reports = health.is_none_or(|it| it.is_stale || pg_states::any(it, &[&UNKNOWN]));
         let is_blind = lacks_reports && (is_unknown || access == Some(ClientAccess::NoMonitor));
-        self.last_known_harm = reported_by_osds
-            .or(self.last_known_harm)
-            .filter(|_| is_blind);
+        self.last_known_harm = known.or(self.last_known_harm).filter(|_| is_blind);
     }
 
     fn read_quorum_and_warnings(

@@ -469,8 +469,9 @@ fn reboot_under_a_silence_is_ok_and_names_the_node_first() {
 }
 
 #[test]
-fn osds_that_become_nearly_full_one_by_one_are_one_mail() {
+fn osds_of_a_critical_storage_that_become_nearly_full_are_one_mail() {
     let mut night = Night::new();
+    night.then(|it| it.used(870));
     let mails = (1..=8).flat_map(|number| {
         let summary = format!("{number} nearfull osd(s)");
         night.reports(Warning, "OSD_NEARFULL", &summary).minutes(2)
@@ -496,4 +497,30 @@ fn calm_mail_about_space_makes_returning_harm_news() {
     assert_says(&mail, &["Urgent: no"], &[]);
     let mail = night.reports(Warning, "OSDMAP_FLAGS", paused).only_mail(2);
     assert_says(&mail, &["Urgent: yes"], &[]);
+}
+
+#[test]
+fn storage_that_is_full_again_after_a_calm_mail_is_news() {
+    let mut night = Night::new();
+    night
+        .reports(Error, "OSD_FULL", "1 full osd(s)")
+        .only_mail(1);
+    let mail = night.clears().then(|it| it.down("osd.1")).only_mail(1);
+    assert_says(&mail, &["Urgent: no"], &[]);
+    let mail = night
+        .reports(Error, "OSD_FULL", "1 full osd(s)")
+        .only_mail(3);
+    assert_says(&mail, &["refuses writes", "Urgent: yes"], &[]);
+}
+
+#[test]
+fn muting_a_warning_frees_no_client() {
+    let mut night = blocked(Play::small());
+    night.0.health.muted.insert("PG_AVAILABILITY".to_owned());
+    night.minutes(1);
+    assert_says(
+        &night.answers(),
+        &["may be blocked; the warning"],
+        &["can read"],
+    );
 }

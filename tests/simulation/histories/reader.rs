@@ -327,7 +327,9 @@ impl Reader {
         self.counted
             .extend(self.wrong.iter().chain(world.wrong.keys()));
         self.counted.retain(|_| mail.is_cut);
-        self.wrong = mail.lasting().copied().collect();
+        // An all-clear is the last word, even on what is solved only for now.
+        let lasting = mail.lasting().filter(|_| mail.kind != MailKind::Cleared);
+        self.wrong = lasting.copied().collect();
         self.harm = match mail.kind {
             MailKind::Cleared => Harm::None,
             _ => mail.harm,

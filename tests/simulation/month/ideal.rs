@@ -160,6 +160,15 @@ impl Reader<'_> {
         mails
     }
 
+    /// That no monitor answers is reported by the second pass.
+    fn without_monitor(self, outage: &Outage) -> Vec<Expected> {
+        let mut mails = self.unseen(&UNSEEN, outage);
+        if let Some(raise) = mails.first_mut() {
+            (raise.from, raise.until) = (outage.seen, outage.seen + MINUTE);
+        }
+        mails
+    }
+
     /// Failures follow each other. The first two get mails as usual and the others one an hour. The
     /// all-clear comes after an hour without a failure. Passes may miss some failures, so most
     /// mails are optional.
@@ -253,7 +262,7 @@ impl Reader<'_> {
                 self.hosts(outages)
             }
             Scenario::SightComesAndGoes => {
-                self.one_after_another(|it| self.unseen(&UNSEEN, it), outages)
+                self.one_after_another(|it| self.without_monitor(it), outages)
             }
             Scenario::WarningComesAndGoes => {
                 let found = |it: &Outage| self.found(CheckName::Health, "PG_AVAILABILITY", it);
@@ -278,7 +287,7 @@ impl Reader<'_> {
                 mails
             }
             Scenario::NoConsulLeader => self.unseen(&["leader"], &outages[0]),
-            Scenario::NoMonitorQuorum => self.unseen(&UNSEEN, &outages[0]),
+            Scenario::NoMonitorQuorum => self.without_monitor(&outages[0]),
             Scenario::HostDiesUnseen => self.host_dies_unseen(&outages[0], &outages[1]),
             Scenario::DisksFull => {
                 let mut mails = capacity("nearly full");
@@ -390,19 +399,16 @@ impl Reader<'_> {
             mails.push(Expected {
                 kind: MailKind::Raised,
                 about: Vec::new(),
-                from: unseen.seen + 5 * MINUTE,
-                until: unseen.seen + 6 * MINUTE,
-                ..clear.clone()
-            });
-            // The recovery of the checks is reported an hour later, because the host is still down.
-            mails.push(Expected {
-                kind: MailKind::Updated,
-                about: Vec::new(),
-                from: unseen.ended + HOUR,
-                until: unseen.ended + 2 * HOUR,
-                optional: true,
+                from: unseen.seen,
+                until: unseen.seen + MINUTE,
                 ..clear
             });
+        }
+        // Whoever was told to act now hears that the monitors are back, unless the mail about the
+        // OSDs says it.
+        if !mails.is_empty() {
+            let relief = Expected::new(MailKind::Updated, Topic::Outage, Vec::new(), unseen.ended);
+            mails.push(relief.until(unseen.ended + CALM + MINUTE).optional());
         }
         mails
     }

@@ -19,10 +19,6 @@ use crate::stored::is_default;
 /// A rolling restart takes one monitor down after the other. Another one is news after this time.
 const MOVE_HOLD: Duration = Duration::from_secs(600);
 
-/// The OSDs of a storage that fills up pass a limit one after the other. Further ones are news
-/// after this time.
-const FILLING_HOLD: Duration = Duration::from_secs(3600);
-
 /// Limits the size of the state, whatever Ceph prints.
 const MAX_MEASURES: usize = 100;
 
@@ -303,7 +299,6 @@ fn hold(measure: &Measure, entity: &Entity, detail: &ProblemDetail) -> Duration 
     let mailed = detail.finding().and_then(|it| Some(it.row(entity)?.mailed));
     match (measure, detail.effect(), mailed) {
         (Measure::Error | Measure::Urgency, ..) => Duration::ZERO,
-        _ if matches!(detail, ProblemDetail::Full(_)) => FILLING_HOLD,
         (Measure::Name(_), Some(Effect::Monitors { .. }), _) => MOVE_HOLD,
         (.., Some(Mailed::After(hold))) => hold,
         _ => Duration::ZERO,
