@@ -275,8 +275,11 @@ impl State {
         let symptoms = topic_state.active().filter(|(_, it)| {
             harm >= Harm::Waiting && !it.is_announced() && it.detail.is_symptom()
         });
+        let answers = self.answers_of(mail);
+        let is_relief = last_notified.was_urgent() && answers.is_calm;
+        // A mail that only takes back "now" leaves the thread open for an all-clear that can wait.
         let (severity, listed) = match worst.max() {
-            // A mail that only takes back "now" leaves the thread open for the all-clear.
+            Some((false, _)) if is_relief => (Some(Severity::Warning), listed),
             None if mail.kind == MailKind::Updated => {
                 (Some(Severity::Warning), last_notified.listed.clone())
             }
@@ -289,7 +292,7 @@ impl State {
             severity,
             listed,
             harm: Some(harm),
-            answers: Some(self.answers_of(mail)),
+            answers: Some(answers),
             digest: diff.digest(),
             is_reminder: mail.kind == MailKind::Reminder,
             extent: Extent::measure(diff.active().chain(symptoms), &self.cluster.topology)

@@ -107,9 +107,9 @@ impl Diagnosis {
         restored: &BTreeSet<OsdId>,
     ) {
         let FirstAnswers { health, tree, .. } = answers;
-        let (map, crush) = (evidence.osd_map.as_ref(), evidence.crush_map.as_ref());
+        let (map, crush_map) = (evidence.osd_map.as_ref(), evidence.crush_map.as_ref());
         self.full_percent = map.and_then(|it| it.full_percent).or(self.full_percent);
-        let maps = map.zip(crush);
+        let maps = map.zip(crush_map);
         self.placement = maps
             .and_then(|(osds, crush)| placement::outlook(osds, crush))
             .or(self.placement.take())
@@ -120,7 +120,7 @@ impl Diagnosis {
         let is_blind = health.is_some_and(|it| it.is_stale || pg_states::any(it, &[&UNREPORTED]));
         if let (Some(groups), Some(map), Some(tree)) = (&evidence.groups, map, tree) {
             let empty = answers.space.map(|it| &it.empty_pools);
-            self.pools = margins::of_groups(groups, (map, crush), tree, empty, restored);
+            self.pools = margins::of_groups(groups, (map, crush_map), tree, empty, restored);
         } else if let Some((osds, crush)) = maps.filter(|_| is_blind) {
             self.pools = margins::of_maps(osds, crush, restored);
         }

@@ -51,8 +51,8 @@ impl Assessment {
             );
         Assessment {
             reasons: statements.map(|it| cluster.reason(it)).collect(),
-            impact: access.map(|clients| Impact {
-                clients,
+            impact: access.map(|it| Impact {
+                clients: it,
                 ..cluster.impact.unwrap_or(Impact::UNKNOWN)
             }),
             pool_access,

@@ -10,6 +10,7 @@ use super::admin_changes::{AdminAction, AdminChange};
 use crate::history::entry::Entry;
 use crate::monitor::age;
 use crate::monitor::cluster::Cluster;
+use crate::monitor::memory::gateways::GatewayService;
 use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::problem::ProblemState;
 use crate::monitor::problems::silence::{self, Silence};
@@ -155,7 +156,12 @@ impl ClockJump {
         self.shift_past(cluster.topology.monitors_down.values_mut());
         self.shift_past(cluster.iscsi.times_mut());
         self.shift_past(cluster.spells.times_mut());
-        self.shift_past(cluster.gateways.values_mut().flat_map(|it| it.times_mut()));
+        self.shift_past(
+            cluster
+                .gateways
+                .values_mut()
+                .flat_map(GatewayService::times_mut),
+        );
         self.shift_past(cluster.warnings_announced.values_mut());
         self.shift_past(&mut cluster.crashes.reported_at);
         self.shift_past(&mut cluster.crashes.unreported_since);

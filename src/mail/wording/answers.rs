@@ -201,7 +201,7 @@ fn list_pools(catalog: &Catalog, pools: &PoolList) -> (usize, String) {
 }
 
 fn describe_data(catalog: &Catalog, data: &Data) -> String {
-    let plain = |data: DataRedundancy| tr!(catalog, "data", data = data.selector(), copies = "");
+    let plain = |it: DataRedundancy| tr!(catalog, "data", data = it.selector(), copies = "");
     match *data {
         Data::Stranded(number) => tr!(catalog, "data-stranded", number),
         Data::Unfound(number) => tr!(catalog, "data-unfound", number),

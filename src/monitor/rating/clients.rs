@@ -10,6 +10,7 @@ use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::harm::{Harm, Urgency};
 use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
 use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::problem::Problem;
 
 /// Returns nothing if Ceph is not asked, and no iSCSI disk is in trouble.
 pub(super) fn statements(cluster: &Cluster) -> Vec<Clients> {
@@ -166,7 +167,7 @@ fn services_out_of_reach(cluster: &Cluster, access: ClientAccess) -> Vec<Clients
         .filter(|(kind, it)| it.is_lost(**kind));
     let gateways = lost.map(|(kind, _)| {
         let problem = cluster.problem(&Entity::Gateways(*kind));
-        let announced = problem.and_then(|it| it.announced_severity());
+        let announced = problem.and_then(Problem::announced_severity);
         Clients::NoGateway {
             kind: *kind,
             is_confirmed: announced == Some(Severity::Critical),

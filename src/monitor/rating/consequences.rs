@@ -55,8 +55,11 @@ impl Consequences {
         }
         if impact.lacks_copies() || impact.data == DataRedundancy::Restoring {
             found.placement = placement_or_doubt(health, diagnosis.placement.as_ref());
-            let mut rows = (health.checks.iter()).filter_map(|(code, it)| codes::find(code, it));
-            found.may_lack_room = diagnosis.may_lack_room || rows.any(|row| row.lacks_room);
+            let mut known = health
+                .checks
+                .iter()
+                .filter_map(|(code, it)| codes::find(code, it));
+            found.may_lack_room = diagnosis.may_lack_room || known.any(|row| row.lacks_room);
         }
         found
     }

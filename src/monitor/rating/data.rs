@@ -67,7 +67,7 @@ fn awaited_repair(cluster: &Cluster) -> Repair {
         .filter(|(_, it)| it.detail.osd().is_some_and(|osd| !osd.out));
     let first = awaited.map(|(_, it)| it.last_onset()).min();
     let waited = first.zip(cluster.last_evaluated);
-    let waited = waited.map_or(Duration::ZERO, |(first, now)| age(first, now));
+    let waited = waited.map_or(Duration::ZERO, |(since, now)| age(since, now));
     match &found.placement {
         Some(doubt) if doubt.outlook != Outlook::Restores => Repair::InDoubt(doubt.clone()),
         _ if waited >= OUT_OVERDUE => Repair::Overdue(waited),

@@ -94,7 +94,13 @@ impl Cluster {
         let shown = Impact::from_health(health, ignores, self.impact);
         let mut found = Consequences::new(health, ignores, shown, &self.diagnosis, before);
         found.is_only_own_pool_blocked = is_only_own;
-        found.is_harm_muted = shown.harm() == Harm::None && !is_only_own && {
+        let mut codes = health
+            .checks
+            .keys()
+            .map(String::as_str)
+            .chain([PG_AVAILABILITY]);
+        let is_any_unwanted = codes.any(|code| !health.is_wanted(code, ignores));
+        found.is_harm_muted = is_any_unwanted && shown.harm() == Harm::None && !is_only_own && {
             let unmuted = Health {
                 muted: BTreeSet::new(),
                 ..health.clone()

@@ -1,6 +1,7 @@
 //! Plays failures a minute at a time, and reads the mails.
 
-#![allow(clippy::unwrap_used)]
+// A story names each of its mails `mail`.
+#![allow(clippy::unwrap_used, clippy::shadow_unrelated)]
 
 use jiff::SignedDuration;
 
@@ -62,7 +63,7 @@ impl Night {
                     message.text,
                     message.incident
                 );
-                mails.push(Vec::from_iter(text.split_whitespace()).join(" "));
+                mails.push(text.split_whitespace().collect::<Vec<_>>().join(" "));
             }
             self.then(|it| it.told(&time.to_string()));
             // A node that loads the state must say what the pass has said.
@@ -88,7 +89,8 @@ impl Night {
             zone: &sender.zone,
         };
         let lines = writer.impact_lines().into_iter().map(|(_, text)| text);
-        Vec::from_iter([writer.urgent(false)].into_iter().chain(lines)).join(" | ")
+        let all = [writer.urgent(false)].into_iter().chain(lines);
+        all.collect::<Vec<_>>().join(" | ")
     }
 
     fn verdict(&self) -> (Level, String) {
@@ -332,7 +334,8 @@ fn iscsi_disks_must_be_known_to_work() {
 
 #[test]
 fn margin_is_given_only_where_counting_is_right_and_data_at_stake() {
-    let changes: [(fn(&mut Play), bool); 4] = [
+    type Change = fn(&mut Play);
+    let changes: [(Change, bool); 4] = [
         (|_| {}, true),
         (|it| it.pool.is_count_unsafe = true, false),
         (|it| it.pool.name = ".mgr".to_owned(), false),

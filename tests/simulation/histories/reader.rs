@@ -103,6 +103,12 @@ impl Mail {
             };
             list.extend(names(rows));
         }
+        // This is the last word on what no longer concerns the reader, even if it is only resting.
+        for (entity, _) in &notice.diff.eased {
+            let name = entity.to_string();
+            let things = names(&name).filter(|it| mail.resting.remove(it));
+            mail.eased.extend(things.collect::<Vec<_>>());
+        }
         mail
     }
 
@@ -327,9 +333,7 @@ impl Reader {
         self.counted
             .extend(self.wrong.iter().chain(world.wrong.keys()));
         self.counted.retain(|_| mail.is_cut);
-        // An all-clear is the last word, even on what is solved only for now.
-        let lasting = mail.lasting().filter(|_| mail.kind != MailKind::Cleared);
-        self.wrong = lasting.copied().collect();
+        self.wrong = mail.lasting().copied().collect();
         self.harm = match mail.kind {
             MailKind::Cleared => Harm::None,
             _ => mail.harm,

@@ -108,7 +108,7 @@ pub fn parse_osd_map(printed: &[u8]) -> anyhow::Result<OsdMap> {
         let plugin = profile.and_then(|profile| profile.plugin.as_deref());
         let pool = Pool {
             is_count_unsafe: it.peering_crush_bucket_count > 0
-                || plugin.is_some_and(|it| !COUNTABLE_PLUGINS.contains(&it)),
+                || plugin.is_some_and(|name| !COUNTABLE_PLUGINS.contains(&name)),
             name: it.pool_name,
             min_size: it.min_size,
             is_erasure_coded,
