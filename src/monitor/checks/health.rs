@@ -109,7 +109,6 @@ impl Evaluation<'_> {
             return Ok(CheckResult::default());
         };
         let ignore = &rules.scope.ignore;
-        self.report_stranded_data();
         let retired = self.update_gateways(&health);
         let others = self.other_checks(&health);
         let (findings, left_out) = select_findings(&health, &rules.scope, &others);
@@ -171,6 +170,7 @@ impl Evaluation<'_> {
             },
         };
         self.update_problems(Category::Health, seen);
+        self.report_stranded_data();
         let is_down = self.cluster.concerns().contains(&Concern::Osds);
         let is_covered = |code: &str| {
             let row = health.checks.get(code).and_then(|it| codes::find(code, it));

@@ -527,3 +527,15 @@ fn muting_a_warning_frees_no_client() {
         &["can read"],
     );
 }
+
+#[test]
+fn osd_under_noup_is_not_said_to_have_ended() {
+    for (flags, has_ended) in [(vec![], true), (vec![Flag::Noup], false)] {
+        let mut night = Night::new();
+        night.0.maintenance.flags.extend(flags);
+        let mail = night
+            .then(|it| it.stopped("osd.1", Stop::Ended))
+            .only_mail(1);
+        assert_eq!(mail.contains("process of osd.1 ended"), has_ended, "{mail}");
+    }
+}

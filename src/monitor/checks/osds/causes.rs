@@ -1,7 +1,7 @@
 //! Records what the further questions have shown about OSDs that are down. What is learnt after the
 //! alert is worth one more mail if it changes what the administrator must do, or when.
 
-use crate::facts::OsdId;
+use crate::facts::{Flag, OsdId, Stop};
 use crate::monitor::Category;
 use crate::monitor::checks::Evaluation;
 use crate::monitor::diagnosis::osd_evidence::{OsdEvidence, wrongly_blaming};
@@ -9,10 +9,16 @@ use crate::monitor::diagnosis::osd_evidence::{OsdEvidence, wrongly_blaming};
 impl Evaluation<'_> {
     pub(super) fn learn_causes(&mut self, evidence: &OsdEvidence<'_>) {
         let revision = self.cluster.revision;
+        let has_noup = self.cluster.maintenance.flags.contains(&Flag::Noup);
         for (id, problem) in self.cluster.osds_down_mut() {
             let had_disk_error = problem.cause.disk_error.is_some();
             let onset = problem.last_onset();
             evidence.add_to(&mut problem.cause, id, onset);
+            // Under `noup`, an OSD that has been started again stays down.
+            problem
+                .cause
+                .stop
+                .take_if(|it| has_noup && *it == Stop::Ended);
             // An OSD that crashes again and again has the same error each time.
             let is_repeated = problem.renewed > 0 && problem.onsets.len() > 1;
             if !had_disk_error && problem.cause.disk_error.is_some() && !is_repeated {
