@@ -2,7 +2,7 @@
 //! metrics for Prometheus, the verdict for other monitoring, and why recipients get no mail.
 
 pub mod metrics;
-pub(crate) mod screen;
+pub mod screen;
 pub(crate) mod timeline;
-pub(crate) mod verdict;
+pub mod verdict;
 pub(crate) mod waits;

@@ -54,7 +54,7 @@ const MAX_LINES: usize = 5;
 const MAX_LISTED: usize = 10;
 
 #[derive(Debug, Clone)]
-pub(crate) struct ScreenView {
+pub struct ScreenView {
     pub style: Style,
     pub zone: TimeZone,
     pub now: Timestamp,
@@ -69,7 +69,7 @@ pub(crate) struct ScreenView {
 
 /// Draws the screen. If the terminal has at least 40 columns, no line is wider than the terminal.
 /// `waits` says why recipients get no mail now.
-pub(crate) fn render_status(
+pub fn render_status(
     state: &State,
     view: &ScreenView,
     waits: &[String],

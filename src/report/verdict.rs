@@ -33,7 +33,7 @@ const ALL_IS_WELL: &str = "all is well";
 /// The numbers are the exit statuses of a plugin.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum Level {
+pub enum Level {
     Ok = 0,
     Warning = 1,
     Critical = 2,
@@ -42,7 +42,7 @@ pub(crate) enum Level {
 
 /// What the last check found. How old it is counts only when it is read.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Verdict {
+pub struct Verdict {
     checked: Timestamp,
     level: Level,
     text: String,
@@ -75,7 +75,7 @@ pub(crate) fn plugin_line(level: Level, text: &str, performance: &[String]) -> S
 
 impl Verdict {
     /// Returns `None` before the first check.
-    pub(crate) fn of(state: &State, catalog: &Catalog) -> Option<Verdict> {
+    pub fn of(state: &State, catalog: &Catalog) -> Option<Verdict> {
         let last_pass = state.last_pass.as_ref()?;
         let cluster = &state.cluster;
         let urgency = cluster.assessment().urgency();
@@ -163,7 +163,7 @@ impl Verdict {
     }
 
     /// Returns the exit status and the line as of `now`.
-    pub(crate) fn report(&self, now: Timestamp) -> (Level, String) {
+    pub fn report(&self, now: Timestamp) -> (Level, String) {
         let waited = age(self.checked, now);
         let limit = STALE_AFTER.as_secs();
         let own = format!("check_age={}s;;{limit};0", waited.as_secs());

@@ -18,6 +18,7 @@ mod support;
 /// A sample of the simulations. The target `simulation` plays all seeds, and the month.
 #[path = "../simulation"]
 mod simulation {
+    mod answer_histories;
     mod histories;
     mod model;
     mod seeds;

@@ -5,6 +5,7 @@
 
 #![allow(clippy::unwrap_used, clippy::print_stdout)]
 
+mod answer_histories;
 mod histories;
 mod model;
 mod month;

@@ -13,8 +13,18 @@ pub(crate) fn run_seeds<T: Send>(
     many: u64,
     play: impl Fn(u64) -> Result<T, Vec<String>> + Sync,
 ) -> Vec<T> {
+    run_costly_seeds(many, 1, play)
+}
+
+/// Like [`run_seeds`], for stories that each count as `cost` of the number in `HISTORIES`.
+pub(crate) fn run_costly_seeds<T: Send>(
+    many: u64,
+    cost: u64,
+    play: impl Fn(u64) -> Result<T, Vec<String>> + Sync,
+) -> Vec<T> {
     let first = number("FIRST").unwrap_or(0);
-    let many = number("HISTORIES").unwrap_or(many * crate::PERCENT_OF_SEEDS / 100);
+    let asked = number("HISTORIES").map(|it| it.div_ceil(cost));
+    let many = asked.unwrap_or(many * crate::PERCENT_OF_SEEDS / 100);
     let next = AtomicU64::new(first);
     let work = || {
         let seeds = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed))

@@ -1,0 +1,128 @@
+//! Records when the passes saw each thing fail and recover.
+
+use std::collections::BTreeMap;
+
+use petanotify::facts::Flag;
+
+use super::story::Minute;
+use super::truth::{PoolTruth, Sight, Truth};
+use super::world::{NEARFULL_PERCENT, World};
+
+/// The default of `checks.capacity.warn_percent`.
+const WARN_PERCENT: u64 = 60;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Thing {
+    /// With the number in its name.
+    Node(usize),
+    Osd(usize),
+    OneMonitor,
+    AllMonitors,
+    /// The manager's figures, which also lack without the monitors.
+    Figures,
+    Pause,
+    Noout,
+    /// It is fuller than the limit for a warning, by the figures or by Ceph's warnings.
+    Storage,
+    /// The same by the figures alone.
+    Usage,
+    NearlyFull,
+    BackfillFull,
+    Full,
+    /// The placement groups of any pool.
+    Availability,
+    Copies,
+    /// Their work is hindered, or no monitor has answered for longer than an election takes.
+    Clients,
+}
+
+/// A time in which a thing was wrong, by the passes that could see it.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Spell {
+    pub first_wrong: Minute,
+    pub last_wrong: Minute,
+    pub first_well: Option<Minute>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Ledger(BTreeMap<Thing, Vec<Spell>>);
+
+impl Ledger {
+    pub(super) fn record(&mut self, world: &World, truth: &Truth) {
+        let mut seen = vec![
+            (Thing::AllMonitors, truth.sight == Sight::NoMonitor),
+            (Thing::Figures, truth.sight != Sight::Clear),
+        ];
+        let nodes = (1..).zip(&world.is_node_dead);
+        seen.extend(nodes.map(|(node, is_dead)| (Thing::Node(node), *is_dead)));
+        if truth.sight != Sight::NoMonitor {
+            seen.extend((0..world.osds.len()).map(|id| (Thing::Osd(id), !world.is_up(id))));
+            seen.extend([
+                (Thing::OneMonitor, world.dead_monitor().is_some()),
+                (Thing::Pause, truth.is_paused),
+                (Thing::Noout, world.flags.contains(&Flag::Noout)),
+                (Thing::NearlyFull, world.percent >= NEARFULL_PERCENT),
+                (Thing::BackfillFull, truth.lacks_room),
+                (Thing::Full, truth.is_full),
+            ]);
+        }
+        let is_nearly_full = world.percent >= NEARFULL_PERCENT;
+        if truth.sight == Sight::Clear || (truth.sight == Sight::NoManager && is_nearly_full) {
+            seen.push((Thing::Storage, world.percent > WARN_PERCENT));
+        }
+        if truth.sight == Sight::Clear {
+            seen.extend([
+                (Thing::Usage, world.percent > WARN_PERCENT),
+                (
+                    Thing::Availability,
+                    truth.pools.iter().any(PoolTruth::is_blocked),
+                ),
+                (Thing::Copies, truth.fates().next().is_some()),
+            ]);
+        }
+        seen.push((
+            Thing::Clients,
+            truth.are_clients_hindered() || truth.passes_without_monitor > 1,
+        ));
+        for (thing, is_wrong) in seen {
+            self.see(thing, is_wrong, truth.now);
+        }
+    }
+
+    fn see(&mut self, thing: Thing, is_wrong: bool, now: Minute) {
+        let spells = self.0.entry(thing).or_default();
+        match spells.last_mut().filter(|it| it.first_well.is_none()) {
+            Some(open) if is_wrong => open.last_wrong = now,
+            Some(open) => open.first_well = Some(now),
+            None if is_wrong => spells.push(Spell {
+                first_wrong: now,
+                last_wrong: now,
+                first_well: None,
+            }),
+            None => {}
+        }
+    }
+
+    pub(super) fn spells(&self, thing: Thing) -> &[Spell] {
+        self.0.get(&thing).map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns when anything was last found to be well again.
+    pub(super) fn last_recovery(&self) -> Option<Minute> {
+        self.0
+            .values()
+            .flatten()
+            .filter_map(|it| it.first_well)
+            .max()
+    }
+
+    /// Returns in how many passes of the two hours up to `end` anything was found to have failed.
+    pub(super) fn failures_in_two_hours(&self, end: Minute) -> usize {
+        let spells = self.0.values().flatten();
+        let mut minutes: Vec<Minute> = spells.map(|it| it.first_wrong).collect();
+        minutes.retain(|minute| (end - 120..=end).contains(minute));
+        minutes.sort_unstable();
+        minutes.dedup();
+        minutes.len()
+    }
+}

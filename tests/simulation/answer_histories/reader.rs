@@ -1,0 +1,190 @@
+//! A recipient who believes the answers of the last mail until the next one arrives.
+
+use std::collections::BTreeMap;
+
+use jiff::tz::TimeZone;
+use petanotify::config::{Recipient, Severity};
+
+use super::account::{Fault, ensure};
+use super::answers::Answers;
+use super::claims::{Claim, Urgency};
+use super::exceptions::{
+    Case, allowance, has_had_three_mails, is_cluster_restless, is_urgency_restless,
+};
+use super::ledger::Ledger;
+use super::story::{Minute, at};
+use super::texts::Mail;
+use super::truth::{Sight, Truth};
+use super::world::Fate;
+
+/// What a recipient wrongly believes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Untruth {
+    /// That nobody has to get up.
+    Calm,
+    CalmWithoutMonitor,
+    /// That somebody has to get up.
+    Alarm,
+    /// That more copies are there.
+    Copies,
+    /// That Ceph will restore the copies.
+    Promise,
+    /// That Ceph is restoring them.
+    Repair,
+    /// That something is wrong with clients or data, which is over.
+    Trouble,
+}
+
+impl Untruth {
+    pub(super) fn is_of_urgency(self) -> bool {
+        matches!(
+            self,
+            Untruth::Calm | Untruth::CalmWithoutMonitor | Untruth::Alarm
+        )
+    }
+
+    /// Returns how a claim of an earlier pass misleads now. A repair that has begun or ended has
+    /// kept its promise, and the figures of missing copies may fall without a mail.
+    fn of(claim: &Claim, truth: &Truth) -> Option<Untruth> {
+        let mut fates = truth.user_data().flat_map(|it| &it.fates);
+        let is_stuck = fates.any(|fate| !matches!(fate, Fate::Awaited | Fate::Restoring));
+        let (untruth, is_so) = match claim {
+            Claim::Complete => (Untruth::Copies, !claim.holds(truth)),
+            Claim::Margin { pool, left, .. } => (
+                Untruth::Copies,
+                truth.pool(pool).is_some_and(|it| it.left < *left),
+            ),
+            Claim::WillRestore => (Untruth::Promise, is_stuck),
+            Claim::Restoring => (Untruth::Repair, is_stuck),
+            Claim::ClientsBlocked(_) | Claim::ClientsReachNothing => {
+                (Untruth::Trouble, !truth.are_users_blocked())
+            }
+            Claim::Stranded { .. } => (
+                Untruth::Trouble,
+                truth.pools.iter().all(|it| it.stranded == 0),
+            ),
+            Claim::ClientsPaused
+            | Claim::ClientsReadOnly
+            | Claim::NoMonitor
+            | Claim::NotRestoring
+            | Claim::NotBegun
+            | Claim::NoPlace { .. }
+            | Claim::NoRoom => (Untruth::Trouble, !claim.holds(truth)),
+            // The urgency covers what reassures about clients.
+            Claim::ClientsFine
+            | Claim::ClientsServed
+            | Claim::ClientsInDoubt
+            | Claim::ClientsWereFine
+            | Claim::ClientsWereHindered
+            | Claim::ClientsUnknown
+            | Claim::Missing { .. }
+            | Claim::RestoringSome
+            | Claim::MayLackRoom
+            | Claim::DataUnknown => return None,
+        };
+        is_so.then_some(untruth)
+    }
+}
+
+pub(super) struct Reader<'a> {
+    pub recipient: &'a Recipient,
+    believed: Answers,
+    mails: Vec<Minute>,
+    /// The incident of each topic that has had no all-clear yet.
+    incidents: BTreeMap<String, String>,
+    /// Since when each belief has been untrue, and in how many passes.
+    untrue: BTreeMap<(Untruth, String), (Minute, Minute)>,
+}
+
+impl<'a> Reader<'a> {
+    pub(super) fn new(recipient: &'a Recipient) -> Self {
+        Reader {
+            recipient,
+            believed: Answers {
+                urgency: Urgency::No,
+                has_reason: false,
+                claims: vec![Claim::ClientsFine, Claim::Complete],
+                text: "no mail, so all is well".to_owned(),
+            },
+            mails: Vec::new(),
+            incidents: BTreeMap::new(),
+            untrue: BTreeMap::new(),
+        }
+    }
+
+    pub(super) fn read(&mut self, mail: &Mail, now: Minute) -> Result<(), Fault> {
+        if let Ok(answers) = &mail.text.answers {
+            self.believed = answers.clone();
+        }
+        self.mails.push(now);
+        self.untrue.clear();
+        let (topic, _) = mail.incident.split_once('-').unwrap();
+        let before = if mail.is_all_clear {
+            self.incidents.remove(topic)
+        } else {
+            self.incidents
+                .insert(topic.to_owned(), mail.incident.clone())
+        };
+        let is_same = before.is_none_or(|id| id == mail.incident);
+        ensure(is_same, "an incident has changed its id", &mail.subject)
+    }
+
+    fn untruths(&self, truth: &Truth) -> Vec<(Untruth, String)> {
+        let of_urgency = match (self.believed.is_urgent(), truth.is_urgent()) {
+            (false, Some(true)) if truth.sight == Sight::NoMonitor => {
+                Some(Untruth::CalmWithoutMonitor)
+            }
+            (false, Some(true)) => Some(Untruth::Calm),
+            (true, Some(false)) => Some(Untruth::Alarm),
+            _ => None,
+        };
+        // No mail can correct what Ceph does not show.
+        let claims = self
+            .believed
+            .claims
+            .iter()
+            .filter(|_| truth.sight == Sight::Clear);
+        let of_claims = claims.filter_map(|it| Some((Untruth::of(it, truth)?, it.name())));
+        of_claims
+            .chain(of_urgency.map(|it| (it, "urgency".to_owned())))
+            .collect()
+    }
+
+    /// Judges the belief at the end of a pass. `alarms` has the minutes in which it became urgent.
+    pub(super) fn judge(
+        &mut self,
+        truth: &Truth,
+        ledger: &Ledger,
+        alarms: &[Minute],
+    ) -> Vec<Fault> {
+        let now = truth.now;
+        let untruths = self.untruths(truth);
+        self.untrue.retain(|belief, _| untruths.contains(belief));
+        let hours = self.recipient.quiet_hours.as_ref();
+        let quiet_until = hours.and_then(|it| it.current_end(at(now), &TimeZone::UTC));
+        let mut faults = Vec::new();
+        for belief in untruths {
+            let (since, passes) = self.untrue.entry(belief.clone()).or_insert((now, 0));
+            *passes += 1;
+            let (untruth, claim) = belief;
+            let (allowed, rule) = allowance(&Case {
+                untruth,
+                wants_only_critical: self.recipient.severity == Severity::Critical,
+                is_in_quiet_hours: quiet_until.is_some(),
+                age_of_mail: self.mails.last().map(|last| *since - last),
+                has_had_three_mails: has_had_three_mails(&self.mails, now),
+                is_cluster_restless: is_cluster_restless(ledger, now),
+                is_urgency_restless: is_urgency_restless(alarms),
+            });
+            if *passes > allowed {
+                let (to, text) = (self.recipient.address.user(), &self.believed.text);
+                let quote = format!("{to} has believed for {passes} passes ({rule}): {text}");
+                faults.push(Fault::new(
+                    &format!("left with {untruth:?}: {claim}"),
+                    &quote,
+                ));
+            }
+        }
+        faults
+    }
+}

@@ -1,0 +1,266 @@
+//! Judges the times and durations in a line: each must be that of the thing which the line names.
+
+use std::ops::RangeInclusive;
+
+use jiff::civil::Date;
+
+use super::account::{Fault, ensure};
+use super::exceptions::{GROUPING, NODE_WITH_OSDS, was_never_gone};
+use super::ledger::{Ledger, Spell, Thing};
+use super::story::{DAY, Minute, at};
+
+/// A recovery in a longer time without a check has no known time.
+const LONGEST_BLIND_TIME: Minute = 60;
+
+/// The words by which lines name things other than nodes and OSDs. They may mean any in the list.
+const NAMES: &[(&str, &[Thing])] = &[
+    ("Reduced data availability", &[Thing::Availability]),
+    ("Degraded data redundancy", &[Thing::Copies]),
+    ("pauserd", &[Thing::Pause]),
+    ("paused", &[Thing::Pause]),
+    ("no longer blocked", &[Thing::Availability]),
+    ("no longer stuck", &[Thing::Copies]),
+    ("MON_DOWN", &[Thing::OneMonitor]),
+    ("all monitors of Ceph", &[Thing::OneMonitor]),
+    ("monitors answer again", &[Thing::AllMonitors]),
+    ("OSDs, health", &[Thing::AllMonitors]),
+    (": capacity;", &[Thing::Figures]),
+    ("check capacity again", &[Thing::Figures]),
+    ("active manager again", &[Thing::Figures]),
+    ("MGR_DOWN", &[Thing::Figures]),
+    ("storage back to", &[Thing::Storage, Thing::Usage]),
+    ("refuses writes", &[Thing::Full]),
+    ("can write again", &[Thing::Full]),
+    ("backfillfull", &[Thing::BackfillFull]),
+    ("nearfull", &[Thing::NearlyFull]),
+    (
+        "full osd(s)",
+        &[Thing::Full, Thing::BackfillFull, Thing::NearlyFull],
+    ),
+    (
+        "have room again",
+        &[Thing::Full, Thing::BackfillFull, Thing::NearlyFull],
+    ),
+];
+
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    let words = text
+        .split([' ', ',', ';', '(', ')'])
+        .filter(|word| !word.is_empty());
+    words.map(|word| word.trim_end_matches([':', '.']))
+}
+
+/// Reads the times such as `02:14 UTC` and `2026-11-02 02:14 UTC`.
+fn times_in(text: &str, now: Minute) -> Vec<Minute> {
+    let words: Vec<&str> = ["", ""].into_iter().chain(words(text)).collect();
+    let stamps = words.windows(3).filter(|it| it[2] == "UTC");
+    let times = stamps.map(|stamp| {
+        let (hour, minute) = stamp[1].split_once(':').unwrap();
+        let day = stamp[0].parse::<Date>().map_or(now / DAY, |date| {
+            let midnight = date.in_tz("UTC").unwrap().timestamp();
+            midnight.duration_since(at(0)).as_mins() / DAY
+        });
+        day * DAY + hour.parse::<Minute>().unwrap() * 60 + minute.parse::<Minute>().unwrap()
+    });
+    times.collect()
+}
+
+/// Reads a duration at the start of `text`. `2 d 3 h` may stand for up to 59 minutes more.
+fn duration(text: &str) -> Option<RangeInclusive<Minute>> {
+    let words: Vec<&str> = words(text).collect();
+    let parts = words.chunks_exact(2).map_while(|pair| {
+        let unit = match pair[1] {
+            "s" => 0,
+            "min" => 1,
+            "h" => 60,
+            "d" => DAY,
+            _ => return None,
+        };
+        Some(pair[0].parse::<Minute>().ok()? * unit)
+    });
+    let length = parts.reduce(|sum, part| sum + part)?;
+    Some(length..=length + if length < DAY { 0 } else { 59 })
+}
+
+/// Reads names such as `osd.4` and `osd.6-8`.
+fn osds_in(text: &str) -> Vec<Thing> {
+    let ranges = words(text).filter_map(|word| {
+        let ids = word.strip_prefix("osd.")?;
+        let (first, last) = ids.split_once('-').unwrap_or((ids, ids));
+        Some(first.parse().ok()?..=last.parse().ok()?)
+    });
+    ranges.flatten().map(Thing::Osd).collect()
+}
+
+/// Returns what a line is about. Each entry has the things that one name may mean.
+fn subjects(line: &str) -> Vec<Vec<Thing>> {
+    if let Some((_, things)) = NAMES.iter().find(|(name, _)| line.contains(name)) {
+        return vec![things.to_vec()];
+    }
+    let nodes = words(line).filter_map(|word| word.strip_prefix("node")?.parse().ok());
+    let things: Vec<Thing> = if line.contains(" on node") {
+        osds_in(line)
+    } else {
+        nodes.map(Thing::Node).chain(osds_in(line)).collect()
+    };
+    things.into_iter().map(|thing| vec![thing]).collect()
+}
+
+pub(super) struct TimeJudge<'a> {
+    pub ledger: &'a Ledger,
+    pub now: Minute,
+}
+
+impl TimeJudge<'_> {
+    /// Judges a line of a mail or a screen, other than the answers.
+    pub(super) fn judge_line(&self, line: &str) -> Result<(), Fault> {
+        if line.contains("not come back from the maintenance") {
+            return self.judge_maintenance(line);
+        }
+        let is_about_cluster = !["quiet hours", "set in Ceph"]
+            .iter()
+            .any(|it| line.contains(it));
+        if !is_about_cluster || !line.contains(" UTC") {
+            return Ok(());
+        }
+        let subjects = subjects(line);
+        ensure(!subjects.is_empty(), "this test cannot read the line", line)?;
+        let is_of_node = matches!(subjects[0][0], Thing::Node(_));
+        for meanings in &subjects {
+            // Without monitors, the OSDs of a dead node are missed only later.
+            let tolerance = match meanings[0] {
+                Thing::Osd(_) if is_of_node => -NODE_WITH_OSDS..=self.now,
+                _ => -GROUPING..=GROUPING,
+            };
+            let verdicts = meanings
+                .iter()
+                .map(|thing| match line.split_once("since ") {
+                    Some((_, since)) => self.judge_since(*thing, since, &tolerance),
+                    None => self.judge_recovery(*thing, line),
+                });
+            if let Some(Err(kind)) = verdicts.reduce(Result::or) {
+                let thing = format!("{:?}", meanings[0]);
+                let sort = thing.split('(').next().unwrap();
+                return Err(Fault::new(
+                    &format!("{kind} ({sort})"),
+                    &format!("{thing}: {line}"),
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Judges "again since" in the answer about clients, and "not begun after" in that about data.
+    pub(super) fn judge_answers(&self, text: &str) -> Result<(), Fault> {
+        if let Some((_, since)) = text.split_once("again since ") {
+            let said = times_in(since, self.now)[0];
+            let end = self
+                .ledger
+                .spells(Thing::Clients)
+                .last()
+                .and_then(|it| it.first_well);
+            // Without figures, a doubt may have outlasted the harm.
+            let mut blind = self.ledger.spells(Thing::Figures).iter();
+            let was_blind = blind.any(|it| it.first_wrong <= said && Some(said) <= it.first_well);
+            let is_own = end == Some(said) || (end < Some(said) && was_blind);
+            ensure(is_own, "clients work since another time", text)?;
+        }
+        if let Some((_, length)) = text.split_once("not begun after ") {
+            let said = *duration(length).unwrap().start();
+            let begins = self.begins(self.ledger.spells(Thing::Copies));
+            let is_possible = begins
+                .iter()
+                .any(|begin| said <= self.now - begin + GROUPING);
+            ensure(
+                is_possible,
+                "the copies have not been missing for so long",
+                text,
+            )?;
+        }
+        Ok(())
+    }
+
+    /// Returns the times that may count as the begin of the last of these spells.
+    fn begins(&self, spells: &[Spell]) -> Vec<Minute> {
+        let joined = spells.windows(2).rev();
+        let joined = joined.take_while(|it| was_never_gone(it[0], it[1], self.ledger));
+        let all = spells.last().into_iter().chain(joined.map(|it| &it[0]));
+        all.map(|spell| spell.first_wrong).collect()
+    }
+
+    fn judge_since(
+        &self,
+        thing: Thing,
+        since: &str,
+        tolerance: &RangeInclusive<Minute>,
+    ) -> Result<(), &'static str> {
+        let spells = self.ledger.spells(thing);
+        if spells.last().is_none_or(|it| it.first_well.is_some()) {
+            return Err("said to be wrong, but it is well");
+        }
+        let times = times_in(since, self.now);
+        let (first, last) = (times[0], times[usize::from(since.starts_with("between"))]);
+        let said = first + tolerance.start()..=last + tolerance.end();
+        if !self.begins(spells).iter().any(|begin| said.contains(begin)) {
+            return Err("not its own begin");
+        }
+        let length = since
+            .split_once("UTC (")
+            .and_then(|(_, rest)| duration(rest));
+        match length {
+            Some(it) if first == last && !it.contains(&(self.now - first)) => {
+                Err("the duration does not fit the time")
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn judge_recovery(&self, thing: Thing, line: &str) -> Result<(), &'static str> {
+        let spells = self.ledger.spells(thing);
+        let Some(&Spell {
+            last_wrong,
+            first_well: Some(end),
+            ..
+        }) = spells.last()
+        else {
+            return Err("said to be well, but it is wrong");
+        };
+        let times = times_in(line, self.now);
+        let (first, last) = (times[0], times[times.len() - 1]);
+        if !(first - GROUPING..=last + GROUPING).contains(&end) {
+            return Err("not its own end");
+        }
+        if end - last_wrong > LONGEST_BLIND_TIME + GROUPING && first > last_wrong + GROUPING {
+            return Err("time without a check counts as outage");
+        }
+        // What a single pass saw before a time without checks has no duration.
+        let Some((_, length)) = line.split_once("after ") else {
+            return (first < last)
+                .then_some(())
+                .ok_or("this test cannot read the line");
+        };
+        let least = length.strip_prefix("at least ");
+        let said = duration(least.unwrap_or(length)).ok_or("this test cannot read the line")?;
+        // Both the begin and the end may be those of a neighbour in the line.
+        let (shortest, longest) = (said.start() - 2 * GROUPING, said.end() + 2 * GROUPING);
+        let is_own = self.begins(spells).into_iter().any(|begin| match least {
+            Some(_) => shortest <= last_wrong - begin,
+            None => (shortest..=longest).contains(&(end - begin)),
+        });
+        is_own.then_some(()).ok_or("not its own duration")
+    }
+
+    fn judge_maintenance(&self, line: &str) -> Result<(), Fault> {
+        let noout = self.ledger.spells(Thing::Noout).iter();
+        let lifted = noout.rev().find_map(|it| it.first_well);
+        let was_down = |osd: &Thing| {
+            let last = self.ledger.spells(*osd).last();
+            last.is_some_and(|it| Some(it.first_wrong) <= lifted)
+        };
+        ensure(
+            osds_in(line).iter().all(was_down),
+            "it failed after the maintenance",
+            line,
+        )
+    }
+}
