@@ -342,33 +342,37 @@ fn choose_role(
     view.role()
 }
 
-/// Ends the pass of a leader. After `MAX_FAILED_PASSES` consecutive passes in which the leader
-/// could neither check the cluster nor send mail, offers the lead to other nodes.
-pub fn record_pass_result(state: &mut State, has_failed: bool, now: Timestamp) {
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum PassResult {
+    Worked,
+    /// The leader could neither check the cluster nor send mail.
+    Failed,
+    /// It failed because no monitor answers. The next such pass sends an urgent mail. Another node
+    /// should make it, because perhaps only this one is cut off.
+    LostMonitors,
+}
+
+/// Ends the pass of a leader. Offers the lead to other nodes after `MAX_FAILED_PASSES` failed
+/// passes in a row, and at once if it has lost the monitors.
+pub fn record_pass_result(state: &mut State, result: PassResult, now: Timestamp) {
+    let has_others = state.members.len() > 1;
     let replica = &mut state.replica;
     if replica.me.is_empty() {
         // Without a name, this node shares nothing, so it can't be the leader.
         return;
     }
-    replica.failed_passes = if has_failed {
-        replica.failed_passes.saturating_add(1)
-    } else {
-        0
+    replica.failed_passes = match result {
+        PassResult::Worked => 0,
+        PassResult::Failed | PassResult::LostMonitors => replica.failed_passes.saturating_add(1),
     };
     if let Some((leader, _)) = &mut replica.claim {
-        let yields = replica.failed_passes >= MAX_FAILED_PASSES;
-        if yields && !leader.yields {
+        let gives_up = replica.failed_passes >= MAX_FAILED_PASSES;
+        // One failed pass must not bar this node: a few short failures of the monitors would leave
+        // nobody to take over from a leader that is cut off.
+        if gives_up && (!leader.yields || replica.failed_passes == MAX_FAILED_PASSES) {
             replica.yielded = Some(now);
         }
-        leader.yields = yields;
-    }
-}
-
-/// Lets the next failed pass offer the lead to other nodes.
-pub(crate) fn prepare_to_step_down(state: &mut State) {
-    let replica = &mut state.replica;
-    if state.members.len() > 1 {
-        replica.failed_passes = replica.failed_passes.max(MAX_FAILED_PASSES - 1);
+        leader.yields = gives_up || (result == PassResult::LostMonitors && has_others);
     }
 }
 
@@ -460,5 +464,30 @@ fn write(store: &impl SharedStore, state: &mut State) {
             state.replica.claim = None;
             state.replica.is_overtaken = true;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn leader_that_loses_the_monitors_once_may_soon_lead_again() {
+        let now = Timestamp::constant(1_800_000_000, 0);
+        let mut state = State::default();
+        state.members = ["node1", "node2"].map(|it| (it.to_owned(), now)).into();
+        state.replica.me = "node1".to_owned();
+        state.replica.claim = Some((Leader::default(), String::new()));
+        let results = [
+            PassResult::LostMonitors,
+            PassResult::Failed,
+            PassResult::Failed,
+        ];
+        let seen = results.map(|result| {
+            record_pass_result(&mut state, result, now);
+            let yields = state.replica.claim.as_ref().is_some_and(|it| it.0.yields);
+            (yields, state.replica.yielded.is_some())
+        });
+        assert_eq!(seen, [(true, false), (false, false), (true, true)]);
     }
 }

@@ -11,7 +11,7 @@ use super::observe::PassInput;
 use super::time_budget::PASS_TIME;
 use super::{Show, Summary, obstacles, self_monitoring};
 use crate::config::CheckName;
-use crate::ha::replica;
+use crate::ha::replica::{self, PassResult};
 use crate::monitor::Category;
 use crate::monitor::cluster::CheckState;
 use crate::runtime::context::Context;
@@ -57,12 +57,12 @@ pub(super) fn conclude(
     state.own_obstacles.clear();
     state.last_pass = Some(last_pass.clone());
     let has_failed = should_step_down(state, context.settings.smtp.max_attempts, &counts);
-    // The next pass that finds no monitor sends an urgent mail. Another node should make it, because
-    // perhaps only this one is cut off.
-    if has_failed && has_just_lost_monitors(state) {
-        replica::prepare_to_step_down(state);
-    }
-    replica::record_pass_result(state, has_failed, context.now);
+    let result = match has_failed {
+        true if has_just_lost_monitors(state) => PassResult::LostMonitors,
+        true => PassResult::Failed,
+        false => PassResult::Worked,
+    };
+    replica::record_pass_result(state, result, context.now);
     let saved = obstacles::save_as_leader(&mut locked);
     last_pass.complete &= saved.is_ok() && locked.fallback_reason.is_none();
     self_monitoring::write_metrics(context, &locked.state, &last_pass, &counts);

@@ -395,7 +395,12 @@ impl Story {
             Step::End => {
                 let has_failed = node.mute && !state.queue.is_empty();
                 played.plan(state);
-                replica::record_pass_result(state, has_failed, now);
+                let result = if has_failed {
+                    replica::PassResult::Failed
+                } else {
+                    replica::PassResult::Worked
+                };
+                replica::record_pass_result(state, result, now);
                 replica::commit(&link, state);
                 node.file = state.clone();
                 return true;
