@@ -174,7 +174,14 @@ impl<'a> Notification<'a> {
             .filter(|(_, problem)| problem.is_active())
             .map(|(_, problem)| problem.severity)
             .max();
-        worst.unwrap_or(self.diff.severity())
+        // A receiver that takes only critical documents must see the end of its alert.
+        let ends_critical =
+            self.queued.kind == MailKind::Cleared && self.last_notified.was_relieved;
+        worst.unwrap_or(if ends_critical {
+            Severity::Critical
+        } else {
+            self.diff.severity()
+        })
     }
 
     pub(crate) fn urgency(&self) -> Urgency {
@@ -275,6 +282,7 @@ impl<'a> Notification<'a> {
         let thread = (
             self.incident_id(),
             self.is_relief(),
+            self.last_notified.was_relieved,
             self.queued.attempts == 0,
         );
         format!(

@@ -277,7 +277,7 @@ impl State {
         });
         let answers = self.answers_of(mail);
         let is_relief = last_notified.was_urgent() && answers.is_calm;
-        // A mail that only takes back "now" leaves the thread open for an all-clear that can wait.
+        // A mail that only takes back "now" leaves the thread open for the all-clear.
         let (severity, listed) = match worst.max() {
             Some((false, _)) if is_relief => (Some(Severity::Warning), listed),
             None if mail.kind == MailKind::Updated => {

@@ -152,6 +152,9 @@ pub struct LastNotified {
     /// `None` if an earlier release sent the last mail.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub answers: Option<Answers>,
+    /// Set if the thread was critical until a mail took back "now".
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub was_relieved: bool,
     /// Set if an administrator has dropped a queued mail to this recipient, with
     /// `petanotify queue drop`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -206,6 +209,11 @@ impl LastNotified {
             Some(Severity::Critical) => Harm::Unreachable,
             Some(Severity::Warning) | None => Harm::None,
         })
+    }
+
+    /// Returns whether an all-clear would end a critical thread.
+    pub(crate) fn awaits_critical_all_clear(&self) -> bool {
+        self.severity == Some(Severity::Critical) || (self.has_open_alert() && self.was_relieved)
     }
 
     /// Returns whether the recipient believes that they must act now.
@@ -279,12 +287,16 @@ impl LastNotified {
         let oldest = mails.len().saturating_sub(3);
         let first = || self.thread.clone().unwrap_or_else(|| sent.id.clone());
         let thread = sent.severity.is_some().then(first);
+        let was_relieved = sent.severity == Some(Severity::Warning)
+            && self.awaits_critical_all_clear()
+            && (self.was_urgent() || self.was_relieved);
         LastNotified {
             revision: sent.revision,
             listed: sent.listed.clone(),
             severity: sent.severity,
             harm: sent.harm,
             answers: sent.answers,
+            was_relieved,
             dropped: None,
             mails: mails.split_off(oldest),
             reminders: if sent.is_reminder {

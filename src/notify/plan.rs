@@ -402,7 +402,7 @@ fn is_urgent(
     }
     // So must whoever got another critical mail, unless that was about space.
     if diff.is_all_clear() && topic == Topic::Outage {
-        return read.severity == Some(Severity::Critical);
+        return read.awaits_critical_all_clear();
     }
     diff.severity() == Severity::Critical && cluster.assessment().urgency() == Urgency::Now
 }

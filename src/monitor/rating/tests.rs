@@ -206,6 +206,18 @@ fn relief_keeps_the_thread_open_for_an_all_clear_that_has_to_wait() {
 }
 
 #[test]
+fn all_clear_after_a_relief_is_still_that_of_a_critical_outage() {
+    let asleep = Play::small().with(|it| it.recipient.quiet_hours = "22:00-07:00".parse().ok());
+    let mut night = blocked(asleep);
+    let relief = night.then(|it| it.up("osd.13")).only_mail(20);
+    assert_says(&relief, &["no longer urgent"], &[]);
+    let over = night.0.up("osd.1").pass("02:40").pass("02:45");
+    let due = over.due();
+    assert_eq!(due.len(), 1, "quiet hours must not hold it");
+    assert_eq!(over.notice(&due[0]).severity(), Severity::Critical);
+}
+
+#[test]
 fn third_urgent_spell_in_two_hours_rests_for_an_hour() {
     let mut night = Night::new();
     night.then(|it| it.down("osd.1")).minutes(12);
