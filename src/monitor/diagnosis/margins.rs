@@ -264,17 +264,67 @@ fn least_left(pool: &Pool, domains: &[DomainOsds]) -> usize {
     pool.size.min(used).saturating_sub(hits)
 }
 
+/// Returns the map as if those OSDs were still down whose copies may be out of date: they were down
+/// when another OSD failed, and that one has not come back.
+fn without_outdated_osds(map: &OsdMap, restored: &BTreeSet<OsdId>) -> OsdMap {
+    let missing = (map.osds.iter()).filter(|(id, it)| !it.is_up && !restored.contains(id));
+    let failures: BTreeSet<u64> = missing.map(|(_, it)| it.down_at).collect();
+    let mut map = map.clone();
+    for osd in map.osds.values_mut() {
+        let was_down = osd.down_at..osd.up_from;
+        // A new OSD has never been down.
+        if osd.down_at > 0 && !was_down.is_empty() {
+            osd.is_up &= failures.range(was_down).next().is_none();
+        }
+    }
+    map
+}
+
 /// Judges by the maps of the monitors alone, which do not show the OSDs of a placement group.
 pub(super) fn of_maps(map: &OsdMap, crush: &CrushMap, restored: &BTreeSet<OsdId>) -> PoolMargins {
+    let current = without_outdated_osds(map, restored);
     let mut by_rule = BTreeMap::new();
     let pools = map.pools.values().filter(|pool| {
-        let domains = by_rule.entry(pool.crush_rule).or_insert_with(|| {
-            placement::domains(map, crush, pool.crush_rule, |id| restored.contains(&id))
+        let [running, up_to_date] = by_rule.entry(pool.crush_rule).or_insert_with(|| {
+            let is_restored = |id| restored.contains(&id);
+            [map, &current].map(|it| placement::domains(it, crush, pool.crush_rule, is_restored))
         });
-        !pool.is_own() && least_left(pool, domains) < pool.min_size
+        !pool.is_own()
+            && (least_left(pool, running) < pool.min_size
+                || least_left(pool, up_to_date) < pool.data_chunks.unwrap_or(1))
     });
     PoolMargins {
         in_doubt: PoolList::new(pools),
         ..PoolMargins::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::facts::MappedOsd;
+
+    #[test]
+    fn osd_that_missed_the_last_writes_is_no_copy() {
+        let osd = |is_up, down_at, up_from| MappedOsd {
+            is_up,
+            down_at,
+            up_from,
+            ..MappedOsd::default()
+        };
+        let osds = [
+            osd(false, 20, 5),
+            osd(true, 10, 30),
+            osd(true, 10, 15),
+            osd(true, 25, 30),
+            osd(true, 0, 30),
+        ];
+        let map = OsdMap {
+            osds: (0..).map(OsdId).zip(osds).collect(),
+            ..OsdMap::default()
+        };
+        let current = without_outdated_osds(&map, &BTreeSet::new()).osds;
+        let usable: Vec<bool> = current.values().map(|it| it.is_up).collect();
+        assert_eq!(usable, [false, false, true, true, true]);
     }
 }
