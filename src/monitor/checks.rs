@@ -124,6 +124,18 @@ impl Evaluation<'_> {
         }
     }
 
+    /// Records for each category that has not been looked at for long when it last was.
+    pub(super) fn record_gaps(&mut self) {
+        for category in Category::ALL {
+            let last_look = self.last_look(category);
+            let last_look = last_look.filter(|it| age(*it, self.now) > LONG_GAP);
+            let topic_state = self.cluster.topics.get_mut(&category.topic());
+            if let Some((topic_state, last_look)) = topic_state.zip(last_look) {
+                topic_state.record_gap(category, last_look);
+            }
+        }
+    }
+
     /// Returns until when the problems of `category` were known before this pass.
     fn last_look(&self, category: Category) -> Option<Timestamp> {
         let mut checks = self.before.iter();
@@ -141,12 +153,7 @@ impl Evaluation<'_> {
         let topic = category.topic();
         let mut topic_state = self.cluster.topics.remove(&topic).unwrap_or_default();
         let ignores_flapping = !self.rules.notify.flapping;
-        if let Some(last_look) = self
-            .last_look(category)
-            .filter(|it| age(*it, now) > LONG_GAP)
-        {
-            topic_state.record_gap(category, last_look);
-        }
+
         topic_state.observe(category, seen, ignores_flapping, revision, now);
         topic_state.announce(category, revision, now, |entity, problem| {
             self.suppression(entity, problem)

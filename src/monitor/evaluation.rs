@@ -142,6 +142,7 @@ impl Cluster {
             returned_nodes: BTreeMap::new(),
             new_osds: BTreeSet::new(),
         };
+        evaluation.record_gaps();
         let space = observed.space.unwrap_or_else(|| Ok(SpaceUsage::default()));
         evaluation.run_check(CheckName::Capacity, observed.capacity, |it, usage| {
             it.evaluate_capacity(usage, space, health)

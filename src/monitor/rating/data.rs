@@ -45,8 +45,9 @@ fn of_copies(cluster: &Cluster, impact: Impact) -> Data {
         DataRedundancy::Undecided => Repair::Undecided,
         DataRedundancy::Awaited => awaited_repair(cluster),
         DataRedundancy::Restoring => match found.repair_seconds {
+            // The estimate leaves out the copies of OSDs that are still in.
+            _ if impact.awaited_osds > 0 => Repair::PartlyRunning,
             Some(seconds) => Repair::DoneIn(Duration::from_secs(seconds)),
-            None if impact.awaited_osds > 0 => Repair::PartlyRunning,
             None => Repair::Running,
         },
         DataRedundancy::NoRoom => Repair::NoRoom,

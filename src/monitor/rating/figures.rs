@@ -105,7 +105,9 @@ impl Cluster {
                 muted: BTreeSet::new(),
                 ..health.clone()
             };
-            Impact::from_health(&unmuted, |_| false, self.impact).clients != shown.clients
+            let clients = Impact::from_health(&unmuted, |_| false, self.impact).clients;
+            // A mere doubt shows no harm, and administrators mute it where it is unfounded.
+            clients != shown.clients && clients != ClientAccess::Unknown
         };
         let is_unreported = found.pools.in_doubt.count > 0 && !health.is_stale;
         let is_stuck = found.outlook().is_some_and(Outlook::is_certainly_stuck);

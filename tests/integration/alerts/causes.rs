@@ -35,8 +35,12 @@ fn recorded(release: &str, name: &str) -> Value {
     serde_json::from_slice(&text).unwrap()
 }
 
-/// Lets these OSDs of the recorded cluster be down. Each host has a further OSD that stays up.
 fn set_down(cluster: &Cluster, down: &[u32]) {
+    cluster.ceph.osds(tree_with(down));
+}
+
+/// Lets these OSDs of the recorded cluster be down. Each host has a further OSD that stays up.
+fn tree_with(down: &[u32]) -> Vec<u8> {
     let hosts = [&[0, 10][..], &[1, 11], &[2, 12], &[3, 13], &[4, 5, 14]];
     let status = |osd: &u32| (*osd, if down.contains(osd) { "down" } else { "up" });
     let osds = hosts.map(|ids| ids.iter().map(status).collect::<Vec<_>>());
@@ -45,7 +49,7 @@ fn set_down(cluster: &Cluster, down: &[u32]) {
         .iter()
         .zip(&osds)
         .map(|(name, osds)| (*name, &osds[..]));
-    cluster.ceph.osds(tree(&layout.collect::<Vec<_>>()));
+    tree(&layout.collect::<Vec<_>>())
 }
 
 /// Returns a cluster in which these OSDs have failed since its last pass.
@@ -409,6 +413,10 @@ fn copy_that_is_out_of_date_is_not_counted_on() {
 fn time_of_the_repair_is_given_after_ten_minutes_of_progress() {
     let cluster = failed(&[0]);
     cluster.only_mail_within(1);
+    // Ceph restores only the copies of an OSD that is out.
+    let mut out: Value = serde_json::from_slice(&tree_with(&[0])).unwrap();
+    out["nodes"][2]["reweight"] = json!(0);
+    cluster.ceph.osds(out.to_string().into_bytes());
     for minute in 0..=10 {
         assert_says(&status_screen(&cluster), &[], &["in about"]);
         let healing = degraded().groups(&[("active+degraded+remapped+backfilling", 32)]);

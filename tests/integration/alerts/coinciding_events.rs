@@ -194,9 +194,10 @@ fn greater_harm_is_reported_despite_earlier_suppression() {
                 "ack; full 70",
                 "boss: no longer critical: storage 70 % full (over 60 %)",
             ),
+            // The last mail to the others said that it was not urgent.
             (
                 "after 30; full 99",
-                "boss: storage 99 % full (over 85 %, critical)",
+                "boss, ops, sleeper: storage 99 % full (over 85 %, critical)",
             ),
         ],
         &[

@@ -222,10 +222,8 @@ impl Claim {
             }),
             Claim::Stranded { pool, groups } => {
                 let all: usize = truth.pools.iter().map(|it| it.stranded).sum();
-                truth
-                    .pools
-                    .iter()
-                    .any(|it| !it.pool.is_empty() && it.stranded > 0)
+                // A group that is down reports no objects, so nobody can tell that it is empty.
+                all > 0
                     && groups.is_none_or(|number| number <= all)
                     && pool
                         .as_deref()

@@ -59,6 +59,8 @@ pub(super) struct Case {
     pub has_had_three_mails: bool,
     pub is_urgency_restless: bool,
     pub is_cluster_restless: bool,
+    /// Something is still down, so no all-clear is due.
+    pub is_still_wrong: bool,
 }
 
 struct Exception {
@@ -103,6 +105,11 @@ const EXCEPTIONS: &[Exception] = &[
         applies: |case| {
             case.has_had_three_mails && matches!(case.untruth, Untruth::Copies | Untruth::Trouble)
         },
+        passes: ANY,
+    },
+    Exception {
+        rule: "petanotify(1): good news that leaves the urgency as it is waits for the next mail",
+        applies: |case| case.untruth == Untruth::Trouble && case.is_still_wrong,
         passes: ANY,
     },
     Exception {

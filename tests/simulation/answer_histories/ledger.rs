@@ -107,6 +107,10 @@ impl Ledger {
         self.0.get(&thing).map_or(&[], Vec::as_slice)
     }
 
+    pub(super) fn is_anything_wrong(&self) -> bool {
+        self.0.values().flatten().any(|it| it.first_well.is_none())
+    }
+
     /// Returns when anything was last found to be well again.
     pub(super) fn last_recovery(&self) -> Option<Minute> {
         self.0

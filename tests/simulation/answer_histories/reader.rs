@@ -174,6 +174,7 @@ impl<'a> Reader<'a> {
                 age_of_mail: self.mails.last().map(|last| *since - last),
                 has_had_three_mails: has_had_three_mails(&self.mails, now),
                 is_cluster_restless: is_cluster_restless(ledger, now),
+                is_still_wrong: ledger.is_anything_wrong(),
                 is_urgency_restless: is_urgency_restless(alarms),
             });
             if *passes > allowed {

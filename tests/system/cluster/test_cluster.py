@@ -362,14 +362,18 @@ class CephScenarios(Scenario):
 
         self.petanotify.settings["ceph"]["timeout"] = "2s"
         self.ceph.kill_mon()
-        for _ in range(3):
-            self.check(status=1, said=[r"capacity.*ceph status", r"ceph osd tree"])
-            self.expect_no_mail()
+        failed = {"status": 1, "said": [r"capacity.*ceph status", r"ceph osd tree"]}
+        self.check(**failed)
+        self.expect_no_mail()
+        self.expect_thread(first, self.expect_wrong("osd.2", "no monitor", within=1, **failed))
+        self.check(**failed)
+        self.expect_no_mail()
         self.ceph.start_mon()
         self.ceph.wait_until_osd(2, "down")
         self.petanotify.settings["ceph"]["timeout"] = "20s"
-        self.check()
-        self.expect_no_mail()
+        self.check_until_mail(END)
+        relief = self.expect_mails("no longer urgent; still: .*osd.2")
+        self.expect_thread(first, relief)
 
         self.ceph.return_osd(2)
         self.expect_well(first)

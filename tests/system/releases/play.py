@@ -147,7 +147,11 @@ class Stage:
             files["answers/error"] = f"echo {shlex.quote(world.ceph_error)} >&2; exit 1\n"
         if has_library:
             # The library knows a question by its prefix alone, so it refuses those with arguments that matter.
-            prefixes = {"health detail": "health", "pg dump pgs_brief": "pg dump"}
+            prefixes = {
+                "health detail": "health",
+                "pg dump pgs_brief": "pg dump",
+                "log last 10000 info cluster": "log last",
+            }
             for question, text in answers.items():
                 files[f"library/{prefixes.get(question, question)}"] = "hang" if world.library_hangs else text
             if world.ceph_error:
