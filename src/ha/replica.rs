@@ -474,8 +474,10 @@ mod tests {
     #[test]
     fn leader_that_loses_the_monitors_once_may_soon_lead_again() {
         let now = Timestamp::constant(1_800_000_000, 0);
-        let mut state = State::default();
-        state.members = ["node1", "node2"].map(|it| (it.to_owned(), now)).into();
+        let mut state = State {
+            members: ["node1", "node2"].map(|it| (it.to_owned(), now)).into(),
+            ..State::default()
+        };
         state.replica.me = "node1".to_owned();
         state.replica.claim = Some((Leader::default(), String::new()));
         let results = [
