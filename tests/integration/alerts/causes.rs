@@ -417,6 +417,7 @@ fn time_of_the_repair_is_given_after_ten_minutes_of_progress() {
     let mut out: Value = serde_json::from_slice(&tree_with(&[0])).unwrap();
     out["nodes"][2]["reweight"] = json!(0);
     cluster.ceph.osds(out.to_string().into_bytes());
+    assert!(cluster.run_minutes(1).is_empty());
     for minute in 0..=10 {
         assert_says(&status_screen(&cluster), &[], &["in about"]);
         let healing = degraded().groups(&[("active+degraded+remapped+backfilling", 32)]);

@@ -11,7 +11,7 @@
 //!   in a mail.
 //! - After an all-clear, harm is news. It may come from a failure that was silenced.
 //! - Harm that comes back an hour after the last mail is news.
-//! - Whoever was told to act now hears when that is over, even at night.
+//! - Whoever was told to act now hears when that is over, and the all-clear, even at night.
 //! - An OSD and its node that fail together are one failure. A mail about the OSD is enough.
 //! - A mail lists ten lines of each kind and only counts the others. These count as known.
 //! - A failure is over after 3 minutes, or after an hour if it comes back often.
@@ -220,6 +220,8 @@ pub(super) struct Reader {
     is_urgent: bool,
     /// See [`Mail::machines_down`], for the last mail.
     machines_down: (usize, usize),
+    /// Set if a mail has taken back "now", and no all-clear has followed.
+    was_relieved: bool,
     /// The pass of the last mail.
     last: i64,
     /// Set if petanotify does not know whether the last mail arrived.
@@ -256,6 +258,7 @@ impl Reader {
             harm: Harm::None,
             is_urgent: false,
             machines_down: (0, 0),
+            was_relieved: false,
             last: 0,
             in_doubt: false,
             symptoms: Names::new(),
@@ -274,7 +277,7 @@ impl Reader {
     pub(super) fn forget(&mut self) {
         self.mailbox.clear();
         self.wrong.clear();
-        (self.harm, self.is_urgent) = (Harm::None, false);
+        (self.harm, self.is_urgent, self.was_relieved) = (Harm::None, false, false);
         self.symptoms.clear();
         self.counted.clear();
         self.before.clear();
@@ -338,6 +341,8 @@ impl Reader {
             MailKind::Cleared => Harm::None,
             _ => mail.harm,
         };
+        self.was_relieved =
+            mail.kind != MailKind::Cleared && (self.was_relieved || self.is_relief(mail));
         self.is_urgent = mail.is_urgent;
         self.last = pass;
         self.machines_down = mail.machines_down(world);
@@ -471,7 +476,7 @@ impl Reader {
         let is_over = mail.kind == MailKind::Cleared;
         let mut urgent = mail.new.iter().chain(mail.over.iter().filter(|_| is_over));
         let is_worse = self.is_harm_news(mail, world)
-            || (is_over && (self.harm > Harm::None || world.grew > self.last));
+            || (is_over && (self.harm > Harm::None || self.was_relieved || world.grew > self.last));
         // If the last mail may be lost, petanotify may repeat it.
         let is_awake = !self.sleeps || !is_night || self.in_doubt;
         if !is_awake && !is_worse && !self.is_relief(mail) && !urgent.any(is_urgent) {

@@ -69,7 +69,9 @@ class Ledger:
         """What was told more than once, as lists of the mails that told the same."""
         roots, tellings, known = {}, defaultdict(list), {}
         for mail in list(self.relay.taken):
-            roots.setdefault((mail.to, mail.incident), mail.subject)
+            # A thread goes on with the next failure if its all-clear may have been lost.
+            if NAMES.search(mail.subject) or (mail.to, mail.incident) not in roots:
+                roots[mail.to, mail.incident] = mail.subject
             root = "" if NAMES.search(mail.subject) else roots[mail.to, mail.incident]
             chapter = sum(begin <= mail.at for begin in self._chapters)
             telling = (mail.to, mail.subject, root, chapter)

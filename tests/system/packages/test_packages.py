@@ -504,7 +504,7 @@ class Service(OnMachine):
         """the demo runs for anybody, also without a network, and leaves nothing behind"""
         for wrapper in ([], ["unshare", "--map-root-user", "--net"]):
             said = self.machine.run("runuser", "--user", "nobody", "--", *wrapper, "petanotify", "demo").stdout
-            self.assertEqual(said.count("A mail arrives"), 4, said)
+            self.assertEqual(said.count("A mail arrives"), 5, said)
         self.assertEqual(self.machine.run("find", "/tmp", "-maxdepth", "1", "-name", "petanotify-demo-*").stdout, "")
 
     def test_by_hand(self):
