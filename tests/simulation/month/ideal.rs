@@ -401,6 +401,15 @@ impl Reader<'_> {
                 about: Vec::new(),
                 from: unseen.seen,
                 until: unseen.seen + MINUTE,
+                ..clear.clone()
+            });
+            // The recovery of the checks is confirmed an hour later, because the host is still down.
+            mails.push(Expected {
+                kind: MailKind::Updated,
+                about: Vec::new(),
+                from: unseen.ended + HOUR,
+                until: unseen.ended + 2 * HOUR,
+                optional: true,
                 ..clear
             });
         }
