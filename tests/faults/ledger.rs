@@ -10,7 +10,8 @@ use crate::support::relay::Mail;
 type Thread = (String, String);
 
 pub(crate) struct Note {
-    /// The id in the last line, `incident ID, mail NUMBER`.
+    /// The id in the `Message-ID`. The last line keeps the one with which the thread began, if the
+    /// next incident begins before the all-clear has left.
     pub(crate) incident: String,
     pub(crate) to: String,
     id: String,
@@ -23,18 +24,15 @@ impl Note {
         let parsed = mail.parsed();
         let header = |name: &str| parsed.headers.get_first_value(name).unwrap();
         let text = mail.text();
-        let (incident, _) = text
-            .lines()
-            .rev()
-            .find_map(|line| line.strip_prefix("incident ")?.split_once(", mail "))
-            .unwrap_or_else(|| panic!("no incident in the mail:\n{text}"));
+        let id = header("Message-ID");
+        let (incident, _) = id.trim_start_matches('<').split_once('.').unwrap();
         let [to] = mail.to.as_slice() else {
             panic!("one recipient each, not {:?}", mail.to);
         };
         Self {
             incident: incident.to_owned(),
             to: to.clone(),
-            id: header("Message-ID"),
+            id,
             subject: header("Subject"),
             text,
         }
