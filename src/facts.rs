@@ -6,7 +6,7 @@ mod evidence;
 mod gateway;
 pub mod kv;
 
-pub use self::check_error::{CheckError, CheckErrorKind, NO_MANAGER, NO_MONITOR};
+pub use self::check_error::{CheckError, CheckErrorKind, NO_KEYS, NO_MANAGER, NO_MONITOR, NO_SIZE};
 pub use self::evidence::{
     Bucket, Choice, Crash, CrushMap, Deployment, Disk, DiskRole, Evidence, LoggedStop, MappedOsd,
     OsdMap, OsdMetadata, PlacementGroup, Pool, Selection, Stop,
@@ -172,6 +172,8 @@ pub struct Health {
     pub degraded_objects: u64,
     /// Set if the manager runs the module `cephadm`.
     pub has_cephadm: bool,
+    /// Set for Ceph 14, where `ceph tell` reaches only some commands of a daemon.
+    pub is_nautilus: bool,
     /// The daemons in the `servicemap`; `None` if the answer has none.
     pub gateways: Option<BTreeMap<GatewayKind, BTreeSet<Gateway>>>,
     /// When an OSD last went down or came up, by the monitor's clock (`osdmap.osd_up_since`). Ceph

@@ -10,6 +10,22 @@ pub const NO_MONITOR: &str = "no monitor answers";
 /// Every release puts these words into the message of a [`CheckErrorKind::NoManager`].
 pub const NO_MANAGER: &str = "no manager is active";
 
+/// The beginning of the message if the cluster seems to have no size.
+pub const NO_SIZE: &str = "ceph status: the cluster has no size (pgmap.bytes_total is 0)";
+
+/// The beginning of the message if Consul lists no node.
+pub const NO_KEYS: &str = "Consul holds no key below";
+
+/// Faults of the cluster that keep a check from running: how the message begins, and what it
+/// contains.
+const FAULTS: [(&str, &str, CheckErrorKind); 5] = [
+    ("", NO_MONITOR, CheckErrorKind::NoMonitor),
+    ("", NO_MANAGER, CheckErrorKind::NoManager),
+    (NO_SIZE, "hears of no OSD", CheckErrorKind::DeafManager),
+    (NO_SIZE, "no OSD is up", CheckErrorKind::NoOsdUp),
+    (NO_KEYS, " any more, where ", CheckErrorKind::LostKeys),
+];
+
 /// The beginnings of messages that only say who was asked.
 const QUESTIONS: [&str; 5] = [
     "ceph status: ",
@@ -23,6 +39,12 @@ const QUESTIONS: [&str; 5] = [
 pub enum CheckErrorKind {
     NoMonitor,
     NoManager,
+    /// OSDs are up, but none reports to the active manager.
+    DeafManager,
+    NoOsdUp,
+    /// Consul no longer lists PetaSAN's nodes.
+    LostKeys,
+    /// Most likely a fault of petanotify's own configuration or machine.
     Other,
 }
 
@@ -46,13 +68,22 @@ impl CheckError {
         &self.message
     }
 
+    /// Returns the command with which the message ends. Any other kind may end with foreign text.
+    pub(crate) fn command(&self) -> Option<&str> {
+        let (_, command) = self.message.rsplit_once("look with: ")?;
+        (self.kind == CheckErrorKind::LostKeys).then_some(command)
+    }
+
     /// Returns the message without the question: "ceph status: timed out" becomes "timed out". If
     /// several checks fail for the same reason, a mail can then report it once.
     pub(crate) fn reason(&self) -> &str {
         match self.kind {
             CheckErrorKind::NoMonitor => NO_MONITOR,
             CheckErrorKind::NoManager => NO_MANAGER,
-            CheckErrorKind::Other => QUESTIONS
+            CheckErrorKind::DeafManager
+            | CheckErrorKind::NoOsdUp
+            | CheckErrorKind::LostKeys
+            | CheckErrorKind::Other => QUESTIONS
                 .iter()
                 .find_map(|question| self.message.strip_prefix(question))
                 .unwrap_or(&self.message),
@@ -62,13 +93,9 @@ impl CheckError {
 
 impl From<String> for CheckError {
     fn from(message: String) -> Self {
-        let kind = if message.contains(NO_MONITOR) {
-            CheckErrorKind::NoMonitor
-        } else if message.contains(NO_MANAGER) {
-            CheckErrorKind::NoManager
-        } else {
-            CheckErrorKind::Other
-        };
+        let fault = (FAULTS.iter())
+            .find(|(start, words, _)| message.starts_with(start) && message.contains(words));
+        let kind = fault.map_or(CheckErrorKind::Other, |(.., kind)| *kind);
         CheckError { kind, message }
     }
 }

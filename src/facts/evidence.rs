@@ -18,6 +18,11 @@ pub struct Evidence {
     pub stops: BTreeMap<OsdId, LoggedStop>,
     /// The crashes of OSDs that nobody has archived.
     pub crashes: Vec<Crash>,
+    /// What failed in the crashes of all daemons that nobody has archived, and how often.
+    pub crash_errors: BTreeMap<String, usize>,
+    /// How many milliseconds each OSD has lately taken to write. Leaves out those without writes.
+    pub latencies: BTreeMap<OsdId, u64>,
+    pub is_balancer_on: Option<bool>,
     pub metadata: BTreeMap<OsdId, OsdMetadata>,
     /// Every disk, with the OSDs that use it.
     pub disks: Option<Vec<(Disk, Vec<OsdId>)>>,
@@ -54,11 +59,14 @@ pub struct LoggedStop {
     pub at: Option<Timestamp>,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Crash {
     pub osd: OsdId,
     pub at: Timestamp,
     pub disk_error: Option<DiskRole>,
+    /// What failed, such as `BlueFS.cc: 2352: FAILED ceph_assert(r == 0)`. Equal crashes have the
+    /// same text.
+    pub error: Option<String>,
 }
 
 /// What an OSD uses a disk for.

@@ -22,6 +22,7 @@ sentences = { $first }. { $then }
 range = { $from } bis { $to }
 note-separator = { "; " }
 notes = { " " }({ $notes })
+quoted = „{ $name }“
 
 ## Wie die Dinge heißen.
 
@@ -38,6 +39,10 @@ on-many-hosts = auf { $number ->
 }
 # Steht, wo sonst der Name des Hosts steht.
 no-host = kein Host
+on-each-host = auf jedem Host
+all-nodes-of = alle Knoten von { $domains }
+many-nodes = { $number } Knoten
+latency = { $name } ({ $number } ms)
 on-host = { $name } auf { $host }
 disk-role = { $role ->
     [Data] Datenplatte
@@ -142,6 +147,9 @@ osds-down-title = { $number ->
 osds-of-domains-down-title = { $number } OSDs ausgefallen, alle von { $domains }
 no-monitor-title = kein Ceph-Monitor antwortet
 no-manager-title = Ceph hat keinen aktiven Manager
+deaf-manager-title = der Manager von Ceph hört von keinem OSD
+no-osd-title = kein OSD läuft
+lost-keys-title = Consul kennt die Knoten von PetaSAN nicht mehr
 unseen-title = petanotify kann { $checks } nicht prüfen
 no-leader-title = Consul hat keinen Leader
 no-writes-title = Consul speichert keine Änderungen
@@ -195,6 +203,8 @@ again = { $what ->
     [quorum] alle Ceph-Monitore wieder in Betrieb
     [monitors] Ceph-Monitore antworten wieder
     [manager] Ceph hat wieder einen aktiven Manager
+    [hears] der Manager von Ceph hört wieder von den OSDs
+    [keys] Consul kennt die Knoten von PetaSAN wieder
     [checks] petanotify kann { $names } wieder prüfen
     [leader] Consul hat wieder einen Leader
     [writes] Consul speichert wieder Änderungen
@@ -221,6 +231,41 @@ solved-effect = { $effect ->
     [Copies] die Wiederherstellung steht nicht mehr still
    *[Damaged] Ceph meldet keine beschädigten Daten mehr
 }
+solved-finding = { $kind ->
+    [MonitorDisk] die Platte des Monitors hat wieder Platz
+    [LowMonitorDisk] die Platte des Monitors hat wieder Platz
+    [Disk] die Warnung vor einer Platte ist vorbei
+    [Contact] Alarme erreichen { $name } wieder
+    [health-slow-requests] Anfragen sind nicht mehr langsam
+    [health-osd-unreachable] alle OSDs sind wieder erreichbar
+    [health-backfill-full] Ceph hat wieder Platz, um Daten zu verschieben
+    [health-stretch] der Stretch-Cluster hat wieder beide Standorte
+    [health-fs-slow] das Dateisystem ist nicht mehr langsam
+    [health-no-standby] es gibt wieder genug Standby-Metadatenserver
+    [health-few-mds] es gibt wieder genug Metadatenserver
+    [health-mds-trim] das Journal des Dateisystems ist wieder kurz
+    [health-mds-cache] der Metadatenserver hält seine Speichergrenze wieder ein
+    [health-clocks] die Uhren der Monitore stimmen wieder überein
+    [health-netsplit] die Monitore erreichen einander wieder
+    [health-slow-network] das Netzwerk zwischen den OSDs ist nicht mehr langsam
+    [no-manager-title] Ceph hat wieder einen aktiven Manager
+    [health-manager-module] die Module des Managers arbeiten wieder
+    [health-near-quota] der Pool hat wieder Platz in seiner Quota
+    [health-nearly-full] OSDs und Pools haben wieder Platz
+    [health-cache-pool] der Cache-Pool hat wieder Platz
+    [health-ratio-order] die Grenzen für volle OSDs stimmen wieder
+    [health-slow-disk] die Platte stockt nicht mehr
+    [health-hardware] die Hardware meldet keinen Fehler mehr
+    [health-nvmeof] die NVMe-oF-Gateways laufen wieder
+    [health-failed-daemon] cephadm sieht keinen ausgefallenen Daemon mehr
+    [health-host-check] cephadm kann wieder alle Hosts verwalten
+    [health-refresh] cephadm sieht seine Daemons wieder
+    [health-certificate-invalid] die Warnung vor einem Zertifikat ist vorbei
+    [health-certificate] die Warnung vor einem Zertifikat ist vorbei
+    [health-upgrade] das Upgrade meldet keinen Fehler mehr
+    [health-osds-down] die OSDs laufen wieder
+   *[other] { $name } wird nicht mehr gemeldet
+}
 gateways-again = { $removed ->
     [true] nicht mehr erwartet: die fehlenden { $what }
    *[false] alle { $what } wieder in Betrieb
@@ -229,7 +274,9 @@ gateways-again = { $removed ->
 ## Die Antworten am Anfang jeder Mail.
 
 answer = { $answer }.
+answer-and-warning = { $answer } { $warning }
 answer-urgent = Dringend
+answer-cause = Ursache
 answer-clients = Clients
 answer-data = Daten
 urgent = { $urgency ->
@@ -240,6 +287,30 @@ urgent = { $urgency ->
 }
 # Für einen Grund, den weder "Clients" noch "Daten" nennt.
 urgent-because = { $urgent }. Grund: { $reason }
+cause-nodes = { $names } { $number ->
+    [one] ist
+   *[other] sind
+} { $alone ->
+    [true] nicht erreichbar
+   *[false] ausgefallen
+}{ $osds ->
+    [0] { "" }
+    [one] , mit { $osds } OSD
+   *[other] , mit { $osds } OSDs
+}{ $orderly ->
+    [true] , nach einem ordentlichen Stopp wie beim Herunterfahren
+   *[false] { "" }
+}
+cause-unknown = { $number ->
+    [one] { $ids } ist ausgefallen; der Grund ist nicht bekannt
+   *[other] { $ids } sind ausgefallen; der Grund ist nicht bekannt
+}
+cause-further-osds = { $number ->
+    [one] { $number } weiteres OSD fehlt
+   *[other] { $number } weitere OSDs fehlen
+}
+cause-besides = ein zweites Problem: { $cause }
+cause-min-size = Pool { $pool } hat min_size { $least }, aber nur { $left } seiner Kopien
 full-soon = { $storage } ist in wenigen Stunden voll
 tone = { $tone ->
     [Now] Sofort
@@ -332,6 +403,10 @@ data-stranded = { $number ->
     [one] { $number } Placement Group hat
    *[other] { $number } Placement Groups haben
 } keine brauchbare Kopie auf den laufenden OSDs; Ceph kann diese Daten nicht von selbst wiederherstellen
+keep-osds = { $number ->
+    [0] Die Platten entfernter oder zerstörter OSDs nicht löschen
+   *[other] Die ausgefallenen OSDs weder löschen noch entfernen
+}: Sie enthalten vielleicht die einzigen Kopien.
 data-unfound = { $number ->
     [one] { $number } Objekt ist
    *[other] { $number } Objekte sind
@@ -361,31 +436,30 @@ data-not-restored = { $copies } fehlen{ $outlook ->
 
 ## Eine Zeile für alles, was nicht in Ordnung ist. $since ist "seit 02:14 UTC (5 min)".
 
-node-line = { $name } ist { $since } { $alone ->
-    [true] nicht erreichbar
-   *[false] ausgefallen
-}{ $with }.
+down-node = { $alone ->
+    [true] der Knoten (oder nur der Weg dorthin)
+   *[false] der Knoten
+}{ $with }
 with = , mit { $what }
 without-osds = ; er hat keine OSDs
-with-osds = { $number ->
-    [one] { $ids }
-   *[other] { $number } OSDs ({ $ids })
-}
 with-monitor = Monitor { $monitor }
-nodes-line = { $number } Knoten sind { $since } { $alone ->
-    [true] nicht erreichbar
-   *[false] ausgefallen
-}: { $names }.{ $osds ->
-    [0] { "" }
-    [one] { " " }Mit ihnen ist { $osds } OSD ausgefallen.
-   *[other] { " " }Mit ihnen sind { $osds } OSDs ausgefallen.
-}
-osds-line = { $number ->
-    [one] { $host }: { $ids } ist { $since } ausgefallen{ $notes }.
-   *[other] { $host }: { $number } OSDs ({ $ids }) sind { $since } ausgefallen{ $notes }.
-}
 how-often = { $times } Ausfälle in zwei Stunden
 no-osd-up = alle OSDs dieses Hosts sind ausgefallen
+down-reason = { $reason ->
+    [DiskError] mit Plattenfehler abgestürzt
+    [Crashed] abgestürzt
+    [Orderly] ordentlich gestoppt
+    [Ended] Prozess beendet
+   *[Silent] antwortet nicht mehr
+}
+mark = { $mark ->
+    [New] neu
+    [Eased] nicht mehr kritisch
+    [Silenced] stummgeschaltet
+    [Maintenance] in Wartung
+   *[Unreported] noch nicht gemeldet
+}
+marked-count = { $number } { $mark }
 not-back-line = noout wurde aufgehoben, aber { $ids } { $number ->
     [one] ist
    *[other] sind
@@ -405,6 +479,12 @@ osds-crashed = { $ids } { $number ->
     [one] ist um { $time }
    *[other] sind ab { $time }
 } abgestürzt.
+osds-crashed-alike = { $number } OSDs { $place } sind ab { $time } abgestürzt, alle mit demselben Fehler.
+crash-line = { $times ->
+    [1] Absturz
+   *[other] Absturz, { $times }-mal
+}: { $error }
+more-crashes = und { $number } weitere: ceph crash ls-new
 osds-disk-error = { $ids } { $number ->
     [one] ist um { $time }
    *[other] sind ab { $time } jeweils
@@ -416,18 +496,26 @@ awaited-line = Die blockierten Daten warten auf { $vague ->
     [true] einige oder alle dieser OSDs: { $ids }
    *[false] { $ids }
 }.
+all-awaited-line = Die blockierten Daten warten auf einige oder alle dieser OSDs.
 fullest-osd-line = Das vollste OSD begrenzt seine Pools, auch wenn der Speicher insgesamt Platz hat.
 gateways-line = Es fehlt { $since }: { $names }; { $what }.
 earlier-gateways-line = Es fehlt { $since }: { $names }.
 outdated-slow-line = Ceph zeigt noch die letzten langsamen Anfragen von { $ids }. Kein Client wartet darauf; ein Neustart des Managers entfernt diese Warnung.
 reported-line = { $thing } { $since }: { $said }{ $notes }
 unseen-line = Nicht geprüft { $since }: { $checks }; Angaben dazu sind älter. Grund: { $cause }
+unseen-since = Nicht geprüft { $since }: { $checks }; Angaben dazu sind älter.
 ceph-says = Ceph meldet außerdem: { $said }
+slowest-line = { $number ->
+    [0] Nach den Zahlen von Ceph schreibt kein OSD
+    [1] { $osds } schreibt
+   *[other] { $osds } schreiben
+} viel langsamer als die anderen.
 ceph-moves-data = Ceph verschiebt die Daten von { $number ->
     [one] { $number } Placement Group
    *[other] { $number } Placement Groups
 } (Backfill oder Recovery); das kann Clients bremsen.
 more-lines = und { $number } weitere: petanotify status --json
+more-details = und { $number } weitere: ceph health detail
 untold = Als es begann, bekamen Sie keine Mail, weil keine zugestellt werden konnte.
 restless = Mehrere Ausfälle in zwei Stunden: Die Entwarnung kommt, wenn { $calm } lang nichts mehr ausfällt.
 
@@ -440,8 +528,9 @@ heading-resting = Vorerst behoben
 heading-over = Behoben
 heading-gone = Nicht mehr überwacht
 heading-reported = Meldung von Ceph
-heading-withheld = Ebenfalls gestört, aber stumm, neu oder in Wartung
+heading-withheld-as = Ebenfalls gestört, aber { $mark }
 heading-steps = Zuerst
+heading-down = Ausgefallen
 heading-space = Speicherplatz
 heading-acknowledged = Quittiert
 heading-silenced = Stummgeschaltet
@@ -473,31 +562,48 @@ step-start-osd = { $stop ->
     } prüfen:
    *[Unknown] { $what } auf { $host } starten:
 }
+step-start-osds-of-hosts = { $stop ->
+    [Orderly] Falls der Stopp nicht geplant war, { $number } OSDs auf { $hosts } Hosts starten, in dieser Reihenfolge:
+    [Silent] Das Netzwerk von { $hosts } Hosts prüfen. Ist es in Ordnung, dort { $number } OSDs neu starten, in dieser Reihenfolge:
+   *[Unknown] { $number } OSDs auf { $hosts } Hosts starten, in dieser Reihenfolge. Fällt eines wieder aus, nennt sein Log den Grund.
+}
+step-start-all-osds = Die OSDs auf jedem Host starten, auf dem welche fehlen; ceph osd tree down nennt sie.
+step-look-up-crash = Den Fehler unten im Tracker von Ceph suchen: Vielleicht ist er bekannt und kehrt bei jedem Start wieder.
+step-mark-out = { $number ->
+    [one] Falls { $ids } nicht bald zurückkommt, Ceph die Kopien anderswo wiederherstellen lassen:
+   *[other] Falls { $ids } nicht bald zurückkommen, Ceph die Kopien anderswo wiederherstellen lassen:
+}
 step-faulty-disk = { $number ->
     [one] Die { $role } von { $ids } und ihr Kabel prüfen und sie tauschen, falls sie defekt ist.
    *[other] Die Platten von { $ids } und ihre Kabel prüfen und die defekten tauschen.
 }
+step-that-disk = Diese Platte und ihr Kabel prüfen und sie tauschen, falls sie defekt ist.
 step-rescue-disk = Die { $number ->
     [one] { $role } von { $ids } und ihr Kabel
    *[other] Platten von { $ids } und ihre Kabel
 } prüfen. Eine defekte Platte aufbewahren: Die Daten darauf müssen vielleicht gerettet werden.
 step-all-osds-of-node = { $nodes } prüfen: Konsole, Arbeitsspeicher, Plattencontroller, Speichernetz. Dort sind alle OSDs ausgefallen, obwohl die Maschine geantwortet hat.
 step-replace-destroyed = Den Austausch von { $ids } abschließen: Ein zerstörtes OSD lässt sich nicht wieder starten.
-step-keep-osds = { $number ->
-    [0] Die Platten entfernter oder zerstörter OSDs nicht löschen
-   *[other] Die ausgefallenen OSDs ({ $ids }) weder löschen noch entfernen
-}: Sie enthalten vielleicht die einzigen Kopien.
 step-unset-noup = Solange noup gesetzt ist, kommt kein OSD hoch: ceph osd unset noup
 step-manager-or-network = Alle OSDs laufen. Das Netzwerk zwischen ihnen prüfen und den aktiven Manager (ceph-mgr) neu starten; seine Zahlen können falsch sein.
+step-min-size = Falls Ceph die Kopien von Pool { $pool } nicht wiederherstellt, ihm mehr OSDs oder Hosts geben. Bis dahin lässt das die Clients weiterarbeiten, mit weniger Sicherheit:
+step-deaf-manager = Den aktiven Manager neu starten. Hört auch der nächste von keinem OSD, die Firewall dazwischen prüfen (Ports 6800-7568).
+step-lost-keys = Prüfen, ob Consul seine Daten verloren hat oder sie nur vor dem Token von petanotify verbirgt. PetaSAN braucht sie für seine Disks.
 step-query-groups = Die Platte eines entfernten oder ersetzten OSD zurückholen: Die Daten warten darauf. Das nennt das OSD: ceph pg { $group } query
+step-find-group = Nachsehen, welche Placement Groups das sind, und unten eine für ID einsetzen: ceph health detail
 step-start-gateways = Das Gateway { $names } starten. Fällt es wieder aus, nennt sein Log den Grund.
 step-retire-gateways = Falls es absichtlich entfernt wurde, stattdessen diesen Alarm bestätigen (petanotify ack health).
-step-restart-daemon = ceph orch daemon restart { $daemon }
+step-start-daemons = { $number ->
+    [one] Den ausgefallenen Daemon starten. Fällt er wieder aus, nennt sein Log den Grund.
+   *[other] Die ausgefallenen Daemons starten. Fällt einer wieder aus, nennt sein Log den Grund.
+}
 step-restart-none = Keinen anderen Knoten mit einem Monitor neu starten: Fällt noch einer aus, steht der Cluster still.
 step-unset = Jemand hat { $flag } gesetzt, daher stellt Ceph keine Kopien wieder her. Falls das nicht mehr nötig ist: ceph osd unset { $flag }
 step-unset-own-noout = Falls die Wartung vorbei ist: ceph osd unset-group noout { $name }
 step-make-room = Daten löschen oder OSDs hinzufügen.
 step-balance = Die Daten gleichmäßiger auf die OSDs verteilen: ceph balancer on
+step-balancer-is-on = Der Balancer ist an, aber die OSDs sind ungleich gefüllt. Nachsehen, was ihn aufhält: ceph balancer status
+step-balance-if-off = Falls der Balancer aus ist, ihn die Daten gleichmäßiger verteilen lassen: ceph balancer on
 step-osd-use = Daten löschen oder OSDs hinzufügen, falls auch den leereren der Platz fehlt: ceph osd df tree
 step-full-ratio = Die Grenze um 0.01 zu erhöhen (ceph osd set-full-ratio, standardmäßig 0.95) lässt Clients für kurze Zeit wieder schreiben. Später zurücksetzen.
 step-raise-full-ratio = Clients für kurze Zeit wieder schreiben lassen und die Grenze später auf { $ratio } zurücksetzen: ceph osd set-full-ratio { $raised }
@@ -547,6 +653,7 @@ health-fs-offline = ein Dateisystem ist offline
 health-fs-degraded = ein Dateisystem ist beeinträchtigt
 health-fs-read-only = ein Dateisystem ist nur lesbar
 health-fs-slow = ein Dateisystem ist langsam
+health-fs-hangs = ein Dateisystem hängt
 health-no-standby = einem Dateisystem fehlen Standby-Metadatenserver
 health-few-mds = ein Dateisystem hat weniger Metadatenserver als vorgesehen
 health-mds-trim = das Journal eines Dateisystems wächst
@@ -581,20 +688,31 @@ health-capabilities = ein Schlüssel hat ungültige Rechte
 health-insecure-keys = Ceph nutzt einen unsicheren Schlüsseltyp
 health-osds-down = OSDs sind ausgefallen
 step-unpause = Falls die Arbeit am Cluster vorbei ist: ceph osd unpause
+step-unset-others = Danach die anderen Flags dieser Arbeit aufheben:
 step-unfound = Jedes OSD starten, das die Objekte noch haben kann. ceph pg { $group } list_unfound nennt sie. Noch nicht als verloren markieren.
 step-slow-osds = Platten und Netzwerk der langsamsten OSDs prüfen (ceph osd perf). Ein OSD, das langsame Anfragen meldet, wartet vielleicht nur auf ein anderes.
+step-slowest-osds = { $number ->
+    [0] Das Netzwerk zwischen den OSDs prüfen, und das Kernel-Log derer, die Ceph unten nennt: Eine hängende Platte zeigt sich in keiner Zahl.
+    [1] Die Platte von { $ids } prüfen (smartctl, Kernel-Log). Ist sie in Ordnung, das Netzwerk zwischen den OSDs prüfen.
+   *[other] Die Platten von { $ids } prüfen (smartctl, Kernel-Log). Sind sie in Ordnung, das Netzwerk zwischen den OSDs prüfen.
+}
 step-osd-addresses = Die Adressen der OSDs mit public_network vergleichen. Mit IPv6 kann die Warnung falsch sein; dann: ceph health mute OSD_UNREACHABLE
 step-repair-failed = Die beschädigten Objekte suchen (rados list-inconsistent-obj { $group }) und ihre Daten aus einer Sicherung holen. Bis dahin alle Platten behalten.
 step-snaptrim = Die Placement Group prüfen lassen, um zu sehen, ob Daten beschädigt sind: ceph pg deep-scrub { $group }
 step-mds-damage = Das Log des Metadatenservers lesen und vor jeder Reparatur sein Journal sichern. ceph fs status zeigt den beschädigten Rang.
 step-damage = Vor jeder Reparatur sicherstellen, dass es eine Sicherung gibt. ceph health detail nennt, was beschädigt ist.
 step-not-restored = OSDs oder Hosts hinzufügen, bis jeder Pool einen Ort für alle Kopien hat, oder die Flags aufheben, die die Wiederherstellung anhalten.
-step-backfill-full = Auf den vollsten OSDs (ceph osd df tree) Platz schaffen: Daten löschen, OSDs hinzufügen oder den Balancer einschalten.
+step-backfill-full = Auf den vollsten OSDs (ceph osd df tree) Platz schaffen: Daten löschen oder OSDs hinzufügen.
 step-stretch = Strom und Netzwerk des anderen Standorts prüfen. Am verbliebenen Standort nichts neu starten.
 step-start-mds = Die Metadatenserver (ceph-mds) des Dateisystems starten. Fällt einer wieder aus, nennt sein Log den Grund.
-step-fs-degraded = Einen Metadatenserver, der sich wiederherstellt, fertig werden lassen: Nach einem Neustart beginnt er von vorn. ceph fs status zeigt seinen Zustand.
+step-fs-degraded = Nachsehen, was die Metadatenserver tun (ceph fs status). Einen in replay, reconnect oder rejoin fertig werden lassen: Nach einem Neustart beginnt er von vorn. Läuft keiner, einen starten; bewegt sich nichts, sein Log lesen.
 step-fs-read-only = Den fehlgeschlagenen Schreibzugriff im Log des Metadatenservers suchen, die Ursache beheben und den Server dann neu starten.
-step-mds-requests = Den Client suchen, der die Anfragen aufhält: ceph tell mds.{ $mds } dump_blocked_ops
+step-mds-requests = Nachsehen, welche Anfragen warten, und auf welchen Client: ceph tell mds.{ $mds } dump_blocked_ops
+step-mds-requests-locally = Auf der Maschine des Metadatenservers nachsehen, welche Anfragen warten, und auf welchen Client: ceph daemon mds.{ $mds } dump_blocked_ops
+step-late-clients = { $number ->
+    [one] Den Client { $clients } prüfen und neu starten, falls er hängt: Der Metadatenserver wartet auf ihn.
+   *[other] Die Clients { $clients } prüfen und hängende neu starten: Der Metadatenserver wartet auf sie.
+}
 step-mds-trim = Nach einem hängenden Client oder langsamen OSDs im Metadaten-Pool suchen. Den Metadatenserver nicht neu starten: Er würde das ganze Journal nachspielen.
 step-mds-cache = Die Clients suchen, die die meisten Dateien offen halten, oder mds_cache_memory_limit erhöhen, falls die Maschine den Arbeitsspeicher hat.
 step-root-squash = Diese Clients aktualisieren oder root_squash aus ihren Schlüsseln entfernen.
@@ -614,7 +732,7 @@ step-check-disk = Die Platte dieses OSDs (smartctl, Kernel-Log) und ihr Kabel pr
 step-rebuild-osd = Dieses OSD als out markieren, warten, bis seine Daten verschoben sind, und es neu einrichten. Immer nur ein OSD.
 step-hardware = Das Teil in der Management-Konsole der Maschine ansehen und tauschen, falls es defekt ist.
 step-nvmeof = Die ausgefallenen NVMe-oF-Gateways oder ihre Maschinen neu starten.
-step-failed-daemon = Den Daemon neu starten, den ceph orch ps als fehlerhaft zeigt: ceph orch daemon restart NAME
+step-failed-daemon = Den Daemon starten, den ceph orch ps als fehlerhaft zeigt: ceph orch daemon start NAME
 step-host-check = Prüfen, ob der Host läuft und den SSH-Schlüssel von cephadm annimmt: ceph cephadm check-host { $host }
 step-cephadm-log = Den Fehler beheben, den cephadm protokolliert hat (ceph log last cephadm). Es versucht es dann erneut.
 step-certificate = Das Zertifikat erneuern. ceph orch certmgr cert check nennt es.
@@ -705,7 +823,6 @@ known-health-fine = { $number ->
     [0] Ceph meldet nichts
    *[other] Ceph meldet nichts, was zählt (nicht berücksichtigt: { $codes })
 }
-withheld = { " " }({ $number } stumm oder neu)
 
 ## Der Wochenbericht und die Historie.
 

@@ -22,6 +22,7 @@ sentences = { $first }. { $then }
 range = { $from } to { $to }
 note-separator = { "; " }
 notes = { " " }({ $notes })
+quoted = "{ $name }"
 
 ## Names of checks, places and devices.
 
@@ -37,6 +38,13 @@ on-many-hosts = on { $number ->
    *[other] { $number } hosts
 }
 no-host = no host
+on-each-host = on each host
+all-nodes-of = all nodes of { $domains }
+many-nodes = { $number ->
+    [one] 1 node
+   *[other] { $number } nodes
+}
+latency = { $name } ({ $number } ms)
 on-host = { $name } on { $host }
 disk-role = { $role ->
     [Data] data disk
@@ -140,6 +148,9 @@ osds-down-title = { $number ->
 osds-of-domains-down-title = { $number } OSDs down, all of { $domains }
 no-monitor-title = no monitor of Ceph answers
 no-manager-title = Ceph has no active manager
+deaf-manager-title = Ceph's manager hears of no OSD
+no-osd-title = no OSD is up
+lost-keys-title = Consul no longer lists PetaSAN's nodes
 unseen-title = petanotify cannot check { $checks }
 no-leader-title = Consul has no leader
 no-writes-title = Consul accepts no writes
@@ -192,6 +203,8 @@ again = { $what ->
     [quorum] all monitors of Ceph are up again
     [monitors] Ceph's monitors answer again
     [manager] Ceph has an active manager again
+    [hears] Ceph's manager hears of the OSDs again
+    [keys] Consul lists PetaSAN's nodes again
     [checks] petanotify can check { $names } again
     [leader] Consul has a leader again
     [writes] Consul accepts writes again
@@ -218,6 +231,41 @@ solved-effect = { $effect ->
     [Copies] the restoring of copies is no longer stuck
    *[Damaged] Ceph no longer reports damaged data
 }
+solved-finding = { $kind ->
+    [MonitorDisk] the monitor's disk has room again
+    [LowMonitorDisk] the monitor's disk has room again
+    [Disk] the warning about a disk has ended
+    [Contact] alerts reach { $name } again
+    [health-slow-requests] requests are no longer slow
+    [health-osd-unreachable] all OSDs are reachable again
+    [health-backfill-full] Ceph has room to move data again
+    [health-stretch] the stretched cluster has both sites again
+    [health-fs-slow] the file system is no longer slow
+    [health-no-standby] there are enough standby metadata servers again
+    [health-few-mds] there are enough metadata servers again
+    [health-mds-trim] the file system's journal is short again
+    [health-mds-cache] the metadata server is within its memory limit again
+    [health-clocks] the monitors' clocks agree again
+    [health-netsplit] the monitors reach each other again
+    [health-slow-network] the network between OSDs is no longer slow
+    [no-manager-title] Ceph has an active manager again
+    [health-manager-module] the manager's modules work again
+    [health-near-quota] the pool has room within its quota again
+    [health-nearly-full] OSDs and pools have room again
+    [health-cache-pool] the cache pool has room again
+    [health-ratio-order] the limits for full OSDs are in order again
+    [health-slow-disk] the disk no longer stalls
+    [health-hardware] the hardware reports no fault any more
+    [health-nvmeof] the NVMe-oF gateways are up again
+    [health-failed-daemon] cephadm sees no failed daemon any more
+    [health-host-check] cephadm can manage all hosts again
+    [health-refresh] cephadm sees its daemons again
+    [health-certificate-invalid] the warning about a certificate has ended
+    [health-certificate] the warning about a certificate has ended
+    [health-upgrade] the upgrade reports no error any more
+    [health-osds-down] the OSDs are up again
+   *[other] { $name } is no longer reported
+}
 gateways-again = { $removed ->
     [true] no longer expected: the missing { $what }
    *[false] all { $what } are up again
@@ -226,7 +274,9 @@ gateways-again = { $removed ->
 ## The answers at the top of every mail.
 
 answer = { $answer }.
+answer-and-warning = { $answer } { $warning }
 answer-urgent = Urgent
+answer-cause = Cause
 answer-clients = Clients
 answer-data = Data
 urgent = { $urgency ->
@@ -237,6 +287,30 @@ urgent = { $urgency ->
 }
 # For a reason that neither "Clients" nor "Data" shows.
 urgent-because = { $urgent }. Reason: { $reason }
+cause-nodes = { $names } { $number ->
+    [one] is
+   *[other] are
+} { $alone ->
+    [true] out of reach
+   *[false] down
+}{ $osds ->
+    [0] { "" }
+    [one] , with { $osds } OSD
+   *[other] , with { $osds } OSDs
+}{ $orderly ->
+    [true] , after an orderly stop such as a shutdown
+   *[false] { "" }
+}
+cause-unknown = { $number ->
+    [one] { $ids } is down; the reason is not known
+   *[other] { $ids } are down; the reason is not known
+}
+cause-further-osds = { $number ->
+    [one] { $number } more OSD is down
+   *[other] { $number } more OSDs are down
+}
+cause-besides = a second problem: { $cause }
+cause-min-size = pool { $pool } has min_size { $least }, but only { $left } of its copies
 full-soon = the { $storage } will be full within hours
 tone = { $tone ->
     [Now] Now
@@ -329,6 +403,10 @@ data-stranded = { $number ->
     [one] { $number } placement group has
    *[other] { $number } placement groups have
 } no usable copy on the OSDs that are up; Ceph cannot restore this data by itself
+keep-osds = { $number ->
+    [0] Do not wipe the disks of removed or destroyed OSDs
+   *[other] Do not wipe or remove the OSDs that are down
+}: they may hold the only copies.
 data-unfound = { $number ->
     [one] { $number } object is
    *[other] { $number } objects are
@@ -358,31 +436,30 @@ data-not-restored = { $copies } are missing{ $outlook ->
 
 ## A line for each problem. $since is, for example, "since 02:14 UTC (5 min)".
 
-node-line = { $name } has been { $alone ->
-    [true] out of reach
-   *[false] down
-} { $since }{ $with }.
+down-node = { $alone ->
+    [true] the node (or only the way to it)
+   *[false] the node
+}{ $with }
 with = , with { $what }
 without-osds = ; no OSD is on it
-with-osds = { $number ->
-    [one] { $ids }
-   *[other] { $number } OSDs ({ $ids })
-}
 with-monitor = monitor { $monitor }
-nodes-line = { $number } nodes have been { $alone ->
-    [true] out of reach
-   *[false] down
-} { $since }: { $names }.{ $osds ->
-    [0] { "" }
-    [one] { " " }{ $osds } OSD is down with them.
-   *[other] { " " }{ $osds } OSDs are down with them.
-}
-osds-line = { $number ->
-    [one] { $ids } on { $host } has been down { $since }{ $notes }.
-   *[other] { $number } OSDs on { $host } have been down { $since }: { $ids }{ $notes }.
-}
 how-often = failed { $times } times in two hours
 no-osd-up = all OSDs of this host are down
+down-reason = { $reason ->
+    [DiskError] crashed with a disk error
+    [Crashed] crashed
+    [Orderly] stopped in good order
+    [Ended] process ended
+   *[Silent] stopped answering
+}
+mark = { $mark ->
+    [New] new
+    [Eased] no longer critical
+    [Silenced] silenced
+    [Maintenance] under maintenance
+   *[Unreported] not reported yet
+}
+marked-count = { $number } { $mark }
 not-back-line = noout has been lifted, but { $ids } { $number ->
     [one] has
    *[other] have
@@ -402,6 +479,12 @@ osds-crashed = { $ids } crashed { $number ->
     [one] at { $time }
    *[other] from { $time } on
 }.
+osds-crashed-alike = { $number } OSDs { $place } crashed from { $time } on, all with the same error.
+crash-line = { $times ->
+    [1] Crash
+   *[other] Crash, { $times } times
+}: { $error }
+more-crashes = and { $number } more: ceph crash ls-new
 osds-disk-error = { $ids } crashed { $number ->
     [one] at { $time } with an I/O error on its
    *[other] from { $time } on, each with an I/O error on its
@@ -413,18 +496,26 @@ awaited-line = The blocked data waits for { $vague ->
     [true] some or all of { $ids }
    *[false] { $ids }
 }.
+all-awaited-line = The blocked data waits for some or all of these OSDs.
 fullest-osd-line = The fullest OSD limits its pools, even if the storage as a whole has room.
 gateways-line = Missing { $since }: { $names }; { $what }.
 earlier-gateways-line = Missing { $since }: { $names }.
 outdated-slow-line = Ceph still shows the last slow requests of { $ids }. No client waits for them; restarting the manager clears that warning.
 reported-line = { $thing } { $since }: { $said }{ $notes }
 unseen-line = Not checked { $since }: { $checks }; any figures on that are older. Reason: { $cause }
+unseen-since = Not checked { $since }: { $checks }; any figures on that are older.
 ceph-says = Ceph also reports: { $said }
+slowest-line = { $number ->
+    [0] Ceph's figures show no OSD that writes
+    [1] { $osds } writes
+   *[other] { $osds } write
+} much more slowly than the others.
 ceph-moves-data = Ceph is moving the data of { $number ->
     [one] { $number } placement group
    *[other] { $number } placement groups
 } (backfill or recovery), which can slow clients down.
 more-lines = and { $number } more: petanotify status --json
+more-details = and { $number } more: ceph health detail
 untold = You got no mail when this began, because none could be delivered.
 restless = Several failures within two hours: the all-clear comes once nothing has failed for { $calm }.
 
@@ -437,8 +528,9 @@ heading-resting = Solved for now
 heading-over = Solved
 heading-gone = No longer watched
 heading-reported = In Ceph's words
-heading-withheld = Also wrong, but silenced, new or under maintenance
+heading-withheld-as = Also wrong, but { $mark }
 heading-steps = First
+heading-down = Down
 heading-space = Space
 heading-acknowledged = Acknowledged
 heading-silenced = Silenced
@@ -470,31 +562,48 @@ step-start-osd = { $stop ->
     }:
    *[Unknown] Start { $what } on { $host }:
 }
+step-start-osds-of-hosts = { $stop ->
+    [Orderly] Unless the stop was planned, start { $number } OSDs on { $hosts } hosts, in this order:
+    [Silent] Check the network of { $hosts } hosts. If it is fine, restart { $number } OSDs there, in this order:
+   *[Unknown] Start { $number } OSDs on { $hosts } hosts, in this order. If one stops again, its log says why.
+}
+step-start-all-osds = Start the OSDs on each host where some are down; ceph osd tree down lists them.
+step-look-up-crash = Look up the error below in Ceph's tracker: it may be a known bug that returns at each start.
+step-mark-out = { $number ->
+    [one] If { $ids } will not be back soon, let Ceph restore its copies elsewhere:
+   *[other] If { $ids } will not be back soon, let Ceph restore their copies elsewhere:
+}
 step-faulty-disk = { $number ->
     [one] Check the { $role } of { $ids } and its cable, and replace it if it is faulty.
    *[other] Check the disks of { $ids } and their cables, and replace those that are faulty.
 }
+step-that-disk = Check that disk and its cable, and replace it if it is faulty.
 step-rescue-disk = Check the { $number ->
     [one] { $role } of { $ids } and its cable
    *[other] disks of { $ids } and their cables
 }. If a disk is faulty, keep it: its data may have to be rescued.
 step-all-osds-of-node = Check { $nodes }: console, memory, disk controller, storage network. All OSDs there are down, although the machine answered.
 step-replace-destroyed = Finish replacing { $ids }: a destroyed OSD cannot be started again.
-step-keep-osds = { $number ->
-    [0] Do not wipe the disks of removed or destroyed OSDs
-   *[other] Do not wipe or remove the OSDs that are down ({ $ids })
-}: they may hold the only copies.
 step-unset-noup = No OSD can come up while noup is set: ceph osd unset noup
 step-manager-or-network = All OSDs are up. Check the network between them, and restart the active manager (ceph-mgr), whose figures may be wrong.
+step-min-size = Unless Ceph is restoring the copies of pool { $pool }, give it more OSDs or hosts. Until then, this lets clients go on, with less safety:
+step-deaf-manager = Restart the active manager. If the next one hears of no OSD either, check the firewall between them (ports 6800-7568).
+step-lost-keys = See whether Consul has lost its data, or only hides it from petanotify's token. PetaSAN needs that data to serve its disks.
 step-query-groups = Bring back the disk of an OSD that was removed or replaced: the data waits for it. This names the OSD: ceph pg { $group } query
+step-find-group = See which placement groups these are, and use one for ID below: ceph health detail
 step-start-gateways = Start the gateway { $names }. If it stops again, its log says why.
 step-retire-gateways = If it was removed on purpose, acknowledge this alert instead (petanotify ack health).
-step-restart-daemon = ceph orch daemon restart { $daemon }
+step-start-daemons = { $number ->
+    [one] Start the daemon that has failed. If it stops again, its log says why.
+   *[other] Start the daemons that have failed. If one stops again, its log says why.
+}
 step-restart-none = Restart no other node that has a monitor: one more down stops the cluster.
 step-unset = Somebody has set { $flag }, which keeps Ceph from restoring copies. If it is no longer needed: ceph osd unset { $flag }
 step-unset-own-noout = If the maintenance is over: ceph osd unset-group noout { $name }
 step-make-room = Delete data or add OSDs.
 step-balance = Spread the data more evenly over the OSDs: ceph balancer on
+step-balancer-is-on = The balancer is on, but the OSDs are filled unevenly. See what holds it back: ceph balancer status
+step-balance-if-off = If the balancer is off, let it spread the data more evenly: ceph balancer on
 step-osd-use = Delete data or add OSDs if even the emptier ones lack room: ceph osd df tree
 step-full-ratio = Raising the limit by 0.01 (ceph osd set-full-ratio, by default 0.95) lets clients write again for a short time. Set it back later.
 step-raise-full-ratio = Let clients write again for a short time, and set the limit back to { $ratio } later: ceph osd set-full-ratio { $raised }
@@ -544,6 +653,7 @@ health-fs-offline = a file system is offline
 health-fs-degraded = a file system is degraded
 health-fs-read-only = a file system is read-only
 health-fs-slow = a file system is slow
+health-fs-hangs = a file system hangs
 health-no-standby = a file system has too few standby metadata servers
 health-few-mds = a file system has fewer metadata servers than it should
 health-mds-trim = a file system's journal keeps growing
@@ -578,20 +688,31 @@ health-capabilities = a key has invalid capabilities
 health-insecure-keys = Ceph uses an insecure type of key
 health-osds-down = OSDs are down
 step-unpause = If the work on the cluster is over: ceph osd unpause
+step-unset-others = Then lift the other flags of that work:
 step-unfound = Start every OSD that may still have the objects. ceph pg { $group } list_unfound names them. Do not mark them lost yet.
 step-slow-osds = Check the disks and the network of the slowest OSDs (ceph osd perf). An OSD that reports slow requests may only be waiting for another.
+step-slowest-osds = { $number ->
+    [0] Check the network between the OSDs, and the kernel log of those that Ceph names below: a disk that hangs shows in no figure.
+    [1] Check the disk of { $ids } (smartctl, kernel log). If it is fine, check the network between the OSDs.
+   *[other] Check the disks of { $ids } (smartctl, kernel log). If they are fine, check the network between the OSDs.
+}
 step-osd-addresses = Compare the addresses of the OSDs with public_network. With IPv6 the warning can be false; then: ceph health mute OSD_UNREACHABLE
 step-repair-failed = Find the damaged objects (rados list-inconsistent-obj { $group }), and restore their data from a backup. Keep all disks until then.
 step-snaptrim = Scrub the placement group to see whether data is damaged: ceph pg deep-scrub { $group }
 step-mds-damage = Read the log of the metadata server, and back up its journal before any repair. ceph fs status shows which rank is damaged.
 step-damage = Make sure that you have a backup before any repair. ceph health detail says what is damaged.
 step-not-restored = Add OSDs or hosts until every pool has a place for all its copies, or lift the flags that stop the recovery.
-step-backfill-full = Make room on the fullest OSDs (ceph osd df tree): delete data, add OSDs, or turn the balancer on.
+step-backfill-full = Make room on the fullest OSDs (ceph osd df tree): delete data, or add OSDs.
 step-stretch = Check the power and the network of the other site. Restart nothing on the site that is left.
 step-start-mds = Start the metadata servers (ceph-mds) of the file system. If one stops again, its log says why.
-step-fs-degraded = Let a metadata server that is recovering finish: a restart makes it begin again. ceph fs status shows its state.
+step-fs-degraded = See what the metadata servers do (ceph fs status). Let one in replay, reconnect or rejoin finish: a restart makes it begin again. If none runs, start one; if nothing moves, read its log.
 step-fs-read-only = Find the failed write in the log of the metadata server, fix its cause, and then restart the server.
-step-mds-requests = Find the client that holds the requests up: ceph tell mds.{ $mds } dump_blocked_ops
+step-mds-requests = See which requests wait, and for which client: ceph tell mds.{ $mds } dump_blocked_ops
+step-mds-requests-locally = On the machine of the metadata server, see which requests wait, and for which client: ceph daemon mds.{ $mds } dump_blocked_ops
+step-late-clients = { $number ->
+    [one] Check the client { $clients }, and restart it if it hangs: the metadata server waits for it.
+   *[other] Check the clients { $clients }, and restart those that hang: the metadata server waits for them.
+}
 step-mds-trim = Look for a client that hangs, or for slow OSDs in the metadata pool. Do not restart the metadata server: it would replay the whole journal.
 step-mds-cache = Find the clients that hold the most files open, or raise mds_cache_memory_limit if the machine has the memory.
 step-root-squash = Upgrade these clients, or remove root_squash from their keys.
@@ -611,7 +732,7 @@ step-check-disk = Check the disk of that OSD (smartctl, kernel log) and its cabl
 step-rebuild-osd = Mark that OSD out, wait until its data has moved, and set it up anew. Do one OSD at a time.
 step-hardware = Look at that part in the machine's management console, and replace it if it is faulty.
 step-nvmeof = Restart the NVMe-oF gateways that are down, or their machines.
-step-failed-daemon = Restart the daemon that ceph orch ps shows in error: ceph orch daemon restart NAME
+step-failed-daemon = Start the daemon that ceph orch ps shows in error: ceph orch daemon start NAME
 step-host-check = Check that the host runs and accepts cephadm's SSH key: ceph cephadm check-host { $host }
 step-cephadm-log = Fix the error that cephadm has logged (ceph log last cephadm). It then tries again.
 step-certificate = Renew the certificate. ceph orch certmgr cert check names it.
@@ -702,7 +823,6 @@ known-health-fine = { $number ->
     [0] Ceph reports nothing
    *[other] Ceph reports nothing that counts (left out: { $codes })
 }
-withheld = { " " }({ $number } silenced or new)
 
 ## The weekly report and the history.
 

@@ -22,6 +22,7 @@ sentences = { $first }。{ $then }
 range = { $from } 至 { $to }
 note-separator = ；
 notes = （{ $notes }）
+quoted = “{ $name }”
 
 ## 各种事物的名称。
 
@@ -36,6 +37,10 @@ on-hosts = { $hosts } 上的
 on-many-hosts = { $number } 台主机上的
 # 用在主机名的位置。
 no-host = 无主机
+on-each-host = 在每台主机上
+all-nodes-of = { $domains } 的所有节点
+many-nodes = { $number } 个节点
+latency = { $name }（{ $number } ms）
 on-host = { $host } 上的 { $name }
 disk-role = { $role ->
     [Data] 数据盘
@@ -125,6 +130,9 @@ osds-down-title = { $place } { $number } 个 OSD 离线
 osds-of-domains-down-title = { $domains } 的全部 { $number } 个 OSD 离线
 no-monitor-title = 没有 Ceph Monitor 响应
 no-manager-title = Ceph 没有活动的 Manager
+deaf-manager-title = Ceph 的 Manager 收不到任何 OSD 的报告
+no-osd-title = 没有任何 OSD 在线
+lost-keys-title = Consul 不再列出 PetaSAN 的节点
 unseen-title = petanotify 无法检查：{ $checks }
 no-leader-title = Consul 没有 leader
 no-writes-title = Consul 无法写入
@@ -177,6 +185,8 @@ again = { $what ->
     [quorum] 所有 Ceph Monitor 均已恢复
     [monitors] Ceph Monitor 已恢复响应
     [manager] Ceph 又有活动的 Manager
+    [hears] Ceph 的 Manager 又能收到 OSD 的报告
+    [keys] Consul 又列出了 PetaSAN 的节点
     [checks] petanotify 又可以检查：{ $names }
     [leader] Consul 又有 leader
     [writes] Consul 已恢复写入
@@ -203,6 +213,41 @@ solved-effect = { $effect ->
     [Copies] 副本恢复不再停滞
    *[Damaged] Ceph 不再报告数据损坏
 }
+solved-finding = { $kind ->
+    [MonitorDisk] Monitor 的磁盘又有空间了
+    [LowMonitorDisk] Monitor 的磁盘又有空间了
+    [Disk] 磁盘警告已解除
+    [Contact] 告警又能送达 { $name }
+    [health-slow-requests] 请求不再缓慢
+    [health-osd-unreachable] 所有 OSD 均已恢复可达
+    [health-backfill-full] Ceph 又有空间迁移数据了
+    [health-stretch] 延伸集群的两个站点均已恢复
+    [health-fs-slow] 文件系统不再缓慢
+    [health-no-standby] 备用元数据服务器已恢复充足
+    [health-few-mds] 元数据服务器已恢复充足
+    [health-mds-trim] 文件系统的 journal 已恢复正常
+    [health-mds-cache] 元数据服务器的内存已回到限额内
+    [health-clocks] Monitor 的时钟已恢复一致
+    [health-netsplit] Monitor 之间已恢复互通
+    [health-slow-network] OSD 之间的网络不再缓慢
+    [no-manager-title] Ceph 又有活动的 Manager 了
+    [health-manager-module] Manager 的模块已恢复工作
+    [health-near-quota] Pool 的配额又有余量了
+    [health-nearly-full] OSD 和 Pool 又有空间了
+    [health-cache-pool] 缓存 Pool 又有空间了
+    [health-ratio-order] OSD 容量上限的顺序已恢复正确
+    [health-slow-disk] 磁盘不再卡顿
+    [health-hardware] 硬件不再报告故障
+    [health-nvmeof] NVMe-oF 网关已恢复
+    [health-failed-daemon] cephadm 不再发现故障的守护进程
+    [health-host-check] cephadm 又能管理所有主机
+    [health-refresh] cephadm 又能看到其守护进程
+    [health-certificate-invalid] 证书警告已解除
+    [health-certificate] 证书警告已解除
+    [health-upgrade] 升级不再报告错误
+    [health-osds-down] OSD 已恢复在线
+   *[other] 不再报告 { $name }
+}
 gateways-again = { $removed ->
     [true] 不再等待缺失的 { $what }
    *[false] 所有 { $what }均已恢复
@@ -211,7 +256,9 @@ gateways-again = { $removed ->
 ## 每封邮件开头的回答。
 
 answer = { $answer }。
+answer-and-warning = { $answer }{ $warning }
 answer-urgent = 紧急
+answer-cause = 起因
 answer-clients = 客户端
 answer-data = 数据
 urgent = { $urgency ->
@@ -222,6 +269,29 @@ urgent = { $urgency ->
 }
 # 用于“客户端”和“数据”均未说明的原因。
 urgent-because = { $urgent }。原因：{ $reason }
+cause-nodes = { $names } { $number ->
+    [1] { "" }
+   *[other] 均
+}{ $alone ->
+    [true] 无法访问
+   *[false] 已离线
+}{ $osds ->
+    [0] { "" }
+   *[other] ，连同 { $osds } 个 OSD
+}{ $orderly ->
+    [true] ，此前为正常停止（例如关机）
+   *[false] { "" }
+}
+cause-unknown = { $number ->
+    [1] { $ids } 已离线；原因不明
+   *[other] { $ids } 均已离线；原因不明
+}
+cause-further-osds = { $number ->
+    [1] 另有 1 个 OSD 离线
+   *[other] 另有 { $number } 个 OSD 离线
+}
+cause-besides = 另一个问题：{ $cause }
+cause-min-size = Pool { $pool } 的 min_size 为 { $least }，但只有 { $left } 份副本
 full-soon = { $storage }将在数小时内写满
 tone = { $tone ->
     [Now] 立即处理
@@ -304,6 +374,10 @@ margin = Pool { $pool } 的 { $size } 个{ $coded ->
 }
 margin-none = Pool { $pool } 的部分数据只存在于离线的 OSD 上
 data-stranded = { $number } 个放置组在在线的 OSD 上没有可用副本；Ceph 无法自行恢复这些数据
+keep-osds = { $number ->
+    [0] 不要擦除已移除或已销毁的 OSD 的磁盘
+   *[other] 不要擦除或移除离线的 OSD
+}：其中可能有仅存的副本。
 data-unfound = { $number } 个对象无法找到，在线的 OSD 上没有其最新副本
 data-unrepaired = { $number } 个损坏的放置组修复失败；可能没有完好的副本
 data-place-unknown = 缺少{ $copies }；尚不清楚 Ceph 是否有位置恢复它们
@@ -327,30 +401,30 @@ data-not-restored = 缺少{ $copies }{ $outlook ->
 
 ## 每个问题一行。$since 为“自 02:14 UTC 起（5 分钟）”。
 
-node-line = { $name } { $since }{ $alone ->
-    [true] 无法访问
-   *[false] 离线
-}{ $with }。
+down-node = { $alone ->
+    [true] 节点（或只是通往它的网络）
+   *[false] 节点
+}{ $with }
 with = ，一同离线的有 { $what }
 without-osds = ；其上没有 OSD
-with-osds = { $number ->
-    [1] { $ids }
-   *[other] { $number } 个 OSD（{ $ids }）
-}
 with-monitor = Monitor { $monitor }
-nodes-line = { $number } 个节点{ $since }{ $alone ->
-    [true] 无法访问
-   *[false] 离线
-}：{ $names }。{ $osds ->
-    [0] { "" }
-   *[other] 一同离线的有 { $osds } 个 OSD。
-}
-osds-line = { $number ->
-    [1] { $host }：{ $ids } { $since }离线{ $notes }。
-   *[other] { $host }：{ $number } 个 OSD（{ $ids }）{ $since }离线{ $notes }。
-}
 how-often = 两小时内离线 { $times } 次
 no-osd-up = 该主机的所有 OSD 均已离线
+down-reason = { $reason ->
+    [DiskError] 因磁盘错误崩溃
+    [Crashed] 已崩溃
+    [Orderly] 被正常停止
+    [Ended] 进程已结束
+   *[Silent] 不再响应
+}
+mark = { $mark ->
+    [New] 新
+    [Eased] 不再严重
+    [Silenced] 已静默
+    [Maintenance] 维护中
+   *[Unreported] 尚未报告
+}
+marked-count = { $number } 个{ $mark }
 not-back-line = noout 已取消，但 { $ids } 在维护后{ $number ->
     [1] { "" }
    *[other] 均
@@ -367,6 +441,12 @@ osds-crashed = { $ids } { $number ->
     [1] 于 { $time }{ " " }
    *[other] 自 { $time } 起
 }崩溃。
+osds-crashed-alike = { $place } { $number } 个 OSD 自 { $time } 起崩溃，错误均相同。
+crash-line = { $times ->
+    [1] 崩溃
+   *[other] 崩溃 { $times } 次
+}：{ $error }
+more-crashes = 另有 { $number } 个：ceph crash ls-new
 osds-disk-error = { $ids } { $number ->
     [1] 于 { $time }{ " " }
    *[other] 自 { $time } 起
@@ -378,15 +458,22 @@ awaited-line = 被阻塞的数据在等待 { $vague ->
     [true] { $ids } 中的部分或全部
    *[false] { $ids }
 }。
+all-awaited-line = 被阻塞的数据在等待这些 OSD 中的部分或全部。
 fullest-osd-line = 即使整体存储仍有空间，最满的 OSD 也会限制其存储池。
 gateways-line = { $since }缺失：{ $names }；{ $what }。
 earlier-gateways-line = { $since }缺失：{ $names }。
 outdated-slow-line = Ceph 仍显示 { $ids } 最后的慢请求。没有客户端在等待这些请求；重启 Manager 即可清除该警告。
 reported-line = { $thing } { $since }：{ $said }{ $notes }
 unseen-line = { $since }未检查：{ $checks }。本邮件中与之相关的内容是更早的情况。原因：{ $cause }
+unseen-since = { $since }未检查：{ $checks }。本邮件中与之相关的内容是更早的情况。
 ceph-says = Ceph 还报告：{ $said }
+slowest-line = { $number ->
+    [0] 根据 Ceph 的统计，没有哪个 OSD{ " " }
+   *[other] { $osds }
+}的写入明显慢于其他 OSD。
 ceph-moves-data = Ceph 正在迁移 { $number } 个放置组的数据（backfill 或 recovery），这可能拖慢客户端。
 more-lines = 另有 { $number } 个：petanotify status --json
+more-details = 另有 { $number } 条：ceph health detail
 untold = 问题开始时您没有收到邮件，因为当时邮件无法送达。
 restless = 两小时内多次发生故障。连续 { $calm }没有新故障后，您会收到解除通知。
 
@@ -399,8 +486,9 @@ heading-resting = 暂时解决
 heading-over = 已解决
 heading-gone = 不再监视
 heading-reported = Ceph 的原文
-heading-withheld = 同样异常，但已静默、刚出现或处于维护中
+heading-withheld-as = 同样异常，但{ $mark }
 heading-steps = 首先
+heading-down = 离线
 heading-space = 空间
 heading-acknowledged = 已确认
 heading-silenced = 已静默
@@ -432,31 +520,48 @@ step-start-osd = { $stop ->
     }日志和磁盘：
    *[Unknown] 在 { $host } 上启动 { $what }：
 }
+step-start-osds-of-hosts = { $stop ->
+    [Orderly] 如果不是计划内停止，请按此顺序启动 { $hosts } 台主机上的 { $number } 个 OSD：
+    [Silent] 检查 { $hosts } 台主机的网络。如果正常，按此顺序重启其上的 { $number } 个 OSD：
+   *[Unknown] 按此顺序启动 { $hosts } 台主机上的 { $number } 个 OSD。如果再次停止，其日志会说明原因。
+}
+step-start-all-osds = 在每台有 OSD 离线的主机上启动 OSD；ceph osd tree down 会列出它们。
+step-look-up-crash = 在 Ceph 的 tracker 中查找下面的错误：这可能是每次启动都会出现的已知缺陷。
+step-mark-out = { $number ->
+    [1] 如果 { $ids } 短期内无法恢复，让 Ceph 在别处恢复其副本：
+   *[other] 如果 { $ids } 短期内无法恢复，让 Ceph 在别处恢复它们的副本：
+}
 step-faulty-disk = { $number ->
     [1] 检查 { $ids } 的{ $role }及其线缆，如有故障请更换。
    *[other] 检查 { $ids } 的磁盘及其线缆，更换有故障的磁盘。
 }
+step-that-disk = 检查该磁盘及其线缆，如有故障请更换。
 step-rescue-disk = 检查 { $ids } 的{ $number ->
     [1] { $role }
    *[other] 磁盘
 }及其线缆。磁盘如有故障请保留：其中的数据可能需要抢救。
 step-all-osds-of-node = 检查 { $nodes }：控制台、内存、磁盘控制器、存储网络。其上所有 OSD 均已离线，尽管该机器仍有响应。
 step-replace-destroyed = 完成 { $ids } 的更换：已销毁的 OSD 无法再次启动。
-step-keep-osds = { $number ->
-    [0] 不要擦除已移除或已销毁的 OSD 的磁盘
-   *[other] 不要擦除或移除离线的 OSD（{ $ids }）
-}：其中可能有仅存的副本。
 step-unset-noup = 设置 noup 期间任何 OSD 都无法上线：ceph osd unset noup
 step-manager-or-network = 所有 OSD 均在线。检查它们之间的网络，并重启活动的 Manager（ceph-mgr），其统计数据可能有误。
+step-min-size = 除非 Ceph 正在恢复 Pool { $pool } 的副本，否则请为其增加 OSD 或主机。在此之前，此命令可让客户端继续工作，但安全性降低：
+step-deaf-manager = 重启活动的 Manager。如果下一个仍收不到 OSD 的报告，请检查它们之间的防火墙（端口 6800-7568）。
+step-lost-keys = 查看 Consul 是丢失了数据，还是只对 petanotify 的 token 隐藏了数据。PetaSAN 需要这些数据来提供磁盘服务。
 step-query-groups = 重新接入已被移除或更换的 OSD 的磁盘：数据在等待它。此命令会给出该 OSD：ceph pg { $group } query
+step-find-group = 查看涉及哪些放置组，并用其中一个替换下面的 ID：ceph health detail
 step-start-gateways = 启动网关 { $names }。如果再次停止，其日志会说明原因。
 step-retire-gateways = 如果它是有意移除的，则改为确认此告警（petanotify ack health）。
-step-restart-daemon = ceph orch daemon restart { $daemon }
+step-start-daemons = { $number ->
+    [1] 启动故障的守护进程。如果再次停止，其日志会说明原因。
+   *[other] 启动这些故障的守护进程。如果再次停止，其日志会说明原因。
+}
 step-restart-none = 不要重启其他有 Monitor 的节点：再有一个 Monitor 离线，集群就会停止服务。
 step-unset = 有人设置了 { $flag }，因此 Ceph 不会恢复副本。如果不再需要：ceph osd unset { $flag }
 step-unset-own-noout = 如果维护已结束：ceph osd unset-group noout { $name }
 step-make-room = 删除数据或添加 OSD。
 step-balance = 让数据更均匀地分布到各 OSD：ceph balancer on
+step-balancer-is-on = balancer 已开启，但各 OSD 的用量不均。查看是什么阻碍了它：ceph balancer status
+step-balance-if-off = 如果 balancer 未开启，让它更均匀地分布数据：ceph balancer on
 step-osd-use = 如果较空的 OSD 也没有空间，请删除数据或增加 OSD：ceph osd df tree
 step-full-ratio = 将上限提高 0.01（ceph osd set-full-ratio，默认为 0.95）可让客户端在短时间内恢复写入。之后请改回原值。
 step-raise-full-ratio = 让客户端暂时恢复写入，之后再将上限改回 { $ratio }：ceph osd set-full-ratio { $raised }
@@ -506,6 +611,7 @@ health-fs-offline = 有文件系统离线
 health-fs-degraded = 有文件系统已降级
 health-fs-read-only = 有文件系统只读
 health-fs-slow = 有文件系统响应缓慢
+health-fs-hangs = 有文件系统挂起
 health-no-standby = 有文件系统缺少备用元数据服务器
 health-few-mds = 有文件系统的元数据服务器少于设定值
 health-mds-trim = 有文件系统的 journal 持续增长
@@ -540,20 +646,30 @@ health-capabilities = 有密钥的权限无效
 health-insecure-keys = Ceph 使用了不安全的密钥类型
 health-osds-down = 有 OSD 离线
 step-unpause = 如果对集群的操作已结束：ceph osd unpause
+step-unset-others = 然后取消该操作的其他标志：
 step-unfound = 启动所有可能仍有这些对象的 OSD。ceph pg { $group } list_unfound 会列出这些对象。暂时不要将其标记为丢失。
 step-slow-osds = 检查最慢的 OSD 的磁盘和网络（ceph osd perf）。报告慢请求的 OSD 可能只是在等待其他 OSD。
+step-slowest-osds = { $number ->
+    [0] 检查 OSD 之间的网络，以及 Ceph 在下面列出的 OSD 的内核日志：挂起的磁盘不会体现在统计数据中。
+   *[other] 检查 { $ids } 的磁盘（smartctl、内核日志）。如果正常，请检查 OSD 之间的网络。
+}
 step-osd-addresses = 将 OSD 的地址与 public_network 比对。使用 IPv6 时此警告可能有误；此时可运行：ceph health mute OSD_UNREACHABLE
 step-repair-failed = 找出损坏的对象（rados list-inconsistent-obj { $group }），并从备份恢复其数据。在此之前保留所有磁盘。
 step-snaptrim = 对该放置组执行清洗，查看数据是否损坏：ceph pg deep-scrub { $group }
 step-mds-damage = 查看元数据服务器的日志，并在任何修复之前备份其 journal。ceph fs status 会显示损坏的 rank。
 step-damage = 任何修复之前请确认已有备份。ceph health detail 会说明损坏的内容。
 step-not-restored = 添加 OSD 或主机，使每个 Pool 的所有副本都有位置，或取消阻止恢复的标志。
-step-backfill-full = 为最满的 OSD（ceph osd df tree）腾出空间：删除数据、添加 OSD 或开启 balancer。
+step-backfill-full = 为最满的 OSD（ceph osd df tree）腾出空间：删除数据或添加 OSD。
 step-stretch = 检查另一站点的电源和网络。不要在剩余站点重启任何设备。
 step-start-mds = 启动该文件系统的元数据服务器（ceph-mds）。如果再次停止，其日志会说明原因。
-step-fs-degraded = 让正在恢复的元数据服务器完成恢复：重启会使其从头开始。ceph fs status 会显示其状态。
+step-fs-degraded = 查看元数据服务器的状态（ceph fs status）。让处于 replay、reconnect 或 rejoin 的服务器完成：重启会使其从头开始。如果没有运行的，请启动一个；如果没有进展，请查看其日志。
 step-fs-read-only = 在元数据服务器的日志中找到失败的写入，排除原因后重启该服务器。
-step-mds-requests = 找出阻塞请求的客户端：ceph tell mds.{ $mds } dump_blocked_ops
+step-mds-requests = 查看哪些请求在等待，以及在等待哪个客户端：ceph tell mds.{ $mds } dump_blocked_ops
+step-mds-requests-locally = 在元数据服务器所在机器上查看哪些请求在等待，以及在等待哪个客户端：ceph daemon mds.{ $mds } dump_blocked_ops
+step-late-clients = { $number ->
+    [1] 检查客户端 { $clients }，如已挂起请重启：元数据服务器正在等待它。
+   *[other] 检查客户端 { $clients }，重启已挂起的客户端：元数据服务器正在等待它们。
+}
 step-mds-trim = 查找挂起的客户端或元数据 Pool 中缓慢的 OSD。不要重启元数据服务器：它会重放整个 journal。
 step-mds-cache = 找出打开文件最多的客户端；如果机器内存足够，可提高 mds_cache_memory_limit。
 step-root-squash = 升级这些客户端，或从其密钥中移除 root_squash。
@@ -573,7 +689,7 @@ step-check-disk = 检查该 OSD 的磁盘（smartctl、内核日志）及其线�
 step-rebuild-osd = 将该 OSD 标记为 out，等待其数据迁移完毕后重新创建。每次只处理一个 OSD。
 step-hardware = 在机器的管理控制台中查看该部件，如有故障请更换。
 step-nvmeof = 重启离线的 NVMe-oF 网关或其所在的机器。
-step-failed-daemon = 重启 ceph orch ps 显示为错误的守护进程：ceph orch daemon restart NAME
+step-failed-daemon = 启动 ceph orch ps 显示为错误的守护进程：ceph orch daemon start NAME
 step-host-check = 确认主机在运行并接受 cephadm 的 SSH 密钥：ceph cephadm check-host { $host }
 step-cephadm-log = 排除 cephadm 记录的错误（ceph log last cephadm），之后它会重试。
 step-certificate = 更新该证书。ceph orch certmgr cert check 会列出它。
@@ -643,7 +759,6 @@ known-health-fine = { $number ->
     [0] Ceph 未报告任何问题
    *[other] Ceph 未报告需要关注的问题（已忽略：{ $codes }）
 }
-withheld = （{ $number } 个已静默或刚出现）
 
 ## 周报与历史记录。
 

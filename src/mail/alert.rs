@@ -1,27 +1,33 @@
-//! Writes the contents of an alert: whether clients can read and write, what is wrong, what to do
-//! first, and what stops further mails, such as a silence.
+//! Writes the contents of an alert in the order in which they are needed: the answers, what to do
+//! first, what is wrong, Ceph's evidence, what is over, and what stops further mails. Chat and push
+//! services cut a message at its end.
 
+mod cause;
+mod evidence;
 mod steps;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::pictures::host_map::host_map;
-use super::pictures::storage_chart;
-use super::render::blocks::{Block, Content, Picture};
+use self::cause::Cause;
+use super::pictures::{host_map, storage_chart};
+use super::render::blocks::{Block, Content};
+use super::render::text::render_text;
 use super::render::webhook_message::{WebhookMessage, to_plain_texts};
 use super::wording::answers::AnswerWriter;
-use super::wording::causes::{
-    CauseGroup, evidence_of_harm, is_included, partition_active, pending_problems,
-};
+use super::wording::causes::{CauseGroup, is_included, partition_active, pending_problems};
+use super::wording::down::{Mark, Marked, OsdNotes};
 use super::wording::lines::LineWriter;
 use super::wording::maintenance::{describe_maintenance, describe_silence};
+use super::wording::osd_causes::{Suspect, describe_suspects};
 use super::wording::phrases::{self, MAX_LISTED};
+
 use super::{Notification, SenderSettings, delay_notes, footer};
-use crate::monitor::codes::{self, Concern, RECENT_CRASH};
-use crate::monitor::effect::Restriction;
-use crate::monitor::memory::impact::ClientAccess;
+use crate::monitor::assessment::statement::{Clients, Other, Statement};
+use crate::monitor::harm::Urgency;
 use crate::monitor::problems::entity::{ContactKind, Entity};
 use crate::monitor::problems::incident::Ack;
+use crate::monitor::problems::osd_cause::Reason;
 use crate::monitor::problems::problem::{FLAPPING_RECOVERY_HOLD, ProblemDetail};
 use crate::monitor::{Category, Topic, age};
 use crate::notify::diff::ProblemRef;
@@ -30,32 +36,29 @@ use crate::notify::queue::MailKind;
 use crate::text::{format_time, one_line, sanitize_name};
 use crate::tr;
 
-/// A mail quotes at most this many warnings that may explain its problems.
-const MAX_QUOTES: usize = 3;
+/// With an empty line and the heading below them, the first step begins in line 12 at the latest.
+const MAX_ANSWER_LINES: usize = 9;
 
 /// If a recipient has been unreachable for this long, the mails to all others mention it. Shorter
 /// failures are normal, because many servers accept a mail only at the second attempt.
 const UNREACHED_FOR: Duration = Duration::from_secs(3600);
 
 pub(super) fn build_content(notice: &Notification<'_>, sender: &SenderSettings) -> Content {
-    let writer = ContentBuilder {
-        notification: notice,
-        sender,
-    };
-    let mut view: Content = delay_notes(notice, sender)
-        .into_iter()
-        .map(|it| Block::Lines(vec![it]))
-        .collect();
-    view.push(writer.summary_block());
-    view.extend(writer.map_block());
-    writer.add_causes(&mut view);
-    view.push(writer.steps_block());
+    let writer = ContentBuilder::new(notice, sender);
+    let cause = writer.cause();
+    let steps = writer.steps_block();
+    let [answers, further_answers] = writer.answer_blocks(cause.text.clone(), !steps.is_empty());
+    let mut view = vec![answers, steps, further_answers];
+    view.extend(
+        delay_notes(notice, sender)
+            .into_iter()
+            .map(|it| Block::Lines(vec![it])),
+    );
+    writer.add_what_is_wrong(&mut view, &cause);
+    view.push(writer.evidence_block(&cause));
+    writer.add_what_is_over(&mut view);
     writer.add_suppressions(&mut view);
-    view.retain(|block| match block {
-        Block::Lines(lines) | Block::Section(_, lines) => !lines.is_empty(),
-        Block::Steps(_, steps) => !steps.is_empty(),
-        _ => true,
-    });
+    view.retain(|block| !block.is_empty());
     let number = notice.last_notified.number.saturating_add(1);
     let incident = sanitize_name(notice.incident_id());
     let node = sanitize_name(&sender.node);
@@ -67,39 +70,163 @@ pub(super) fn build_content(notice: &Notification<'_>, sender: &SenderSettings) 
 struct ContentBuilder<'a> {
     notification: &'a Notification<'a>,
     sender: &'a SenderSettings,
+    lines: LineWriter<'a>,
+    /// The problems that exist now: those that are news, those that are known, and those that are no
+    /// longer critical.
+    new: Vec<ProblemRef<'a>>,
+    still: Vec<ProblemRef<'a>>,
+    eased: Vec<ProblemRef<'a>>,
+    /// The problems that have disappeared only minutes ago.
+    resting: Vec<ProblemRef<'a>>,
 }
 
-impl ContentBuilder<'_> {
-    fn summary_block(&self) -> Block {
-        let catalog = &self.sender.catalog;
-        let writer = AnswerWriter {
-            cluster: self.notification.cluster,
-            catalog,
-            zone: &self.sender.zone,
+impl<'a> ContentBuilder<'a> {
+    fn new(notification: &'a Notification<'a>, sender: &'a SenderSettings) -> Self {
+        let diff = &notification.diff;
+        let (new, mut resting) = partition_active(&diff.new);
+        let (mut still, others) = partition_active(&diff.unchanged);
+        still.retain(|(entity, _)| !is_included(entity, &diff.new));
+        let (eased, resting_eased) = partition_active(&diff.eased);
+        resting.extend(others.into_iter().chain(resting_eased));
+        let lines = LineWriter {
+            cluster: notification.cluster,
+            catalog: &sender.catalog,
+            zone: &sender.zone,
+            now: notification.now,
         };
-        let urgent = writer.urgent(self.notification.queued.kind == MailKind::Cleared);
-        let mut answers = vec![(tr!(catalog, "answer-urgent"), urgent)];
-        answers.extend(writer.impact_lines());
-        for (_, answer) in &mut answers {
-            *answer = tr!(catalog, "answer", answer = answer.as_str());
+        ContentBuilder {
+            notification,
+            sender,
+            lines,
+            new,
+            still,
+            eased,
+            resting,
         }
-        Block::Answers(answers)
     }
 
-    /// Returns the map if the mail is about nodes or OSDs that are down, or about their effects.
-    fn map_block(&self) -> Option<Block> {
-        let Notification { cluster, diff, .. } = self.notification;
-        let is_on_map = |entity: &Entity| entity.is_node_or_osd();
-        let is_cause_or_effect =
-            |(entity, it): &ProblemRef<'_>| is_on_map(entity) || it.detail.is_symptom();
-        let is_wanted = self.sender.html
-            && diff.active().any(|(entity, _)| is_on_map(entity))
-            && (diff.new.is_empty() || diff.new.iter().any(is_cause_or_effect));
-        if !is_wanted {
-            return None;
+    fn is_all_clear(&self) -> bool {
+        self.notification.queued.kind == MailKind::Cleared
+    }
+
+    fn answers(&self) -> AnswerWriter<'_> {
+        AnswerWriter {
+            cluster: self.notification.cluster,
+            catalog: &self.sender.catalog,
+            zone: &self.sender.zone,
         }
-        let map = host_map(&self.sender.catalog, cluster, &diff.new)?;
-        Some(Block::Picture(Picture::Outage(map)))
+    }
+
+    /// Returns the answers above the steps, and those for which there is no room there.
+    fn answer_blocks(&self, cause: Option<String>, has_steps: bool) -> [Block; 2] {
+        let catalog = &*self.sender.catalog;
+        let writer = self.answers();
+        let has_cause = cause.is_some();
+        let mut above = vec![(
+            tr!(catalog, "answer-urgent"),
+            writer.urgent(self.is_all_clear()),
+        )];
+        above.extend(cause.map(|it| (tr!(catalog, "answer-cause"), it)));
+        above.extend(writer.impact_lines());
+        for (_, answer) in &mut above {
+            *answer = tr!(catalog, "answer", answer = answer.as_str());
+        }
+        if let Some(((_, data), warning)) = above.last_mut().zip(self.warning_to_keep_osds()) {
+            *data = tr!(
+                catalog,
+                "answer-and-warning",
+                answer = data.as_str(),
+                warning
+            );
+        }
+        let is_too_long = |answers: &[(String, String)]| {
+            let text = render_text(&[Block::Answers(answers.to_vec())], catalog);
+            has_steps && answers.len() > 1 && text.lines().count() > MAX_ANSWER_LINES
+        };
+        let mut below = Vec::new();
+        // The subject has the gist of the cause.
+        if has_cause && is_too_long(&above) {
+            below.push(above.remove(1));
+        }
+        let place = below.len();
+        while is_too_long(&above) {
+            below.splice(place..place, above.pop());
+        }
+        [above, below].map(Block::Answers)
+    }
+
+    /// Warns against the step that would turn an outage into a loss of data.
+    fn warning_to_keep_osds(&self) -> Option<String> {
+        let cluster = self.notification.cluster;
+        let is_stranded = cluster.assessment().consequences.is_data_stranded();
+        let number = self.startable_osds().len();
+        is_stranded.then(|| tr!(self.sender.catalog, "keep-osds", number))
+    }
+
+    /// Returns the OSDs that are down and can still be started.
+    fn startable_osds(&self) -> Vec<ProblemRef<'a>> {
+        let osds = self.notification.cluster.active(Category::Osds);
+        osds.filter(|(_, it)| it.detail.osd().is_some_and(|osd| !osd.is_destroyed()))
+            .collect()
+    }
+
+    /// Returns the problems that no mail reports, where this one would mislead without them: in an
+    /// all-clear, and for nodes and OSDs also if there is a reason to act.
+    fn withheld(&self) -> Vec<Marked<'a>> {
+        let is_pressing = self.notification.queued.topic() == Topic::Outage
+            && self.notification.urgency() > Urgency::No;
+        let pending = pending_problems(self.notification.cluster).into_iter();
+        let marked = pending.map(|it| (it, Mark::of_withheld(it.1)));
+        marked
+            .filter(|((entity, _), mark)| {
+                let is_planned = *mark != Some(Mark::Unreported);
+                self.is_all_clear() || (is_pressing && is_planned && entity.is_node_or_osd())
+            })
+            .collect()
+    }
+
+    fn down_block(&self, cause: &Cause<'_>, suspects: &[Suspect<'_>]) -> Block {
+        let known = &self.notification.last_notified.listed;
+        let is_any_known = known.iter().any(|(it, _)| it.is_node_or_osd());
+        let new = self.new.iter().map(|it| {
+            let is_new = is_any_known && !known.contains(it.0);
+            (*it, is_new.then_some(Mark::New))
+        });
+        let listed: Vec<Marked<'_>> = new
+            .chain(self.still.iter().map(|it| (*it, None)))
+            .chain(self.eased.iter().map(|it| (*it, Some(Mark::Eased))))
+            .chain(self.withheld())
+            .collect();
+        let disks = suspects.iter().flat_map(|suspect| {
+            let osds = suspect.osds.iter();
+            osds.map(|(osd, _)| (*osd, suspect.note(&self.sender.catalog)))
+        });
+        // Beside rows with a reason, one without would look harmless.
+        let mut osds = listed
+            .iter()
+            .map(|(it, _)| it)
+            .filter(|(it, _)| it.osd().is_some());
+        let is_all_said = osds
+            .all(|(it, osd)| cause.explained.contains(it) || osd.cause.reason() == Reason::Unknown);
+        let explained = if is_all_said {
+            &cause.explained
+        } else {
+            &BTreeSet::new()
+        };
+        let notes = OsdNotes {
+            explained,
+            disks: disks.collect(),
+        };
+        let (mut table, machines) = self.lines.down_table(&listed, &notes);
+        if self.sender.html {
+            host_map::add_cells(
+                &mut table,
+                &machines,
+                &self.sender.catalog,
+                self.notification.cluster,
+            );
+        }
+        Block::Down(table)
     }
 
     /// Returns the pictures of the storages that the mail is about.
@@ -116,92 +243,138 @@ impl ContentBuilder<'_> {
         storage_chart::pictures(&self.sender.catalog, cluster, storages, *now)
     }
 
-    fn add_causes(&self, view: &mut Content) {
-        let catalog = &self.sender.catalog;
-        let notification = self.notification;
-        let cluster = notification.cluster;
-        let is_over = notification.queued.kind == MailKind::Cleared;
-        let lines = LineWriter {
-            cluster,
-            catalog,
-            zone: &self.sender.zone,
-            now: notification.now,
+    fn add_what_is_wrong(&self, view: &mut Content, cause: &Cause<'_>) {
+        let (catalog, lines) = (&*self.sender.catalog, &self.lines);
+        let unsaid = |mut texts: Vec<String>| {
+            texts.retain(|it| !cause.lines.contains(it));
+            texts
         };
-        let diff = &notification.diff;
-        let (new, mut resting) = partition_active(&diff.new);
-        let (mut still, others) = partition_active(&diff.unchanged);
-        still.retain(|(entity, _)| !is_included(entity, &diff.new));
-        let (eased, resting_eased) = partition_active(&diff.eased);
-        resting.extend(others.into_iter().chain(resting_eased));
-        let mut withheld = pending_problems(cluster);
-        withheld.retain(|_| is_over);
-        view.push(Block::Lines(lines.describe_active(&new)));
-        if notification.queued.topic() == Topic::Capacity {
-            let is_of_osds = |(_, it): &ProblemRef<'_>| matches!(&it.detail, ProblemDetail::Full(full) if !full.is_quota);
-            if !new.is_empty() && new.iter().chain(&still).all(is_of_osds) {
-                view.push(Block::Lines(vec![tr!(catalog, "fullest-osd-line")]));
-            }
-            let space = cluster
-                .storages()
-                .into_iter()
-                .map(|storage| phrases::describe_space(catalog, cluster, storage));
-            let heading = tr!(catalog, "heading-space");
-            view.push(Block::Section(heading, space.collect()));
-            view.extend(self.storage_pictures());
+        let (shared, own): (Vec<_>, Vec<_>) = lines
+            .suspects(&self.subjects())
+            .into_iter()
+            .partition(|it| it.is_shared);
+        view.push(self.down_block(cause, &own));
+        if self.notification.queued.topic() == Topic::Outage && !self.is_all_clear() {
+            let mut notes = unsaid(describe_suspects(catalog, &shared));
+            notes.extend(lines.describe_failed_maintenance(&[&self.new[..], &self.still].concat()));
+            notes.extend(lines.describe_awaited_osds());
+            notes.extend(lines.describe_outdated_requests());
+            view.push(Block::Lines(notes));
         }
-        if notification.queued.topic() == Topic::Outage && !is_over {
-            // A mail without new problems is about those that last. Blocked data may wait for any.
-            let mut subjects = new.clone();
-            if new.is_empty() || cluster.assessment().pool_access() == ClientAccess::Unreachable {
-                subjects.extend(&still);
-                subjects.sort_by_key(|(entity, _)| *entity);
-            }
-            let mut causes = lines.describe_osd_causes(&subjects);
-            causes.extend(lines.describe_awaited_osds());
-            causes.extend(lines.describe_outdated_requests());
-            view.push(Block::Lines(causes));
+        let mut new = CauseGroup::group(&self.new);
+        new.retain(|it| !evidence::is_quoted(it));
+        view.push(Block::Lines(unsaid(lines.describe_causes(&new))));
+        view.push(Block::Lines(Vec::from_iter(cause.remainder.clone())));
+        if self.notification.queued.topic() == Topic::Capacity {
+            self.add_space(view);
         }
-        let (gone, solved): (Vec<_>, Vec<_>) =
-            diff.resolved.iter().partition(|(_, it)| it.is_removed());
+        view.push(Block::Lines(
+            lines.describe_active(&self.related_problems()),
+        ));
+        let still = unsaid(lines.describe_active(&self.still));
+        view.push(Block::Section(tr!(catalog, "heading-still"), still));
+        view.push(Block::Section(
+            tr!(catalog, "heading-eased"),
+            lines.describe_active(&self.eased),
+        ));
+        let mut withheld: BTreeMap<Mark, Vec<ProblemRef<'_>>> = BTreeMap::new();
+        for (problem, mark) in self.withheld() {
+            withheld
+                .entry(mark.unwrap_or(Mark::Unreported))
+                .or_default()
+                .push(problem);
+        }
+        for (mark, problems) in withheld {
+            let heading = tr!(
+                catalog,
+                "heading-withheld-as",
+                mark = mark.describe(catalog)
+            );
+            view.push(Block::Section(heading, lines.describe_active(&problems)));
+        }
+    }
+
+    /// Returns the problems that the mail is about. One without new problems is about those that
+    /// last, and blocked data may wait for any.
+    fn subjects(&self) -> Vec<ProblemRef<'a>> {
+        let mut subjects = self.new.clone();
+        if subjects.is_empty() || self.are_pools_blocked() {
+            subjects.extend(&self.still);
+            subjects.sort_by_key(|(entity, _)| *entity);
+        }
+        subjects
+    }
+
+    /// Returns the problem that the answer "Urgent" names as its reason.
+    fn urgent_problem(&self) -> Option<&Entity> {
+        match self.notification.cluster.assessment().hidden_reason()? {
+            Statement::Other(Other::Problem { entity, .. }) => Some(entity),
+            _ => None,
+        }
+    }
+
+    fn gives_the_urgency(&self, cause: &CauseGroup<'_>) -> bool {
+        let urgent = self.urgent_problem();
+        cause.entities.iter().any(|(it, _)| Some(*it) == urgent)
+    }
+
+    /// Returns whether clients wait, or may wait, for OSDs.
+    fn are_pools_blocked(&self) -> bool {
+        self.notification
+            .cluster
+            .assessment()
+            .clients()
+            .any(Clients::waits_for_osds)
+    }
+
+    fn add_space(&self, view: &mut Content) {
+        let (catalog, cluster) = (&*self.sender.catalog, self.notification.cluster);
+        let is_of_osds = |(_, it): &ProblemRef<'_>| matches!(&it.detail, ProblemDetail::Full(full) if !full.is_quota);
+        if !self.new.is_empty() && self.new.iter().chain(&self.still).all(is_of_osds) {
+            view.push(Block::Lines(vec![tr!(catalog, "fullest-osd-line")]));
+        }
+        let storages = cluster.storages().into_iter();
+        let space = storages.map(|storage| phrases::describe_space(catalog, cluster, storage));
+        view.push(Block::Section(
+            tr!(catalog, "heading-space"),
+            space.collect(),
+        ));
+        view.extend(self.storage_pictures());
+    }
+
+    fn add_what_is_over(&self, view: &mut Content) {
+        let (catalog, lines, notification) =
+            (&*self.sender.catalog, &self.lines, self.notification);
         // Quiet hours have a note of their own.
         let is_held = notification.queued.released.is_some() && notification.queued.attempts == 0;
         if notification.is_resolved_before_first_mail() && !is_held {
             view.push(Block::Lines(vec![tr!(catalog, "untold")]));
         }
-        view.push(Block::Lines(
-            lines.describe_active(&self.related_problems()),
-        ));
-        if !is_over {
-            if notification.topic_state.is_flapping(notification.now) {
-                let calm = phrases::format_duration(catalog, FLAPPING_RECOVERY_HOLD);
-                view.push(Block::Lines(vec![tr!(catalog, "restless", calm)]));
-            }
-            let reported = self.ceph_reports(&lines, [&new, &still]);
-            view.push(Block::Section(tr!(catalog, "heading-reported"), reported));
-        }
-        view.push(Block::Lines(self.ceph_quotes()));
-        for (heading, section) in [
-            (tr!(catalog, "heading-still"), lines.describe_active(&still)),
-            (tr!(catalog, "heading-eased"), lines.describe_active(&eased)),
-            (
-                tr!(catalog, "heading-resting"),
-                lines.describe_resolved(&resting),
-            ),
-            (
-                tr!(catalog, "heading-over"),
-                lines.describe_resolved(&solved),
-            ),
-            (tr!(catalog, "heading-gone"), lines.describe_resolved(&gone)),
-            (
-                tr!(catalog, "heading-withheld"),
-                lines.describe_active(&withheld),
-            ),
+        let (gone, solved): (Vec<_>, Vec<_>) = notification
+            .diff
+            .resolved
+            .iter()
+            .partition(|(_, it)| it.is_removed());
+        for (heading, problems) in [
+            (tr!(catalog, "heading-resting"), &self.resting),
+            (tr!(catalog, "heading-over"), &solved),
+            (tr!(catalog, "heading-gone"), &gone),
         ] {
-            view.push(Block::Section(heading, section));
+            view.push(Block::Section(heading, lines.describe_resolved(problems)));
         }
-        // This comes last. Above the section "Solved", an old crash would look like a new one.
+        // Above the section "Solved", an old crash would look like a new one.
         let back = self.osds_back_after_disk_errors();
-        view.push(Block::Lines(lines.describe_osd_causes(&back)));
+        view.push(Block::Lines(
+            [
+                lines.describe_reasons(&back),
+                lines.describe_suspect_disks(&back),
+            ]
+            .concat(),
+        ));
+        if !self.is_all_clear() && notification.topic_state.is_flapping(notification.now) {
+            let calm = phrases::format_duration(catalog, FLAPPING_RECOVERY_HOLD);
+            view.push(Block::Lines(vec![tr!(catalog, "restless", calm)]));
+        }
     }
 
     /// An OSD that runs again still has the disk that made it crash.
@@ -237,95 +410,23 @@ impl ContentBuilder<'_> {
         besides
     }
 
-    /// Returns the health checks that show how clients suffer, unless the mail has `listed` them,
-    /// and Ceph's details about the new problems.
-    fn ceph_reports(&self, lines: &LineWriter<'_>, listed: [&[ProblemRef<'_>]; 2]) -> Vec<String> {
-        let notification = self.notification;
-        if notification.queued.topic() == Topic::Capacity {
-            return lines.details(listed[0]);
-        }
-        let causes: Vec<CauseGroup<'_>> = listed.into_iter().flat_map(CauseGroup::group).collect();
-        let evidence = CauseGroup::group(&evidence_of_harm(notification.cluster));
-        let unlisted: Vec<ProblemRef<'_>> = evidence
-            .iter()
-            .filter(|it| causes.iter().all(|cause| cause.entity != it.entity))
-            .map(|it| (it.entity, it.problem))
-            .collect();
-        let mut reports = lines.describe_active(&unlisted);
-        reports.extend(lines.details(listed[0]));
-        reports
-    }
-
-    /// Returns the codes and messages of Ceph's warnings that may explain the problems of this
-    /// mail.
-    fn explanations(&self) -> impl Iterator<Item = (&str, &str)> {
-        let notification = self.notification;
-        let cluster = notification.cluster;
-        let is_for_space = notification.queued.topic() == Topic::Capacity;
-        let mut concerns = cluster.assessment().concerns.clone();
-        concerns.retain(|it| (*it == Concern::Space) == is_for_space);
-        let is_over = notification.queued.kind == MailKind::Cleared;
-        // The report of a crash may come only after the alert, so the all-clear quotes it, too.
-        let mut resolved = notification.diff.resolved.iter();
-        let has_osds_back = resolved.any(|(entity, it)| entity.osd().is_some() && !it.is_removed());
-        let listed: Vec<&str> = notification
-            .diff
-            .active()
-            .filter_map(|(entity, _)| entity.health_code())
-            .collect();
-        // A crash that the mail describes would read like a second one.
-        let osds = notification.diff.active().map(|(_, it)| it);
-        let back = self.osds_back_after_disk_errors().into_iter();
-        let described = osds.chain(back.map(|(_, it)| it));
-        let described = described.filter(|it| it.cause.crashed_at.is_some()).count() as u64;
-        let checks = cluster.explanatory_checks.iter();
-        checks
-            .map(|(code, summary)| (code.as_str(), summary.as_str()))
-            .filter(move |(code, summary)| {
-                *code != RECENT_CRASH
-                    || codes::leading_number(summary).is_none_or(|it| it > described)
-            })
-            .filter(move |(code, _)| {
-                let explains =
-                    !is_over && codes::explained_by(code).any(|it| concerns.contains(&it));
-                (explains || (has_osds_back && *code == RECENT_CRASH)) && !listed.contains(code)
-            })
-    }
-
-    fn ceph_quotes(&self) -> Vec<String> {
-        let catalog = &self.sender.catalog;
-        let cluster = self.notification.cluster;
-        let mut explanations: Vec<_> = self.explanations().collect();
-        explanations.sort_by_key(|(code, _)| *code != RECENT_CRASH);
-        let mut quotes: Vec<String> = explanations
-            .into_iter()
-            .map(|(_, said)| tr!(catalog, "ceph-says", said))
-            .take(MAX_QUOTES)
-            .collect();
-        let number = cluster.assessment().consequences.moving_groups;
-        let is_slow = cluster.assessment().pool_access() == ClientAccess::Waiting
-            || cluster
-                .assessment()
-                .consequences
-                .has(Restriction::SlowRequests);
-        if number > 0 && is_slow && self.notification.queued.topic() == Topic::Outage {
-            quotes.push(tr!(catalog, "ceph-moves-data", number));
-        }
-        quotes
-    }
-
     fn add_suppressions(&self, view: &mut Content) {
         let catalog = &self.sender.catalog;
         let zone = &self.sender.zone;
         let cluster = self.notification.cluster;
-        let is_over = self.notification.queued.kind == MailKind::Cleared;
-        let ack = self.notification.incident.last_ack().filter(|_| !is_over);
+        let ack = self
+            .notification
+            .incident
+            .last_ack()
+            .filter(|_| !self.is_all_clear());
         let ack = ack.map(|ack| self.describe_ack(ack)).into_iter();
         let silences = cluster
             .silences
             .iter()
             .take(MAX_LISTED)
             .map(|silence| describe_silence(catalog, silence, zone));
+        let number = cluster.silences.len().saturating_sub(MAX_LISTED);
+        let silences = silences.chain((number > 0).then(|| tr!(catalog, "more-lines", number)));
         let maintenance = describe_maintenance(catalog, cluster, zone);
         for (heading, lines) in [
             (tr!(catalog, "heading-acknowledged"), ack.collect()),

@@ -4,5 +4,6 @@ pub(crate) mod blocks;
 pub(crate) mod commands;
 pub(crate) mod html;
 pub(crate) mod mime;
+pub(crate) mod table;
 pub(crate) mod text;
 pub mod webhook_message;

@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod order;
 mod outside;
 pub(crate) mod play;
 pub(crate) mod stories;
@@ -35,6 +36,8 @@ const TRANSLATED: &[&str] = &[
     "disk-error",
     "shared-device",
     "osds-of-many-causes",
+    "equal-crashes",
+    "slow-osd",
     "pool-blocked",
     "erasure-coded",
     "repair-time",
@@ -72,6 +75,7 @@ const DRAWN: &[&str] = &[
     "capacity-critical",
     "capacity-cleared",
     "osds-of-many-causes",
+    "equal-crashes",
     "data-unreachable",
     "quota",
 ];

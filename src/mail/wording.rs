@@ -3,6 +3,7 @@
 
 pub(crate) mod answers;
 pub(crate) mod causes;
+pub(crate) mod down;
 pub(crate) mod findings;
 pub(crate) mod lines;
 pub(crate) mod maintenance;
@@ -10,5 +11,5 @@ pub(crate) mod osd_causes;
 pub(crate) mod phrases;
 pub(crate) mod selector;
 pub mod summary;
-mod times;
+pub(crate) mod times;
 pub(crate) mod titles;

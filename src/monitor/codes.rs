@@ -40,6 +40,8 @@ pub(crate) struct Row {
     /// Clients count as waiting once the check has lasted this long without a break. For checks
     /// whose text may not say how long requests have waited.
     pub hangs_after: Option<Duration>,
+    /// Set if one slow OSD can be the cause.
+    pub is_of_slow_osds: bool,
     /// Set if a spare daemon is missing, and Ceph does not say on which machine it ran.
     is_of_spare: bool,
     /// Set if something has failed, so that each return of the check is news.

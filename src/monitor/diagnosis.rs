@@ -1,5 +1,6 @@
 //! Keeps what an [`Inquiry`] has found out, until the situation changes.
 
+pub(crate) mod latency;
 pub(crate) mod margins;
 pub(crate) mod osd_evidence;
 pub(crate) mod pg_states;
@@ -8,11 +9,13 @@ pub mod questions;
 pub(crate) mod repair;
 mod room;
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use self::latency::SlowOsd;
 use self::margins::PoolMargins;
 use self::pg_states::UNREPORTED;
 use self::placement::Placement;
@@ -25,6 +28,8 @@ use crate::stored::is_default;
 /// that.
 pub(crate) const DEFAULT_FULL_PERCENT: f64 = 95.0;
 
+const MAX_CRASH_ERRORS: usize = 3;
+
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Diagnosis {
@@ -34,6 +39,19 @@ pub struct Diagnosis {
     /// that are down, because the check `osds` reports those.
     #[serde(skip_serializing_if = "is_default")]
     pub details: BTreeMap<String, Vec<String>>,
+    /// How many further lines each code has.
+    #[serde(skip_serializing_if = "is_default")]
+    pub omitted_details: BTreeMap<String, usize>,
+    /// What failed most often in the crashes that nobody has archived, and how often.
+    #[serde(skip_serializing_if = "is_default")]
+    pub crash_errors: Vec<(String, usize)>,
+    /// The OSDs that stand out while requests are slow; `None` if Ceph has no figures.
+    #[serde(skip_serializing_if = "is_default")]
+    pub slowest: Option<Vec<SlowOsd>>,
+    #[serde(skip_serializing_if = "is_default")]
+    pub is_balancer_on: Option<bool>,
+    #[serde(skip_serializing_if = "is_default")]
+    pub is_nautilus: bool,
     #[serde(skip_serializing_if = "is_default")]
     pub placement: Option<Placement>,
     /// Set if the missing copies would probably fill the OSDs that are left.
@@ -93,8 +111,15 @@ impl Diagnosis {
             schedule.last = now;
         }
         if let Some(details) = &evidence.details {
-            self.details = first_details(details, tree);
+            self.read_details(details, tree);
         }
+        let mut errors = Vec::from_iter(evidence.crash_errors.clone());
+        errors.sort_by_key(|(_, times)| Reverse(*times));
+        errors.truncate(MAX_CRASH_ERRORS);
+        self.crash_errors = errors;
+        self.slowest = latency::slowest(evidence, tree).or(self.slowest.take());
+        self.is_balancer_on = evidence.is_balancer_on.or(self.is_balancer_on);
+        self.is_nautilus = health.is_some_and(|it| it.is_nautilus);
         if let Some(osd) = evidence.metadata.values().next().filter(|_| !has_cephadm) {
             self.deployment = (!osd.is_in_container).then_some(Deployment::Systemd);
         }
@@ -126,26 +151,53 @@ impl Diagnosis {
         }
     }
 
+    fn read_details(&mut self, details: &BTreeMap<String, Vec<String>>, tree: Option<&OsdTree>) {
+        let is_of_down_osd = |line: &str| {
+            let id = FailedDaemon::parse(line).and_then(|daemon| OsdId::from_name(daemon.name));
+            id.is_some_and(|id| tree.is_some_and(|it| it.down.contains_key(&id)))
+        };
+        self.details.clear();
+        self.omitted_details.clear();
+        for (code, lines) in details.iter().filter(|(_, lines)| !lines.is_empty()) {
+            let mut kept = lines.iter().filter(|line| !is_of_down_osd(line));
+            let first = kept.by_ref().take(MAX_DETAILS).cloned().collect();
+            self.details.insert(code.clone(), first);
+            if let omitted @ 1.. = kept.count() {
+                self.omitted_details.insert(code.clone(), omitted);
+            }
+        }
+    }
+
+    /// Returns how many further lines the health checks have from which these `lines` are.
+    pub(crate) fn omitted_after(&self, lines: &[String]) -> usize {
+        let omitted = self.omitted_details.iter().filter(|(code, _)| {
+            let mut kept = self.details.get(*code).into_iter().flatten();
+            kept.any(|it| lines.contains(it))
+        });
+        omitted.map(|(_, number)| number).sum()
+    }
+
+    pub(crate) fn has_slow_osds(&self) -> bool {
+        self.slowest.as_ref().is_some_and(|it| !it.is_empty())
+    }
+
+    /// Returns the clients that a metadata server waits for.
+    pub(crate) fn late_clients(&self) -> BTreeSet<&str> {
+        // "mds.a(mds.0): Client web1 failing to respond to capability release client_id: 4711"
+        let lines = self.details.values().flatten();
+        let clients = lines.filter_map(|line| {
+            let (_, rest) = line.split_once("Client ")?;
+            Some(
+                rest.split_once(" failing to respond to capability release")?
+                    .0,
+            )
+        });
+        clients.collect()
+    }
+
     pub(crate) fn full_percent(&self) -> f64 {
         self.full_percent.unwrap_or(DEFAULT_FULL_PERCENT)
     }
-}
-
-fn first_details(
-    details: &BTreeMap<String, Vec<String>>,
-    tree: Option<&OsdTree>,
-) -> BTreeMap<String, Vec<String>> {
-    let is_of_down_osd = |line: &str| {
-        let id = FailedDaemon::parse(line).and_then(|daemon| OsdId::from_name(daemon.name));
-        id.is_some_and(|id| tree.is_some_and(|it| it.down.contains_key(&id)))
-    };
-    let with_lines = details.iter().filter(|(_, lines)| !lines.is_empty());
-    with_lines
-        .map(|(code, lines)| {
-            let kept = lines.iter().filter(|line| !is_of_down_osd(line));
-            (code.clone(), kept.take(MAX_DETAILS).cloned().collect())
-        })
-        .collect()
 }
 
 /// A daemon that cephadm reports as failed.

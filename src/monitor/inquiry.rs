@@ -87,8 +87,12 @@ impl Inquiry {
             let has_crashes = answers
                 .health_checks()
                 .any(|(code, _)| code == RECENT_CRASH);
+            let is_slow = has_manager
+                && answers.health_checks().any(|(code, check)| {
+                    codes::find(code, check).is_some_and(|row| row.is_of_slow_osds)
+                });
             questions = Questions {
-                details: !detailed.is_empty() || (is_any_down && has_crashes),
+                details: !detailed.is_empty() || answers.explaining_codes().next().is_some(),
                 log: down
                     .0
                     .iter()
@@ -96,6 +100,10 @@ impl Inquiry {
                 crashes: questions.crashes || (has_manager && has_crashes),
                 disks: has_manager && (2..=MAX_ON_SHARED_DISKS).contains(&down.0.len()),
                 metadata: down.without_metadata(),
+                latencies: is_slow,
+                // OSDs are compared within their device class.
+                crush_map: questions.crush_map || is_slow,
+                balancer: has_manager && is_filling && answers.has_full_osds(),
                 ..questions
             };
         }
@@ -167,6 +175,19 @@ impl<'a> FirstAnswers<'a> {
         self.health.into_iter().flat_map(|health| &health.checks)
     }
 
+    /// Returns the health checks that a mail about something else may quote.
+    fn explaining_codes(self) -> impl Iterator<Item = &'a String> {
+        self.health_checks().filter_map(|(code, check)| {
+            let row = codes::find(code, check)?;
+            (!row.explains.is_empty()).then_some(code)
+        })
+    }
+
+    fn has_full_osds(self) -> bool {
+        self.health_checks()
+            .any(|(code, _)| code.starts_with("OSD_") && code.ends_with("FULL"))
+    }
+
     /// Returns a number that changes when the further questions may have other answers.
     fn hash(self, detailed: &[(&String, &HealthCheck)], conditions: [bool; 3]) -> u64 {
         let down = self.tree.into_iter().flat_map(|tree| &tree.down);
@@ -181,7 +202,8 @@ impl<'a> FirstAnswers<'a> {
             .filter(|(code, _)| code.ends_with("_FLAGS"));
         let has_manager = self.usage.map(|it| it.mgr_available);
         let (numbers, flags): (Vec<_>, Vec<_>) = (numbers.collect(), flags.collect());
-        let facts = serde_json::json!([down, conditions, has_manager, numbers, flags]);
+        let quoted: Vec<&String> = self.explaining_codes().collect();
+        let facts = serde_json::json!([down, conditions, has_manager, numbers, flags, quoted]);
         hash_json(&facts)
     }
 
@@ -212,9 +234,9 @@ impl<'a> FirstAnswers<'a> {
         let whole = self.usage.map(|it| (it.used_bytes, it.total_bytes));
         let classes = self.space.iter().flat_map(|it| it.classes.values());
         let mut storages = classes.copied().chain(whole);
-        let mut codes = self.health.iter().flat_map(|it| it.checks.keys());
+
         storages.any(|(used, total)| used_percent(used, total) > limits.warn_percent)
-            || codes.any(|code| code.starts_with("OSD_") && code.ends_with("FULL"))
+            || self.has_full_osds()
     }
 }
 

@@ -3,6 +3,7 @@
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -11,10 +12,13 @@ use jiff::tz::TimeZone;
 
 use crate::config::CheckName;
 use crate::i18n::Catalog;
+use crate::mail::render::table;
 use crate::mail::wording::answers::AnswerWriter;
-use crate::mail::wording::causes::partition_active;
+use crate::mail::wording::causes::{CauseGroup, partition_active};
+use crate::mail::wording::down::{Mark, Marked, OsdNotes};
 use crate::mail::wording::lines::LineWriter;
 use crate::mail::wording::maintenance::{describe_maintenance, describe_silence};
+use crate::mail::wording::osd_causes::describe_crash_errors;
 use crate::mail::wording::summary::{headline, summarize_topic};
 use crate::monitor::cluster::{CheckResult, CheckState};
 use crate::monitor::codes::RECENT_CRASH;
@@ -22,12 +26,13 @@ use crate::monitor::harm::Urgency;
 use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::problem::{Problem, Suppression};
 use crate::monitor::{Category, Topic, age};
+use crate::notify::diff::ProblemRef;
 use crate::notify::queue::Queue;
 use crate::state::{LastPass, State};
 use crate::terminal::Style;
 use crate::text::{
-    count, format_clock_time, format_duration, format_milliseconds, format_time, one_line,
-    sanitize_name, truncate, wrap,
+    count, display_width, format_clock_time, format_duration, format_milliseconds, format_time,
+    one_line, sanitize_name, truncate, wrap,
 };
 use crate::tr;
 
@@ -98,6 +103,7 @@ pub fn render_status(
         screen.write_check(check);
     }
     screen.text.push('\n');
+    screen.write_down();
     screen.write_answers();
     screen.write_silences();
     for text in describe_maintenance(catalog, &state.cluster, &view.zone) {
@@ -137,7 +143,16 @@ fn unstyled(_: &Style, text: &str) -> String {
     text.to_owned()
 }
 
-impl Screen<'_> {
+impl<'a> Screen<'a> {
+    fn lines(&self) -> LineWriter<'a> {
+        LineWriter {
+            cluster: &self.state.cluster,
+            catalog: self.catalog,
+            zone: &self.view.zone,
+            now: self.view.now,
+        }
+    }
+
     /// Draws a label and a text beside it. A long text continues on the next lines.
     fn write_line(&mut self, mut label: &str, paint: Paint, text: &str) {
         for category in wrap_text(text, self.width - LABEL_COLUMNS) {
@@ -318,33 +333,62 @@ impl Screen<'_> {
     /// yet.
     fn write_problems(&mut self, category: Category) {
         let cluster = &self.state.cluster;
-        let lines = LineWriter {
-            cluster,
-            catalog: self.catalog,
-            zone: &self.view.zone,
-            now: self.view.now,
-        };
+        let lines = self.lines();
         let (wrong, resting) = partition_active(&cluster.unresolved(category).collect::<Vec<_>>());
-        let of_osds = [
-            lines.describe_awaited_osds(),
-            lines.describe_outdated_requests(),
-        ];
-        let of_osds = of_osds
-            .into_iter()
-            .flatten()
-            .filter(|_| category == Category::Osds);
-        let texts = [
-            lines.describe_active(&wrong),
-            lines.describe_osd_causes(&wrong),
-            lines.details(&wrong),
-        ];
-        for text in texts.into_iter().flatten().chain(of_osds) {
+        let causes = CauseGroup::group(&wrong);
+        let details = causes.iter().flat_map(|it| lines.details(it));
+        for text in lines.describe_causes(&causes).into_iter().chain(details) {
             self.write_line("", unstyled, &text);
         }
         let heading = tr!(self.catalog, "heading-resting");
         for names in lines.describe_resolved(&resting) {
             let text = tr!(self.catalog, "title-names", what = &heading, names);
             self.write_line("", unstyled, &text);
+        }
+    }
+
+    /// Draws the same table as a mail, and what is known about the OSDs in it.
+    fn write_down(&mut self) {
+        let (cluster, lines) = (&self.state.cluster, self.lines());
+        let down: Vec<ProblemRef<'_>> = cluster
+            .active(Category::Nodes)
+            .chain(cluster.active(Category::Osds))
+            .collect();
+        let marked: Vec<Marked<'_>> = down
+            .iter()
+            .map(|it| (*it, Mark::of_withheld(it.1)))
+            .collect();
+        let explained = down.iter().map(|(it, _)| *it).collect();
+        let bare = OsdNotes {
+            explained: &explained,
+            disks: BTreeMap::new(),
+        };
+        let (table, _) = lines.down_table(&marked, &bare);
+        let before = self.text.len();
+        let mut label = "down";
+        let room = self.width - LABEL_COLUMNS;
+        for line in table::lay_out(&table, room) {
+            let line = if display_width(&line) > room {
+                truncate(&line, room)
+            } else {
+                line
+            };
+            self.text += &format!("{label:<LABEL_COLUMNS$}{line}\n");
+            label = "";
+        }
+        let mut notes = lines.describe_reasons(&down);
+        notes.extend(describe_crash_errors(self.catalog, &down));
+        notes.extend(lines.describe_suspect_disks(&down));
+        notes.extend(lines.describe_failed_maintenance(&down));
+        notes.extend(lines.describe_awaited_osds());
+        notes.extend(lines.describe_outdated_requests());
+        notes.extend(lines.describe_slowest_osds());
+        let mut first = "cause";
+        for text in notes {
+            self.write_line(std::mem::take(&mut first), unstyled, &text);
+        }
+        if self.text.len() > before {
+            self.text.push('\n');
         }
     }
 

@@ -3,6 +3,7 @@
 //!
 //! Everybody on the machine may read the verdict, so it contains no address and no error message.
 
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use jiff::Timestamp;
@@ -13,6 +14,7 @@ use super::screen::{STALE_AFTER, is_queue_stuck};
 use crate::config::CheckName;
 use crate::i18n::Catalog;
 use crate::mail::wording::answers::AnswerWriter;
+use crate::mail::wording::down::Mark;
 use crate::mail::wording::summary::{describe_causes, summarize_problems};
 use crate::monitor::cluster::{CheckState, Cluster};
 use crate::monitor::harm::Urgency;
@@ -262,9 +264,14 @@ fn remarks(catalog: &Catalog, cluster: &Cluster) -> Vec<String> {
     for topic in Topic::ALL.into_iter().rev() {
         let mut withheld = problems(cluster, topic, is_withheld);
         withheld.retain(|it| !it.0.is_check() && !is_held_back(cluster, it));
-        if !withheld.is_empty() {
-            let causes = describe_causes(catalog, cluster, &withheld);
-            found.push(format!("silenced or new: {causes}"));
+        let mut by_mark: BTreeMap<Mark, Vec<ProblemRef<'_>>> = BTreeMap::new();
+        for problem in withheld {
+            let mark = Mark::of_withheld(problem.1).unwrap_or(Mark::Unreported);
+            by_mark.entry(mark).or_default().push(problem);
+        }
+        for (mark, marked) in by_mark {
+            let causes = describe_causes(catalog, cluster, &marked);
+            found.push(format!("{}: {causes}", mark.describe(catalog)));
         }
         if !problems(cluster, topic, |it| !it.is_active()).is_empty() {
             found.push("a problem has just ended".to_owned());

@@ -328,6 +328,10 @@ pub fn parse_health(printed: &[u8]) -> anyhow::Result<Health> {
         has_cephadm: whole["mgrmap"]["modules"]
             .as_array()
             .is_some_and(|modules| modules.contains(&"cephadm".into())),
+        is_nautilus: matches!(
+            whole["monmap"]["min_mon_release_name"].as_str(),
+            Some("14" | "nautilus")
+        ),
         osds_up: up,
         osd_epoch: osd_count(&whole, "epoch") as u64,
         has_no_osd_up: up == 0 && osds_down > 0,

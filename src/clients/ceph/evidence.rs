@@ -9,6 +9,7 @@ mod tests;
 use std::thread::{self, Scope, ScopedJoinHandle};
 use std::time::{Duration, Instant};
 
+use self::osds::CrashReports;
 use super::{Question, Session, parse};
 use crate::facts::{Evidence, OsdId};
 use crate::logging::Log;
@@ -78,6 +79,16 @@ fn ask_at_once(session: &Session, wanted: &Questions, limit: Duration, log: &Log
             Question::to_manager("device ls"),
             osds::parse_disks,
         );
+        let latencies = asker.start(
+            wanted.latencies,
+            Question::to_manager("osd perf"),
+            osds::parse_latencies,
+        );
+        let balancer = asker.start(
+            wanted.balancer,
+            Question::to_manager("balancer status"),
+            answer::parse_balancer,
+        );
         let metadata: Vec<_> = wanted
             .metadata
             .iter()
@@ -91,8 +102,15 @@ fn ask_at_once(session: &Session, wanted: &Questions, limit: Duration, log: &Log
         let details = details.finish();
         // The monitors name the crashed daemons even without a manager.
         let named = details.iter().flat_map(osds::crashes_in_details);
+        let reports = crashes.finish().unwrap_or_else(|| CrashReports {
+            of_osds: named.collect(),
+            ..CrashReports::default()
+        });
         Evidence {
-            crashes: crashes.finish().unwrap_or_else(|| named.collect()),
+            crashes: reports.of_osds,
+            crash_errors: reports.errors,
+            latencies: latencies.finish().unwrap_or_default(),
+            is_balancer_on: balancer.finish(),
             details,
             osd_map: osd_map.finish(),
             crush_map: crush_map.finish(),

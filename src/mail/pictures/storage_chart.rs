@@ -5,7 +5,7 @@ use jiff::Timestamp;
 
 use crate::config::CheckName;
 use crate::i18n::Catalog;
-use crate::mail::render::blocks::{Block, Chart, Picture};
+use crate::mail::render::blocks::{Block, Chart};
 use crate::mail::wording::phrases;
 use crate::monitor::Category;
 use crate::monitor::cluster::{Cluster, Storage};
@@ -39,7 +39,7 @@ pub(crate) fn pictures(
     storages.sort_by(|(_, a), (_, b)| b.percent.total_cmp(&a.percent));
     let fullest = storages.into_iter().take(MAX_CHARTS);
     fullest
-        .map(|storage| Block::Picture(Picture::Storage(chart(catalog, cluster, storage, now))))
+        .map(|storage| Block::Chart(chart(catalog, cluster, storage, now)))
         .collect()
 }
 
@@ -93,7 +93,7 @@ mod tests {
         let catalog = Catalog::builtin(Language::English);
         let blocks = pictures(&catalog, cluster, cluster.storages(), play.now).into_iter();
         let title = |block| match block {
-            Block::Picture(Picture::Storage(chart)) => Some(chart.title),
+            Block::Chart(chart) => Some(chart.title),
             _ => None,
         };
         blocks.filter_map(title).collect()

@@ -14,35 +14,75 @@ pub(crate) enum Block {
     Section(String, Vec<String>),
     /// A heading without its colon, and what to do.
     Steps(String, Vec<Step>),
+    Down(DownTable),
+    /// A heading without its colon, and what Ceph says.
+    Quotes(String, Vec<Quote>),
     /// Only the HTML part shows it, so another block must have its figures.
-    Picture(Picture),
+    Chart(Chart),
     Footer(String),
 }
 
-#[derive(Debug, Clone, PartialEq)]
-pub(crate) enum Picture {
-    Storage(Chart),
-    Outage(HostMap),
+impl Block {
+    pub(crate) fn is_empty(&self) -> bool {
+        match self {
+            Block::Answers(answers) => answers.is_empty(),
+            Block::Lines(lines) | Block::Section(_, lines) => lines.is_empty(),
+            Block::Steps(_, steps) => steps.is_empty(),
+            Block::Down(table) => table.rows.is_empty(),
+            Block::Quotes(_, quotes) => quotes.is_empty(),
+            Block::Chart(_) | Block::Footer(_) => false,
+        }
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Quote {
+    pub text: String,
+    pub details: Vec<String>,
+}
+
+impl From<String> for Quote {
+    fn from(text: String) -> Self {
+        let details = Vec::new();
+        Quote { text, details }
+    }
 }
 
 /// The hosts on which something is down.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct HostMap {
-    pub title: String,
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct DownTable {
+    /// Without its colon.
+    pub heading: String,
+    /// Replaces the heading in the HTML part: `9 of 40 OSDs down, on 2 of 5 hosts`.
+    pub totals: Option<String>,
     pub rows: Vec<HostRow>,
     /// Says how many hosts are left out.
     pub rest: Option<String>,
 }
 
-/// A host, and the number of cells for its OSDs in each state.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct HostRow {
     pub name: String,
+    /// One for each failure, the earliest first.
+    pub lines: Vec<DownLine>,
+    /// Only the HTML part shows them.
+    pub cells: Option<OsdCells>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct DownLine {
+    pub since: String,
+    pub what: String,
+}
+
+/// The number of cells for the OSDs of a host in each state.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct OsdCells {
     pub down: usize,
     /// Ceph calls them up, although their node is down.
     pub in_doubt: usize,
     pub up: usize,
-    /// The text beside the cells, such as `2 of 12` or `node down`.
+    /// The text beside the cells, such as `2 of 12`.
     pub note: String,
 }
 
@@ -90,7 +130,7 @@ impl From<String> for Step {
 
 pub(super) const TEXT_COLUMNS: usize = 72;
 
-pub(super) const COMMAND_INDENT: &str = "      ";
+pub(super) const COMMAND_INDENT: &str = "       ";
 
 /// The room for a command. It is never wrapped.
 pub(crate) const COMMAND_COLUMNS: usize = TEXT_COLUMNS - COMMAND_INDENT.len();

@@ -2,7 +2,8 @@
 //! pictures.
 //!
 //! Mail programs support little HTML. So the layout consists of tables, all important styles are
-//! attributes of the tags, and nothing is loaded from the web. [`markup`] escapes all texts.
+//! attributes of the tags, and nothing is loaded from the web. Outlook for Windows takes padding
+//! only on table cells, and knows no `table-layout`. [`markup`] escapes all texts.
 
 mod chart;
 pub(crate) mod look;
@@ -11,7 +12,7 @@ mod markup;
 
 use self::look::{STYLE, Tone};
 use self::markup::Markup;
-use super::blocks::{Block, Picture, Step};
+use super::blocks::{Block, Step};
 use super::commands::{self, Part};
 use crate::i18n::Catalog;
 
@@ -38,9 +39,7 @@ pub(crate) fn render_html(
         let mut out = Markup::default();
         write_head(&mut out, head, catalog);
         for block in content {
-            if has_pictures || !matches!(block, Block::Picture(_)) {
-                write_block(&mut out, block);
-            }
+            write_block(&mut out, block, has_pictures);
         }
         out.raw("</table>\n<!--[if mso]></td></tr></table><![endif]-->\n</td></tr></table>\n</body>\n</html>\n");
         Some(out.into_lines()).filter(|html| html.len() < MAX_BYTES)
@@ -53,6 +52,10 @@ pub(crate) fn render_html(
 const FONT: &str = "-apple-system, Segoe UI, Roboto, Helvetica Neue, Noto Sans, Arial, sans-serif";
 const FIXED_WIDTH: &str = "Menlo, Consolas, monospace";
 
+const TABLE: &str =
+    "<table role=\"presentation\" width=\"100%\" cellspacing=\"0\" cellpadding=\"0\">";
+const ITEM: &str = "<td style=\"padding: 5px 0\">";
+
 fn write_head(out: &mut Markup, head: &Banner<'_>, catalog: &Catalog) {
     out.raw("<!DOCTYPE html>\n<html lang=\"")
         .raw(catalog.language().native_name())
@@ -64,7 +67,7 @@ fn write_head(out: &mut Markup, head: &Banner<'_>, catalog: &Catalog) {
         .text(head.subject)
         .raw("</title>\n<style>\n")
         .raw(STYLE)
-        .raw("</style>\n</head>\n<body class=\"pg\" style=\"margin: 0; padding: 0; background: #eef1f5; -webkit-text-size-adjust: 100%\">\n\
+        .raw("</style>\n</head>\n<body class=\"pg\" style=\"margin: 0; background: #eef1f5; -webkit-text-size-adjust: 100%\">\n\
               <table role=\"presentation\" class=\"pg\" width=\"100%\" cellspacing=\"0\" cellpadding=\"0\" bgcolor=\"#eef1f5\">\
               <tr><td align=\"center\" style=\"padding: 16px 8px\">\n\
               <!--[if mso]><table role=\"presentation\" width=\"640\"><tr><td><![endif]-->\n\
@@ -75,11 +78,11 @@ fn write_head(out: &mut Markup, head: &Banner<'_>, catalog: &Catalog) {
         .raw(head.tone.background())
         .raw("\" style=\"padding: 20px 32px 22px; color: #ffffff\">\n<div style=\"font-size: 13px; line-height: 20px\">");
     if let Some(word) = head.tone.word(catalog) {
-        out.raw("<b style=\"padding: 3px 9px; border-radius: 4px; text-transform: uppercase; background: #ffffff; color: ")
+        out.raw("<b style=\"border-radius: 4px; text-transform: uppercase; background: #ffffff; color: ")
             .raw(head.tone.background())
-            .raw("\">")
+            .raw("\">&nbsp;&nbsp;")
             .text(&word)
-            .raw("</b> &nbsp;");
+            .raw("&nbsp;&nbsp;</b> &nbsp;");
     }
     out.raw("<b>")
         .text(head.cluster)
@@ -94,11 +97,12 @@ fn open_row(out: &mut Markup, padding: &str) {
     ));
 }
 
+/// Writes the row of a heading, and opens that of its contents.
 fn open_section(out: &mut Markup, heading: &str) {
-    open_row(out, "16px 32px 0");
-    out.raw("<div class=\"mu\" style=\"padding: 0 0 2px; font-size: 13px; font-weight: 700; color: #5d6b7e\">")
+    out.raw("<tr><td class=\"pad mu\" style=\"padding: 16px 32px 2px; font-size: 13px; font-weight: 700; color: #5d6b7e\">")
         .text(heading)
-        .raw("</div>\n");
+        .raw("</td></tr>\n");
+    open_row(out, "0 32px");
 }
 
 /// Writes a text, with the commands in it in a fixed-width font.
@@ -107,7 +111,7 @@ fn write_prose(out: &mut Markup, text: &str) {
         match part {
             Part::Prose(prose) => out.prose(prose),
             Part::Command(command) => out
-                .raw("<code class=\"box\" style=\"padding: 1px 3px; border-radius: 3px; background: #eef1f5; font: 13px/20px ")
+                .raw("<code class=\"box\" style=\"border-radius: 3px; background: #eef1f5; font: 13px/20px ")
                 .raw(FIXED_WIDTH)
                 .raw("\">")
                 .text(command)
@@ -116,31 +120,56 @@ fn write_prose(out: &mut Markup, text: &str) {
     }
 }
 
-fn write_step(out: &mut Markup, step: &Step) {
-    // A command that is too long for a line of the plain text is still part of the step's text.
-    let (text, long) = commands::split_final_command(&step.text).unzip();
-    let commands = long
-        .into_iter()
-        .chain(step.commands.iter().map(String::as_str));
-    write_item(out, text.unwrap_or(&step.text), commands);
+/// Writes a list, with a thin line between its items. `write` writes the cells of an item.
+fn write_list<T>(out: &mut Markup, items: &[T], write: impl Fn(&mut Markup, &T, usize)) {
+    out.raw(TABLE);
+    for (item, number) in items.iter().zip(1..) {
+        out.raw("<tr class=\"r\" valign=\"top\">");
+        write(out, item, number);
+        out.raw("</tr>\n");
+    }
+    out.raw("</table>\n");
 }
 
-fn write_item<'a>(out: &mut Markup, text: &str, commands: impl IntoIterator<Item = &'a str>) {
-    out.raw("<div class=\"r\" style=\"padding: 5px 0\">");
-    write_prose(out, text);
-    for command in commands {
+fn write_step(out: &mut Markup, step: &Step, number: Option<usize>) {
+    if let Some(number) = number {
+        out.raw(&format!(
+            "<td width=\"24\" style=\"padding: 5px 0; white-space: nowrap\"><b>{number}.</b></td>"
+        ));
+    }
+    // A command that is too long for a line of the plain text is still part of the step's text.
+    let (text, long) = commands::split_final_command(&step.text).unzip();
+    out.raw(ITEM);
+    write_prose(out, text.unwrap_or(&step.text));
+    for command in long
+        .into_iter()
+        .chain(step.commands.iter().map(String::as_str))
+    {
         // One click selects the whole command.
-        out.raw("<div class=\"box\" style=\"margin: 4px 0 2px; padding: 5px 10px; border-radius: 5px; background: #eef1f5; \
-                 -webkit-user-select: all; user-select: all; font: 13px/20px ")
+        out.raw(TABLE)
+            .raw("<tr><td height=\"4\" style=\"font-size:0\"></td></tr>\
+                  <tr><td class=\"box\" bgcolor=\"#eef1f5\" style=\"padding: 5px 10px; border-radius: 5px; \
+                  -webkit-user-select: all; user-select: all; font: 13px/20px ")
             .raw(FIXED_WIDTH)
             .raw("\">")
             .text(command)
-            .raw("</div>");
+            .raw("</td></tr></table>");
     }
-    out.raw("</div>\n");
+    out.raw("</td>");
 }
 
-fn write_block(out: &mut Markup, block: &Block) {
+fn write_item(out: &mut Markup, text: &str, details: &[String]) {
+    out.raw(ITEM);
+    write_prose(out, text);
+    for line in details {
+        out.raw("<br>\n<span class=\"mu\" style=\"font-size: 13px; color: #5d6b7e\">&#8211; ");
+        write_prose(out, line);
+        out.raw("</span>");
+    }
+    out.raw("</td>");
+}
+
+fn write_block(out: &mut Markup, block: &Block, has_pictures: bool) {
     match block {
         Block::Answers(answers) => {
             open_row(out, "16px 32px 0");
@@ -158,21 +187,26 @@ fn write_block(out: &mut Markup, block: &Block) {
         }
         Block::Section(heading, lines) => {
             open_section(out, heading);
-            for line in lines {
-                write_item(out, line, []);
-            }
+            write_list(out, lines, |out, line, _| write_item(out, line, &[]));
         }
         Block::Steps(heading, steps) => {
             open_section(out, heading);
-            for step in steps {
-                write_step(out, step);
-            }
+            write_list(out, steps, |out, step, number| {
+                write_step(out, step, (steps.len() > 1).then_some(number));
+            });
         }
-        Block::Picture(Picture::Outage(map)) => {
-            open_section(out, &map.title);
-            map::write_map(out, map);
+        Block::Down(table) => {
+            open_section(out, table.totals.as_ref().unwrap_or(&table.heading));
+            map::write_map(out, table, has_pictures);
         }
-        Block::Picture(Picture::Storage(chart)) => {
+        Block::Quotes(heading, quotes) => {
+            open_section(out, heading);
+            write_list(out, quotes, |out, it, _| {
+                write_item(out, &it.text, &it.details)
+            });
+        }
+        Block::Chart(_) if !has_pictures => return,
+        Block::Chart(chart) => {
             open_section(out, &chart.title);
             chart::write_chart(out, chart);
         }

@@ -2,6 +2,7 @@
 //! not need the HTML part. Lines end with `\n`.
 
 use super::blocks::{Block, COMMAND_INDENT, TEXT_COLUMNS};
+use super::table;
 use crate::i18n::Catalog;
 use crate::text::{display_width, is_safe_to_print, pad, wrap};
 use crate::tr;
@@ -20,7 +21,7 @@ fn render(content: &[Block], catalog: &Catalog, columns: usize) -> String {
         push_lines(out, [first, next], text, columns);
     };
     let mut out = String::new();
-    for block in content.iter().filter(|it| !matches!(it, Block::Picture(_))) {
+    for block in content.iter().filter(|it| !matches!(it, Block::Chart(_))) {
         if !out.is_empty() {
             out.push('\n');
         }
@@ -53,18 +54,42 @@ fn render(content: &[Block], catalog: &Catalog, columns: usize) -> String {
             }
             Block::Steps(heading, steps) => {
                 push_wrapped(&mut out, "", "", &tr!(catalog, "heading", heading));
-                for step in steps {
-                    let mut indent = "  ";
+                for (step, number) in steps.iter().zip(1..) {
+                    let (mut begin, next) = match steps.len() {
+                        1 => ("  ".to_owned(), "    "),
+                        _ => (format!("{number:>3}. "), "     "),
+                    };
                     if !step.text.is_empty() {
-                        push_wrapped(&mut out, indent, "    ", &step.text);
-                        indent = COMMAND_INDENT;
+                        push_wrapped(&mut out, &begin, next, &step.text);
+                        COMMAND_INDENT.clone_into(&mut begin);
                     }
                     for command in &step.commands {
-                        out.push_str(&format!("{indent}{command}\n"));
+                        out.push_str(&format!("{begin}{command}\n"));
+                        begin = " ".repeat(begin.len());
                     }
                 }
             }
-            Block::Picture(_) => {}
+            Block::Down(down) => {
+                push_wrapped(
+                    &mut out,
+                    "",
+                    "",
+                    &tr!(catalog, "heading", heading = &down.heading),
+                );
+                for line in table::lay_out(down, columns - "  ".len()) {
+                    out.push_str(&format!("  {line}\n"));
+                }
+            }
+            Block::Quotes(heading, quotes) => {
+                push_wrapped(&mut out, "", "", &tr!(catalog, "heading", heading));
+                for quote in quotes {
+                    push_wrapped(&mut out, "  ", "    ", &quote.text);
+                    for line in &quote.details {
+                        push_wrapped(&mut out, "    - ", "      ", line);
+                    }
+                }
+            }
+            Block::Chart(_) => {}
             // The line `-- ` (with the space) begins a signature. Mail programs show it separately
             // from the text (RFC 3676, section 4.3).
             Block::Footer(last) => out.push_str(&format!("-- \n{last}\n")),

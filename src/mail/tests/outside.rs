@@ -14,8 +14,8 @@ use crate::config::{CheckName, Language};
 use crate::facts::{Absence, Domain, HealthSeverity, Presence};
 use crate::i18n::tests::message_variables;
 use crate::i18n::{Catalog, builtin_source, find_mistakes};
-use crate::mail::pictures::host_map::host_map;
-use crate::mail::render::blocks::{Block, Picture};
+use crate::mail::alert::build_content;
+use crate::mail::render::blocks::Block;
 use crate::mail::render::html::look::Tone;
 use crate::mail::render::html::{Banner, MAX_BYTES, render_html};
 use crate::mail::{Composer, Notification, SenderSettings, render_parts};
@@ -357,7 +357,7 @@ fn long_command_is_set_apart_as_a_whole() {
     let html = render_html(&EMPTY_BANNER, &view, &sender(Language::English).catalog);
     let html = html.unwrap().replace('\n', " ");
     assert!(
-        html.contains(&format!("monospace\">{command}</div>")),
+        html.contains(&format!("monospace\">{command}</td>")),
         "{html}"
     );
 }
@@ -366,12 +366,18 @@ fn long_command_is_set_apart_as_a_whole() {
 fn pictures_go_before_the_html_part_does() {
     let play = Play::small().down("node5").pass("02:14");
     let catalog = sender(Language::English).catalog;
-    let map = host_map(&catalog, &play.state.cluster, &[]).unwrap();
-    for (bytes, has_map) in [(1000, true), (MAX_BYTES - 3000, false)] {
-        let picture = Block::Picture(Picture::Outage(map.clone()));
-        let view = [picture, Block::Footer("x".repeat(bytes))];
+    let drawing = SenderSettings {
+        html: true,
+        ..sender(Language::English)
+    };
+    let mut view = build_content(&play.notice(&play.due()[0]), &drawing);
+    view.retain(|it| matches!(it, Block::Down(_)));
+    let size = render_html(&EMPTY_BANNER, &view, &catalog).unwrap().len();
+    for (bytes, has_cells) in [(1000, true), (MAX_BYTES - size, false)] {
+        let view = [view[0].clone(), Block::Footer("x".repeat(bytes))];
         let html = render_html(&EMPTY_BANNER, &view, &catalog).unwrap();
-        assert_eq!(html.contains("node5"), has_map, "{bytes}");
+        assert_eq!(html.contains("&#215;"), has_cells, "{bytes}");
+        assert!(html.contains("node5"), "{bytes}");
     }
 }
 

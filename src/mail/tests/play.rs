@@ -349,7 +349,7 @@ impl Play {
                 .pg_states
                 .insert("undersized+degraded+peered".to_owned(), 1);
         }
-        if health.checks.contains_key("PG_AVAILABILITY") {
+        if health.checks.contains_key("PG_AVAILABILITY") && self.pool.min_size <= self.pool.size {
             health.pg_states.insert("incomplete".to_owned(), 12);
         }
         health.pg_states.insert("active+clean".to_owned(), 500);
@@ -455,8 +455,20 @@ impl Play {
             osd,
             at,
             disk_error,
+            error: None,
         });
         self.evidence.crashes.extend(reports);
+        self
+    }
+
+    /// Lets the reports of these OSDs name this `error`.
+    pub(crate) fn failing_at(mut self, what: &str, error: &str) -> Self {
+        let osds: Vec<OsdId> = osd_ids(what).collect();
+        for crash in &mut self.evidence.crashes {
+            if osds.contains(&crash.osd) {
+                crash.error = Some(error.to_owned());
+            }
+        }
         self
     }
 

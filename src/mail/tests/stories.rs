@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use super::play::Play;
 use crate::config::CheckName::{self, Capacity, Health, Osds};
+use crate::config::Checks;
 use crate::facts::HealthSeverity::{Error, Warning};
 use crate::facts::{
     Absence, Disk, DiskLocation, DiskRole, Disks, Domain, FailedReplication, Flag, Gateway,
@@ -146,6 +147,45 @@ pub(crate) const STORIES: &[Story] = &[
             .crashed("osd.24", "02:13", Some(DiskRole::Data))
             .crashed("osd.25-27", "02:13", None)
             .pass("02:14")
+    }),
+    ("equal-crashes", || {
+        let osds = "osd.1 osd.3 osd.14 osd.15 osd.26 osd.40 osd.41";
+        Play::small()
+            .stopped(osds, Stop::Ended)
+            .crashed(osds, "02:13", None)
+            .failing_at(osds, "BlueFS.cc: 2352: FAILED ceph_assert(r == 0)")
+            .pass("02:14")
+    }),
+    ("slow-osd", || {
+        let figures = [(3, 9), (17, 260), (30, 12), (41, 7)];
+        let summary = "31 slow ops, oldest one blocked for 140 sec, osd.3 has slow ops";
+        let slow = Play::small()
+            .with(|play| play.evidence.latencies = figures.map(|(id, it)| (OsdId(id), it)).into())
+            .reports(Warning, "SLOW_OPS", summary);
+        slow.pass("02:13").pass("02:14")
+    }),
+    ("late-client", || {
+        let late =
+            "mds.a(mds.0): Client web7 failing to respond to capability release client_id: 4711";
+        let slow = Play::small()
+            .reports(Warning, "MDS_SLOW_REQUEST", "1 MDSs report slow requests")
+            .detailed(
+                "MDS_SLOW_REQUEST",
+                "mds.a(mds.0): 5 slow requests are blocked > 30 secs",
+            )
+            .detailed("MDS_CLIENT_LATE_RELEASE", late)
+            .with(|play| {
+                let summary = "1 clients failing to respond to capability release".to_owned();
+                let check = HealthCheck {
+                    severity: Warning,
+                    summary,
+                };
+                play.health
+                    .checks
+                    .insert("MDS_CLIENT_LATE_RELEASE".to_owned(), check);
+                play.checks.health = Checks::default().health;
+            });
+        slow.pass("02:12").pass("02:13").pass("02:14")
     }),
     ("pool-blocked", || {
         ended().stopped("osd.40", Stop::Silent).pass("02:14")

@@ -5,7 +5,9 @@ use jiff::tz::TimeZone;
 
 use super::causes::CauseGroup;
 use super::findings::{describe_finding, describe_gateways, file_system_names};
-use super::phrases::{format_duration, format_estimate, list, list_iscsi_disks, storage_name};
+use super::phrases::{
+    format_duration, format_estimate, list, list_iscsi_disks, quote_word, storage_name,
+};
 use super::selector::Selector as _;
 use super::titles::cause_titles;
 use crate::i18n::Catalog;
@@ -192,7 +194,7 @@ impl AnswerWriter<'_> {
 /// Returns the number of these pools, and the names of the first.
 fn list_pools(catalog: &Catalog, pools: &PoolList) -> (usize, String) {
     let shown = pools.names.iter().take(MAX_POOLS);
-    let named = list(catalog, shown.clone());
+    let named = list(catalog, shown.clone().map(|it| quote_word(catalog, it)));
     let names = match pools.count.saturating_sub(shown.count()) {
         0 => named,
         number => tr!(catalog, "list-and-more", list = named, number),
@@ -231,7 +233,7 @@ fn capitalize(text: &str) -> String {
 
 /// Returns, for example, `pool vms has 2 of 3 copies left; one more failure can stop its clients`.
 fn describe_margin(catalog: &Catalog, margin: &PoolMargin) -> String {
-    let pool = margin.pool.to_string();
+    let pool = quote_word(catalog, &margin.pool);
     let (outlook, number) = match (margin.spare_for_data(), margin.spare_for_clients()) {
         (None, _) => return tr!(catalog, "margin-none", pool),
         (Some(0), _) => ("LastCopy", 0),
@@ -288,8 +290,16 @@ fn describe_repair(catalog: &Catalog, repair: &Repair, copies: &str) -> String {
 
 /// Says that these `copies` are missing, and why Ceph will not restore them, or may not.
 fn describe_obstacle(catalog: &Catalog, placement: &Placement, copies: &str) -> String {
-    let [pool, domain, flagged] = [&placement.pool, &placement.domain, &placement.flagged]
-        .map(|name| name.as_ref().map(ToString::to_string).unwrap_or_default());
+    let [pool, flagged] = [&placement.pool, &placement.flagged].map(|name| {
+        name.as_ref()
+            .map(|it| quote_word(catalog, it))
+            .unwrap_or_default()
+    });
+    let domain = placement
+        .domain
+        .as_ref()
+        .map(ToString::to_string)
+        .unwrap_or_default();
     let outlook = placement.outlook.selector();
     tr!(
         catalog,

@@ -138,8 +138,17 @@ impl<'a> CauseGroup<'a> {
             .is_some_and(|it| it != Restriction::Pools)
     }
 
+    /// Returns whether this says that placement groups serve no client.
+    pub(crate) fn is_of_pools(&self) -> bool {
+        self.restriction() == Some(Restriction::Pools)
+    }
+
     pub(crate) fn restriction(&self) -> Option<Restriction> {
-        self.problem.detail.finding()?.row(self.entity)?.restriction
+        self.row()?.restriction
+    }
+
+    pub(crate) fn row(&self) -> Option<&'static codes::Row> {
+        self.problem.detail.finding()?.row(self.entity)
     }
 
     /// Returns the names of the affected nodes, OSDs or disks. One entry of `entities` can stand

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::phrases::list_first;
+use super::phrases::{list_first, quote_word};
 use super::selector::Selector as _;
 use crate::facts::{Gateway, GatewayKind, OsdId};
 use crate::i18n::Catalog;
@@ -31,7 +31,7 @@ const PREAMBLES: [&str; 4] = [
 ];
 
 /// Returns what a finding means; `None` if only Ceph's severity is known.
-pub(super) fn meaning(
+pub(crate) fn meaning(
     catalog: &Catalog,
     cluster: &Cluster,
     entity: &Entity,
@@ -58,6 +58,9 @@ pub(super) fn meaning(
         (_, Some(Effect::Monitors { down, all }), _) => {
             let spare = spare_monitors(down, all);
             Some(tr!(catalog, "monitors-down", down, all, spare))
+        }
+        (_, Some(Effect::Waiting), _) if row.is_some_and(|it| it.hangs_after.is_some()) => {
+            Some(tr!(catalog, "health-fs-hangs"))
         }
         (.., Some(title)) => Some(catalog.message(title, &[])),
         _ if is_total => Some(tr!(catalog, "effect-everything")),
@@ -182,7 +185,14 @@ pub(super) fn file_system_names(
     state: Restriction,
 ) -> (usize, String) {
     let names = file_systems_in(cluster, state);
-    (names.len(), list_first(catalog, &names, MAX_NAMES))
+    (
+        names.len(),
+        list_first(
+            catalog,
+            names.iter().map(|it| quote_word(catalog, it)),
+            MAX_NAMES,
+        ),
+    )
 }
 
 /// Returns, for example, `file system cephfs is offline`.
@@ -217,7 +227,11 @@ fn named_file_systems(
     state: Restriction,
 ) -> Option<String> {
     let number = names.len();
-    let names = list_first(catalog, names, MAX_NAMES);
+    let names = list_first(
+        catalog,
+        names.iter().map(|it| quote_word(catalog, it)),
+        MAX_NAMES,
+    );
     let what = tr!(catalog, "file-systems", number, names);
     let state = state.selector();
     (number > 0).then(|| tr!(catalog, "file-system-title", what, number, state))

@@ -1,6 +1,6 @@
 //! Writes a line for each problem, whether it still exists or is over.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
@@ -8,12 +8,14 @@ use jiff::tz::TimeZone;
 use super::causes::CauseGroup;
 use super::findings::{describe_finding, describe_gateways, list_gateways, meaning};
 use super::osd_causes::{
-    describe_disk, describe_disks, describe_past_disk_error, describe_reasons,
+    Suspect, by_reason, describe_disk, describe_past_disk_error, describe_reason,
+    describe_suspects, suspects,
 };
 use super::phrases;
 use super::selector::Selector as _;
+
 use super::times::{agree, group_by_time};
-use super::titles::{cause_titles, failed_check_title, may_be_isolated, recovery_titles};
+use super::titles::{cause_titles, failed_check_title, recovery_titles};
 use crate::facts::{CheckErrorKind, Gateway, GatewayKind, Stop};
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
@@ -22,18 +24,16 @@ use crate::monitor::memory::impact::ClientAccess;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::finding::Finding;
 use crate::monitor::problems::osd_cause::Reason;
-use crate::monitor::problems::problem::{
-    MaintenanceStage, Problem, ProblemDetail, SAME_FAILURE_WINDOW,
-};
-use crate::monitor::{Topic, age};
+use crate::monitor::problems::problem::{MaintenanceStage, Problem, ProblemDetail};
+use crate::monitor::{Category, Topic, age};
 use crate::notify::diff::ProblemRef;
-use crate::text::{format_clock_time, machine_name, one_line};
+use crate::text::{format_clock_time, one_line};
 use crate::tr;
 
-/// The maximum number of lines in a section of a mail, and of names in a line.
+/// The maximum number of lines in a section of a mail.
 const MAX_LISTED: usize = 10;
 
-/// The maximum number of lines from `ceph health detail` in a mail.
+/// The maximum number of lines from `ceph health detail` about one problem.
 const MAX_DETAILS: usize = 3;
 
 /// Writes lines about problems, for mails and for the screen of `petanotify status`.
@@ -46,33 +46,67 @@ pub(crate) struct LineWriter<'a> {
 }
 
 impl LineWriter<'_> {
+    /// Leaves out nodes and OSDs, which are in the [table](Self::down_table).
     pub(crate) fn describe_active(&self, entities: &[ProblemRef<'_>]) -> Vec<String> {
-        let causes = CauseGroup::group(entities);
+        self.describe_causes(&CauseGroup::group(entities))
+    }
+
+    pub(crate) fn describe_causes(&self, causes: &[CauseGroup<'_>]) -> Vec<String> {
         self.truncate(
             causes
                 .iter()
-                .flat_map(|cause| self.describe_cause(cause))
+                .flat_map(|it| self.describe_cause(it))
                 .collect(),
         )
     }
 
-    /// Returns what Ceph knows about the OSDs among these problems: why they are down, and their
-    /// disks.
-    pub(crate) fn describe_osd_causes(&self, entities: &[ProblemRef<'_>]) -> Vec<String> {
-        let is_machine_down = |osd: &Problem| {
-            let node = osd.machine.clone().map(Entity::Node);
-            node.is_some_and(|node| self.cluster.is_active(&node))
-        };
+    /// Returns a sentence for each reason why the OSDs among these problems are down.
+    pub(crate) fn describe_reasons(&self, entities: &[ProblemRef<'_>]) -> Vec<String> {
+        let groups = by_reason(&self.osds_with_news(entities)).into_iter();
+        groups
+            .filter_map(|it| describe_reason(self.catalog, &it, self.now, self.zone))
+            .collect()
+    }
+
+    /// Returns the OSDs among these problems whose reason is worth telling. That those of a dead
+    /// node have stopped answering is no news.
+    pub(crate) fn osds_with_news<'p>(&self, entities: &[ProblemRef<'p>]) -> Vec<ProblemRef<'p>> {
         let mut osds = entities.to_vec();
-        // That the OSDs of a dead machine have stopped answering is no news.
         osds.retain(|(entity, it)| {
             entity.osd().is_some()
-                && !(it.cause.reason() == Reason::Stopped(Stop::Silent) && is_machine_down(it))
+                && !(it.cause.reason() == Reason::Stopped(Stop::Silent) && self.is_node_down(it))
         });
-        let mut lines = describe_reasons(self.catalog, &osds, self.now, self.zone);
-        osds.retain(|(_, it)| it.cause.disk_error.is_some() || !is_machine_down(it));
-        lines.extend(describe_disks(self.catalog, &osds));
-        lines
+        osds
+    }
+
+    fn is_node_down(&self, osd: &Problem) -> bool {
+        let node = osd.machine.clone().map(Entity::Node);
+        node.is_some_and(|node| self.cluster.is_active(&node))
+    }
+
+    pub(crate) fn describe_suspect_disks(&self, entities: &[ProblemRef<'_>]) -> Vec<String> {
+        describe_suspects(self.catalog, &self.suspects(entities))
+    }
+
+    /// Returns the disks of the OSDs among these problems, where a disk is the suspect. It is not if
+    /// the whole machine may have failed.
+    pub(crate) fn suspects<'p>(&self, entities: &[ProblemRef<'p>]) -> Vec<Suspect<'p>> {
+        let dark = self.cluster.topology.machines_without_osds_up();
+        let mut osds = self.osds_with_news(entities);
+        let mut counts: HashMap<Option<&Name>, usize> = HashMap::new();
+        for (_, osd) in &osds {
+            *counts.entry(osd.machine.as_ref()).or_default() += 1;
+        }
+        osds.retain(|(_, osd)| {
+            let is_dark = osd.machine.as_ref().is_some_and(|it| dark.contains(it));
+            // A machine with one OSD is dark whenever that ends.
+            let has_ended_alone = || {
+                osd.cause.stop == Some(Stop::Ended) && counts.get(&osd.machine.as_ref()) == Some(&1)
+            };
+            osd.cause.disk_error.is_some()
+                || (!self.is_node_down(osd) && (!is_dark || has_ended_alone()))
+        });
+        suspects(self.catalog, &osds)
     }
 
     /// Returns a line about the OSDs that blocked data waits for.
@@ -81,23 +115,51 @@ impl LineWriter<'_> {
         let ids = phrases::format_osd_ids(self.catalog, &pools.awaited);
         let vague = pools.is_awaited_vague.selector();
         let is_blocked = self.cluster.assessment().pool_access() == ClientAccess::Unreachable;
-        (is_blocked && !ids.is_empty()).then(|| tr!(self.catalog, "awaited-line", ids, vague))
+        // The table has just named them.
+        let is_all = pools.is_awaited_vague
+            && pools.awaited.len() >= self.cluster.active(Category::Osds).count();
+        (is_blocked && !ids.is_empty()).then(|| {
+            if is_all {
+                tr!(self.catalog, "all-awaited-line")
+            } else {
+                tr!(self.catalog, "awaited-line", ids, vague)
+            }
+        })
     }
 
-    /// Returns Ceph's details about these problems. Each gets its first line before any gets a
-    /// second.
-    pub(crate) fn details(&self, entities: &[ProblemRef<'_>]) -> Vec<String> {
-        let causes = CauseGroup::group(entities);
-        let problems = causes.iter().flat_map(|cause| &cause.entities);
-        let details: Vec<&[String]> = problems
-            .map(|(_, problem)| problem.detail.details())
-            .filter(|lines| !lines.is_empty())
+    /// Returns the first of these lines of `ceph health detail`, and says how many more there are.
+    pub(crate) fn cut_details(&self, lines: &[String]) -> Vec<String> {
+        let number =
+            lines.len().saturating_sub(MAX_DETAILS) + self.cluster.diagnosis.omitted_after(lines);
+        let more = (number > 0).then(|| tr!(self.catalog, "more-details", number));
+        let first = lines.iter().take(MAX_DETAILS).map(|it| one_line(it));
+        first.chain(more).collect()
+    }
+
+    /// Returns Ceph's details about one cause.
+    pub(crate) fn details(&self, cause: &CauseGroup<'_>) -> Vec<String> {
+        let problems = cause.entities.iter();
+        let lines: Vec<String> = problems
+            .flat_map(|(_, it)| it.detail.details())
+            .cloned()
             .collect();
-        (0..MAX_DETAILS)
-            .flat_map(|line| details.iter().filter_map(move |it| it.get(line)))
-            .take(MAX_DETAILS)
-            .map(|line| one_line(line))
-            .collect()
+        self.cut_details(&lines)
+    }
+
+    /// Returns a line about the OSDs that write most slowly; `None` if Ceph has no figures.
+    pub(crate) fn describe_slowest_osds(&self) -> Option<String> {
+        let catalog = self.catalog;
+        let slowest = self.cluster.diagnosis.slowest.as_ref()?;
+        let osds = slowest.iter().map(|it| {
+            let name = it.osd.to_string();
+            let name = match &it.host {
+                Some(host) => tr!(catalog, "on-host", name, host = host.to_string()),
+                None => name,
+            };
+            tr!(catalog, "latency", name, number = it.milliseconds)
+        });
+        let osds = phrases::list(catalog, osds);
+        Some(tr!(catalog, "slowest-line", number = slowest.len(), osds))
     }
 
     /// Returns a line about slow requests that Ceph shows although they have ended.
@@ -177,7 +239,7 @@ impl LineWriter<'_> {
         lines
     }
 
-    fn describe_since(&self, entities: &[ProblemRef<'_>]) -> String {
+    pub(crate) fn describe_since(&self, entities: &[ProblemRef<'_>]) -> String {
         let times = || entities.iter().map(|(_, problem)| problem.since);
         let [first, last] = [times().min(), times().max()].map(|it| it.unwrap_or(self.now));
         if agree(first, last) {
@@ -187,32 +249,13 @@ impl LineWriter<'_> {
         tr!(self.catalog, "since-between", from, to)
     }
 
-    fn describe_cause(&self, cause: &CauseGroup<'_>) -> Vec<String> {
+    pub(crate) fn describe_cause(&self, cause: &CauseGroup<'_>) -> Vec<String> {
         let catalog = self.catalog;
         let since = self.describe_since(&cause.entities);
         let with_since =
             |title: String| tr!(catalog, "clauses", first = title, then = since.as_str());
         match &cause.problem.detail {
-            ProblemDetail::Node(_) => {
-                let (osds, earlier): (Vec<_>, Vec<_>) = cause
-                    .osds
-                    .iter()
-                    .partition(|it| has_failed_with_node(cause, it));
-                let mut lines = self.describe_machines(&CauseGroup {
-                    osds,
-                    ..cause.clone()
-                });
-                lines.extend(self.describe_osds(&earlier));
-                lines.extend(self.describe_failed_maintenance(&cause.osds));
-                lines
-            }
-            ProblemDetail::Osd(_)
-                if phrases::hosts_of(catalog, &cause.entities).len() <= MAX_LISTED =>
-            {
-                let mut lines = self.describe_osds(&cause.entities);
-                lines.extend(self.describe_failed_maintenance(&cause.entities));
-                lines
-            }
+            ProblemDetail::Node(_) | ProblemDetail::Osd(_) => Vec::new(),
             // Write no line for `ProblemDetail::Storage`, because another section of the mail
             // already says how full the storage is.
             ProblemDetail::Storage(_) | ProblemDetail::Full(_) => cause
@@ -237,7 +280,7 @@ impl LineWriter<'_> {
                 (None, Entity::Gateways(kind)) => {
                     self.describe_missing_gateways(*kind, cause.problem)
                 }
-                (None, _) => vec![self.describe_finding(cause.entity, finding, since)],
+                (None, _) => vec![self.describe_finding(cause.entity, finding, since, true)],
             },
             ProblemDetail::CheckFailed(why) if *cause.entity == Entity::ConsulWrites => {
                 let titles = cause_titles(catalog, self.cluster, cause).into_iter();
@@ -250,14 +293,14 @@ impl LineWriter<'_> {
                     CheckErrorKind::NoMonitor | CheckErrorKind::NoManager => {
                         failed_check_title(catalog, cause, why)
                     }
-                    CheckErrorKind::Other => one_line(why.reason()),
+                    CheckErrorKind::DeafManager
+                    | CheckErrorKind::NoOsdUp
+                    | CheckErrorKind::LostKeys
+                    | CheckErrorKind::Other => one_line(why.reason()),
                 };
                 vec![tr!(catalog, "unseen-line", checks, since, cause = why)]
             }
-            ProblemDetail::Osd(_)
-            | ProblemDetail::CheckFailed(_)
-            | ProblemDetail::Lost(_)
-            | ProblemDetail::Iscsi(_) => {
+            ProblemDetail::CheckFailed(_) | ProblemDetail::Lost(_) | ProblemDetail::Iscsi(_) => {
                 let title = cause_titles(catalog, self.cluster, cause)
                     .into_iter()
                     .next();
@@ -290,7 +333,13 @@ impl LineWriter<'_> {
         lines.collect()
     }
 
-    fn describe_finding(&self, entity: &Entity, finding: &Finding, since: String) -> String {
+    pub(crate) fn describe_finding(
+        &self,
+        entity: &Entity,
+        finding: &Finding,
+        since: String,
+        has_meaning: bool,
+    ) -> String {
         let catalog = self.catalog;
         let said = one_line(&finding.check.summary);
         let what = || describe_finding(catalog, self.cluster, entity, finding);
@@ -309,128 +358,19 @@ impl LineWriter<'_> {
         let is_in_impact_lines = finding
             .effect
             .is_some_and(|it| it.traits().is_in_impact_lines);
-        let effect =
-            meaning(catalog, self.cluster, entity, finding).filter(|_| !is_in_impact_lines);
+        let effect = meaning(catalog, self.cluster, entity, finding)
+            .filter(|_| has_meaning && !is_in_impact_lines);
         let notes = effect.map_or(String::new(), |it| tr!(catalog, "note-separator") + &it);
         let entity = entity.to_string();
         tr!(catalog, "reported-line", thing = entity, since, said, notes)
     }
 
-    fn describe_machines(&self, cause: &CauseGroup<'_>) -> Vec<String> {
-        let catalog = self.catalog;
-        let cluster = self.cluster;
-        let alone = may_be_isolated(cluster).selector();
-        let number = cause.entities.len();
-        if number > MAX_LISTED {
-            let names = phrases::list_first(catalog, cause.names(), MAX_LISTED);
-            let since = self.describe_since(&cause.entities);
-            let osds = cause.osds.len();
-            return vec![tr!(
-                catalog,
-                "nodes-line",
-                number,
-                alone,
-                since,
-                names,
-                osds
-            )];
-        }
-        let monitors = cluster.monitors_on_dead_machines();
-        let hosts = &cluster.topology.hosts;
-        cause
-            .entities
-            .iter()
-            .map(|node| {
-                let name = node.0.key();
-                let osds: Vec<ProblemRef<'_>> = cause
-                    .osds
-                    .iter()
-                    .copied()
-                    .filter(|(_, osd)| osd.machine.as_ref() == Some(&name))
-                    .collect();
-                let ids = phrases::format_osd_ranges(catalog, &osds);
-                let with_osds = tr!(catalog, "with-osds", number = osds.len(), ids);
-                let with_osds = Some(with_osds).filter(|_| !osds.is_empty());
-                let monitor = monitors
-                    .iter()
-                    .find(|monitor| machine_name(&monitor.0) == machine_name(&name.0));
-                let monitor =
-                    monitor.map(|it| tr!(catalog, "with-monitor", monitor = it.to_string()));
-                let with = with_osds
-                    .into_iter()
-                    .chain(monitor)
-                    .reduce(|list, last| tr!(catalog, "list-and", list, last));
-                let has_osds = hosts.values().any(|host| host.node.as_ref() == Some(&name));
-                let with = match with {
-                    Some(what) => tr!(catalog, "with", what),
-                    None if !hosts.is_empty() && !has_osds => tr!(catalog, "without-osds"),
-                    None => String::new(),
-                };
-                let name = name.to_string();
-                let since = self.describe_since(&[*node]);
-                tr!(catalog, "node-line", name, alone, since, with)
-            })
-            .collect()
-    }
-
-    fn describe_failed_maintenance(&self, osds: &[ProblemRef<'_>]) -> Option<String> {
+    pub(crate) fn describe_failed_maintenance(&self, osds: &[ProblemRef<'_>]) -> Option<String> {
         let mut not_back = osds.to_vec();
         not_back.retain(|(_, osd)| osd.maintenance == Some(MaintenanceStage::Failed));
+        not_back.sort_by_key(|(entity, _)| *entity);
         let ids = phrases::format_osd_ranges(self.catalog, &not_back);
         let number = not_back.len();
         (number > 0).then(|| tr!(self.catalog, "not-back-line", ids, number))
     }
-
-    fn describe_osds(&self, osds: &[ProblemRef<'_>]) -> Vec<String> {
-        let catalog = self.catalog;
-        let dark = self.cluster.topology.machines_without_osds_up();
-        let mut hosts: BTreeMap<Name, Vec<ProblemRef<'_>>> = BTreeMap::new();
-        for osd in osds {
-            let host = osd
-                .1
-                .detail
-                .osd()
-                .map(|it| phrases::osd_host(catalog, it).into());
-            let of_host = hosts.entry(host.unwrap_or_default());
-            of_host.or_default().push(*osd);
-        }
-        let by_time = hosts.iter().flat_map(|(host, down)| {
-            let groups = group_by_time(down.iter().copied(), |(_, it)| it.since);
-            groups.into_iter().map(move |it| (host.clone(), it))
-        });
-        let mut rows: Vec<(Name, Vec<ProblemRef<'_>>)> = by_time.collect();
-        if rows.len() > MAX_LISTED {
-            rows = hosts.into_iter().collect();
-        }
-        let is_last_of_host = |place: usize| {
-            rows.get(place + 1)
-                .is_none_or(|next| next.0 != rows[place].0)
-        };
-        rows.iter()
-            .enumerate()
-            .map(|(place, (host, down))| {
-                let often = down.iter().filter_map(|(_, osd)| osd.flap_count()).max();
-                let mut machines = down.iter().filter_map(|(_, osd)| osd.machine.as_ref());
-                let is_dark = is_last_of_host(place) && machines.any(|it| dark.contains(it));
-                let notes: String = is_dark
-                    .then(|| tr!(catalog, "no-osd-up"))
-                    .into_iter()
-                    .chain(often.map(|times| tr!(catalog, "how-often", times)))
-                    .map(|it| tr!(catalog, "note-separator") + &it)
-                    .collect();
-                let number = down.len();
-                let ids = phrases::format_osd_ranges(catalog, down);
-                let host = host.to_string();
-                let since = self.describe_since(down);
-                tr!(catalog, "osds-line", number, host, since, ids, notes)
-            })
-            .collect()
-    }
-}
-
-/// Returns `false` for an OSD that had been down long before its node.
-fn has_failed_with_node(nodes: &CauseGroup<'_>, (_, osd): &ProblemRef<'_>) -> bool {
-    let mut nodes = nodes.entities.iter();
-    let node = nodes.find(|(entity, _)| entity.node() == osd.machine.as_ref());
-    node.is_none_or(|(_, node)| age(osd.since, node.since) < SAME_FAILURE_WINDOW)
 }

@@ -1,15 +1,16 @@
 //! Says why OSDs are down, and which disks they have.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
-use super::phrases::{format_disk_size, format_osd_ranges, list};
+use super::phrases::{format_disk_size, format_osd_ranges, hosts_of, list, list_hosts};
 use super::selector::Selector as _;
 use crate::facts::{Disk, DiskRole, OsdId, Stop};
 use crate::i18n::Catalog;
-use crate::monitor::problems::osd_cause::{OsdCause, Reason};
+use crate::monitor::problems::osd_cause::{OsdCause, Reason, common_crash_error};
 use crate::notify::diff::ProblemRef;
 use crate::text::{format_clock_time, one_line, sanitize_name};
 use crate::tr;
@@ -17,44 +18,87 @@ use crate::tr;
 /// The disks of at most this many OSDs are named. More would not be read.
 const MAX_DISKS: usize = 3;
 
-/// Groups OSDs by why they are down, the most telling reason first.
-fn by_reason<'a>(osds: &[ProblemRef<'a>]) -> Vec<(Reason, Vec<ProblemRef<'a>>)> {
-    let mut groups: BTreeMap<Reason, Vec<ProblemRef<'a>>> = BTreeMap::new();
-    for osd in osds {
-        groups.entry(osd.1.cause.reason()).or_default().push(*osd);
+const MAX_ERRORS: usize = 3;
+
+/// Groups OSDs by why they are down, the most telling reason first. Leaves out those without one.
+pub(crate) fn by_reason<'a>(osds: &[ProblemRef<'a>]) -> Vec<Vec<ProblemRef<'a>>> {
+    let common = common_crash_error(osds.iter().map(|(_, it)| &it.cause));
+    let mut groups: BTreeMap<(Reason, bool), Vec<ProblemRef<'a>>> = BTreeMap::new();
+    for osd in osds
+        .iter()
+        .filter(|(_, it)| it.cause.reason() != Reason::Unknown)
+    {
+        let cause = &osd.1.cause;
+        let is_common = common.is_some() && cause.crash_error.as_deref() == common;
+        groups
+            .entry((cause.reason(), is_common))
+            .or_default()
+            .push(*osd);
     }
-    groups.into_iter().rev().collect()
+    groups.into_values().rev().collect()
 }
 
-/// Returns, for example, `osd.24 crashed at 02:14 UTC with an I/O error on its data disk.` for each
-/// reason that is known.
-pub(super) fn describe_reasons(
+/// Returns, for example, `osd.24 crashed at 02:14 UTC with an I/O error on its data disk.` for one
+/// group of [`by_reason`].
+pub(crate) fn describe_reason(
     catalog: &Catalog,
-    osds: &[ProblemRef<'_>],
+    group: &[ProblemRef<'_>],
     now: Timestamp,
     zone: &TimeZone,
-) -> Vec<String> {
-    let groups = by_reason(osds).into_iter();
-    let lines = groups.filter_map(|(reason, group)| {
-        let ids = format_osd_ranges(catalog, &group);
-        let number = group.len();
-        let first = group.iter().filter_map(|(_, it)| it.cause.crashed_at).min();
-        let time = first
-            .map(|at| format_clock_time(at, now, zone))
-            .unwrap_or_default();
-        Some(match reason {
-            Reason::Unknown => return None,
-            Reason::Stopped(stop) => {
-                tr!(catalog, "osds-stopped", ids, number, stop = stop.selector())
-            }
-            Reason::Crashed => tr!(catalog, "osds-crashed", ids, number, time),
-            Reason::DiskError(role) => {
-                let disk = describe_role(catalog, role);
-                tr!(catalog, "osds-disk-error", ids, number, time, disk)
-            }
-        })
-    });
-    lines.collect()
+) -> Option<String> {
+    let ids = format_osd_ranges(catalog, group);
+    let number = group.len();
+    let first = group.iter().filter_map(|(_, it)| it.cause.crashed_at).min();
+    let time = first
+        .map(|at| format_clock_time(at, now, zone))
+        .unwrap_or_default();
+    let causes = || group.iter().map(|(_, it)| &it.cause);
+    let common = common_crash_error(causes());
+    Some(match group.first()?.1.cause.reason() {
+        Reason::Unknown => return None,
+        Reason::Stopped(stop) => tr!(catalog, "osds-stopped", ids, number, stop = stop.selector()),
+        Reason::Crashed
+            if common.is_some() && causes().all(|it| it.crash_error.as_deref() == common) =>
+        {
+            let place = list_hosts(catalog, &hosts_of(catalog, group), 2);
+            tr!(catalog, "osds-crashed-alike", number, place, time)
+        }
+        Reason::Crashed => tr!(catalog, "osds-crashed", ids, number, time),
+        Reason::DiskError(role) => {
+            let disk = describe_role(catalog, role);
+            tr!(catalog, "osds-disk-error", ids, number, time, disk)
+        }
+    })
+}
+
+/// Returns, for example, `crashed`.
+pub(super) fn describe_reason_briefly(catalog: &Catalog, reason: Reason) -> Option<String> {
+    let reason = match reason {
+        Reason::Unknown => return None,
+        Reason::Stopped(stop) => stop.selector(),
+        Reason::Crashed => "Crashed",
+        Reason::DiskError(_) => "DiskError",
+    };
+    Some(tr!(catalog, "down-reason", reason))
+}
+
+/// Returns a line for each error with which these OSDs have crashed.
+pub(crate) fn describe_crash_errors(catalog: &Catalog, osds: &[ProblemRef<'_>]) -> Vec<String> {
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+    for error in osds
+        .iter()
+        .filter_map(|(_, it)| it.cause.crash_error.as_deref())
+    {
+        *counts.entry(error).or_default() += 1;
+    }
+    let mut counts = Vec::from_iter(counts);
+    counts.sort_by_key(|(_, times)| Reverse(*times));
+    let more = counts.len().saturating_sub(MAX_ERRORS);
+    let lines = counts.into_iter().take(MAX_ERRORS);
+    let lines = lines.map(|(error, times)| tr!(catalog, "crash-line", times, error));
+    lines
+        .chain((more > 0).then(|| tr!(catalog, "more-crashes", number = more)))
+        .collect()
 }
 
 /// Returns the disks that several of these OSDs share and that may have taken them down.
@@ -110,37 +154,85 @@ pub(crate) fn suspect_disks<'a>(
     groups
 }
 
-/// Returns a line for each shared disk, and for the disks of a few other OSDs.
-pub(super) fn describe_disks(catalog: &Catalog, osds: &[ProblemRef<'_>]) -> Vec<String> {
-    let shared = shared_disks(osds).into_iter().map(|(disk, group)| {
-        let ids = format_osd_ranges(catalog, &group);
-        let role = describe_role(catalog, disk.role);
-        let disk = describe_disk(catalog, &disk);
-        tr!(catalog, "shared-disk-line", ids, role, disk)
-    });
-    let is_worth_a_line = |(_, osd): &ProblemRef<'_>| match osd.cause.reason() {
-        Reason::DiskError(_) => true,
-        Reason::Stopped(Stop::Orderly) => false,
-        _ => osds.len() <= MAX_DISKS,
-    };
-    let groups = suspect_disks(osds.iter().copied().filter(is_worth_a_line));
-    let others = groups.iter().filter_map(|group| {
-        describe_suspects(
-            catalog,
-            format_osd_ranges(catalog, group),
-            &group.first()?.1.cause,
-        )
-    });
-    shared.chain(others).take(MAX_DISKS).collect()
+/// A disk that is under suspicion.
+pub(crate) struct Suspect<'a> {
+    pub osds: Vec<ProblemRef<'a>>,
+    pub is_shared: bool,
+    role: String,
+    disk: String,
 }
 
-fn describe_suspects(catalog: &Catalog, osd: String, cause: &OsdCause) -> Option<String> {
-    let disks = cause.suspect_disks();
-    let is_alike = disks.windows(2).all(|pair| pair[0].role == pair[1].role);
-    let role = Some(disks.first()?.role).filter(|_| is_alike);
-    let role = describe_role(catalog, role.unwrap_or_default());
-    let disk = list(catalog, disks.iter().map(|it| describe_disk(catalog, it)));
-    Some(tr!(catalog, "disk-line", osd, role, disk))
+impl<'a> Suspect<'a> {
+    fn of(catalog: &Catalog, osds: Vec<ProblemRef<'a>>, cause: &OsdCause) -> Option<Self> {
+        let disks = cause.suspect_disks();
+        let is_alike = disks.windows(2).all(|pair| pair[0].role == pair[1].role);
+        let role = Some(disks.first()?.role).filter(|_| is_alike);
+        Some(Suspect {
+            osds,
+            is_shared: false,
+            role: describe_role(catalog, role.unwrap_or_default()),
+            disk: list(catalog, disks.iter().map(|it| describe_disk(catalog, it))),
+        })
+    }
+
+    pub(crate) fn sentence(&self, catalog: &Catalog) -> String {
+        let (ids, role, disk) = (
+            format_osd_ranges(catalog, &self.osds),
+            &self.role,
+            &self.disk,
+        );
+        if self.is_shared {
+            tr!(catalog, "shared-disk-line", ids, role, disk)
+        } else {
+            tr!(catalog, "disk-line", osd = ids, role, disk)
+        }
+    }
+
+    /// Returns, for example, `data disk: SEAGATE_ST8000NM0075_ZA1B2C3D (8 TB)`.
+    pub(crate) fn note(&self, catalog: &Catalog) -> String {
+        tr!(
+            catalog,
+            "title-names",
+            what = &self.role,
+            names = &self.disk
+        )
+    }
+}
+
+/// Returns each shared disk, each disk with an error, and the disks of a few other OSDs.
+pub(super) fn suspects<'a>(catalog: &Catalog, osds: &[ProblemRef<'a>]) -> Vec<Suspect<'a>> {
+    let shared = shared_disks(osds).into_iter().map(|(disk, osds)| Suspect {
+        osds,
+        is_shared: true,
+        role: describe_role(catalog, disk.role),
+        disk: describe_disk(catalog, &disk),
+    });
+    let common = common_crash_error(osds.iter().map(|(_, it)| &it.cause));
+    let is_worth_naming = |(_, osd): &ProblemRef<'_>| match osd.cause.reason() {
+        Reason::DiskError(_) => true,
+        Reason::Stopped(Stop::Orderly) => false,
+        _ => {
+            osds.len() <= MAX_DISKS
+                && (common.is_none() || osd.cause.crash_error.as_deref() != common)
+        }
+    };
+    let groups = suspect_disks(osds.iter().copied().filter(is_worth_naming)).into_iter();
+    let others = groups.filter_map(|group| {
+        let (_, first) = *group.first()?;
+        Suspect::of(catalog, group, &first.cause)
+    });
+    shared.chain(others).collect()
+}
+
+/// Returns a sentence for each of the first disks.
+pub(crate) fn describe_suspects(catalog: &Catalog, suspects: &[Suspect<'_>]) -> Vec<String> {
+    let number = suspects.len().saturating_sub(MAX_DISKS);
+    let more = (number > 0).then(|| tr!(catalog, "more-lines", number));
+    let lines = suspects
+        .iter()
+        .take(MAX_DISKS)
+        .map(|it| it.sentence(catalog));
+    lines.chain(more).collect()
 }
 
 /// Returns lines about the disk error of an OSD that runs again.
@@ -154,7 +246,16 @@ pub(super) fn describe_past_disk_error(
     let time = format_clock_time(cause.crashed_at.unwrap_or(now), now, zone);
     let disk = describe_role(catalog, cause.disk_error.unwrap_or_default());
     let crash = tr!(catalog, "osds-disk-error", ids, number = 1, time, disk);
-    let disks = describe_suspects(catalog, ids.to_owned(), cause);
+    let disks = Suspect::of(catalog, Vec::new(), cause);
+    let disks = disks.map(|it| {
+        tr!(
+            catalog,
+            "disk-line",
+            osd = ids,
+            role = it.role,
+            disk = it.disk
+        )
+    });
     [crash].into_iter().chain(disks).collect()
 }
 

@@ -23,6 +23,13 @@ use crate::{text, tr};
 /// A mail lists at most this many silences, and at most this many muted health checks.
 pub(crate) const MAX_LISTED: usize = 10;
 
+/// English and German words that could also be names, and would change the meaning of a sentence.
+const WORDS: &str = "active all and any backup bad big both cache cold copy data dead default down \
+    empty fast first free full good hot large last left live local lost main more new next none not \
+    off old one only other out own primary private public remote safe same second secondary shared \
+    single slow small some spare test the three two warm alle alt daten eins langsam leer neu schnell \
+    voll zwei";
+
 /// Returns a duration in its two largest units: `40 s`, `3 min`, `2 h 10 min`, `5 d 3 h`.
 pub(crate) fn format_duration(catalog: &Catalog, length: Duration) -> String {
     text::format_duration_with(length, |number, unit| match unit {
@@ -252,7 +259,12 @@ pub(crate) fn describe_fullness(catalog: &Catalog, entity: &Entity, fullness: &F
         (Entity::BackfillFull, _) => tr!(catalog, "backfill-full", said),
         (Entity::Quota(pool), Some(quota)) => {
             let percent = format_threshold(catalog, quota.percent().floor());
-            tr!(catalog, "quota-title", pool = pool.to_string(), percent)
+            tr!(
+                catalog,
+                "quota-title",
+                pool = quote_word(catalog, pool),
+                percent
+            )
         }
         _ => said,
     }
@@ -301,19 +313,47 @@ pub(crate) fn format_osd_ranges(catalog: &Catalog, osds: &[ProblemRef<'_>]) -> S
 
 /// Like [`format_osd_ranges`], for ids in ascending order.
 pub(crate) fn format_osd_ids(catalog: &Catalog, ids: &[OsdId]) -> String {
+    let ranges = osd_ranges(ids);
+    // Nobody reads so many ranges in a sentence, so return only the number of OSDs.
+    if ranges.len() > 10 {
+        return format!("{} {}", ids.len(), check_name(catalog, CheckName::Osds));
+    }
+    list(catalog, ranges.into_iter().map(|(text, _)| text))
+}
+
+/// Names the `most` first ranges of these OSDs, in their order, and counts the other OSDs.
+pub(crate) fn list_osds(catalog: &Catalog, osds: &[ProblemRef<'_>], most: usize) -> String {
+    let ids: Vec<OsdId> = osds.iter().filter_map(|(entity, _)| entity.osd()).collect();
+    let mut ranges = osd_ranges(&ids).into_iter();
+    let shown = list(catalog, ranges.by_ref().take(most).map(|(text, _)| text));
+    match ranges.map(|(_, it)| it).sum::<usize>() {
+        0 => shown,
+        number => tr!(catalog, "list-and-more", list = shown, number),
+    }
+}
+
+/// Returns texts such as `osd.1` and `osd.4-9`, each with its number of OSDs.
+fn osd_ranges(ids: &[OsdId]) -> Vec<(String, usize)> {
     let runs = ids.chunk_by(|OsdId(one), OsdId(next)| one.checked_add(1) == Some(*next));
     let mut ranges = Vec::new();
     for run in runs {
         match run {
-            [first, _, .., OsdId(last)] => ranges.push(format!("{first}-{last}")),
-            few => ranges.extend(few.iter().map(OsdId::to_string)),
+            [first, _, .., OsdId(last)] => ranges.push((format!("{first}-{last}"), run.len())),
+            few => ranges.extend(few.iter().map(|it| (it.to_string(), 1))),
         }
     }
-    // Nobody reads so many ranges, so return only the number of OSDs.
-    if ranges.len() > 10 {
-        return format!("{} {}", ids.len(), check_name(catalog, CheckName::Osds));
+    ranges
+}
+
+/// Puts a name in quotation marks if it would read as a word of the sentence, as in "usually on a".
+pub(crate) fn quote_word(catalog: &Catalog, name: impl ToString) -> String {
+    let name = name.to_string();
+    let is_short = name.len() <= 2 && name.bytes().all(|it| it.is_ascii_alphabetic());
+    if is_short || WORDS.split(' ').any(|it| it.eq_ignore_ascii_case(&name)) {
+        tr!(catalog, "quoted", name)
+    } else {
+        name
     }
-    list(catalog, ranges)
 }
 
 pub(crate) fn check_name(catalog: &Catalog, check: CheckName) -> String {

@@ -1,7 +1,11 @@
 //! Summarizes in one line what a check found, for `petanotify status`, the log and JSON.
 
+use std::collections::BTreeMap;
+
 use super::causes::CauseGroup;
+use super::down::Mark;
 use super::phrases;
+
 use super::titles::{active_headlines, cause_titles};
 use crate::history::impact::{ClientEffect, DataEffect, PastImpact};
 use crate::i18n::Catalog;
@@ -19,7 +23,7 @@ const MAX_NAMES: usize = 10;
 const MAX_CAUSES: usize = 2;
 const CAUSE_CHARS: usize = 70;
 
-/// Returns, for example, `2 of 24 OSDs down (1 silenced or new): osd.4/node1, osd.7/node1`.
+/// Returns, for example, `2 of 24 OSDs down (1 silenced): osd.4/node1, osd.7/node1`.
 pub fn summarize_check(catalog: &Catalog, cluster: &Cluster, category: Category) -> String {
     let what = headline(catalog, cluster, category);
     let mut wrong = cluster.active(category).peekable();
@@ -65,13 +69,19 @@ pub(crate) fn headline(catalog: &Catalog, cluster: &Cluster, category: Category)
         ),
         Category::Other => summarize_topic(catalog, cluster, Topic::Outage),
     };
-    // Add the number of problems that mails do not report, because they are silenced or too recent.
-    let withheld = unresolved
+    let mut withheld: BTreeMap<Mark, usize> = BTreeMap::new();
+    for mark in unresolved
         .iter()
-        .filter(|(_, it)| !it.is_announced())
-        .count();
-    if withheld > 0 {
-        what += &tr!(catalog, "withheld", number = withheld);
+        .filter_map(|(_, it)| Mark::of_withheld(it))
+    {
+        *withheld.entry(mark).or_default() += 1;
+    }
+    if !withheld.is_empty() {
+        let counts = withheld.into_iter().map(|(mark, number)| {
+            let mark = mark.describe(catalog);
+            tr!(catalog, "marked-count", number, mark)
+        });
+        what += &tr!(catalog, "notes", notes = phrases::list(catalog, counts));
     }
     what
 }

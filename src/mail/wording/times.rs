@@ -14,7 +14,7 @@ pub(super) fn agree(one: Timestamp, other: Timestamp) -> bool {
 }
 
 /// Returns the groups from the earliest to the latest. Each keeps the order of `items`.
-pub(super) fn group_by_time<T>(
+pub(crate) fn group_by_time<T>(
     items: impl IntoIterator<Item = T>,
     time: impl Fn(&T) -> Timestamp,
 ) -> Vec<Vec<T>> {

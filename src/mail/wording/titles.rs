@@ -1,10 +1,10 @@
-//! Writes the subject of a mail: the most serious cause, what it means for clients, and the number
-//! of other problems. Tries several wordings, and uses the most detailed one that fits.
+//! Writes the subject of a mail: the most serious cause, what it means for clients, and the next
+//! problem. Tries several wordings, and uses the most detailed one that fits.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use super::causes::{CauseGroup, partition_active, pending_problems};
+use super::causes::{CauseGroup, is_included, partition_active, pending_problems};
 use super::findings::{describe_file_systems, finding_titles};
 use super::phrases;
 use super::selector::Selector as _;
@@ -107,45 +107,93 @@ fn alert_headlines(notification: &Notification<'_>, catalog: &Catalog) -> Vec<St
     )
 }
 
-/// Returns alternative headlines about the current problems, the most detailed first. They name the
-/// most serious new problem, or a known one if no problem is new.
+/// The problems that last, arranged for a headline.
+pub(crate) struct Headline<'a> {
+    /// The most serious new problem, or a known one if no problem is new.
+    pub(crate) main: CauseGroup<'a>,
+    new: Vec<CauseGroup<'a>>,
+    /// The other causes, without their symptoms.
+    others: Vec<CauseGroup<'a>>,
+}
+
+impl<'a> Headline<'a> {
+    /// Returns `None` if all of these problems have just disappeared.
+    pub(crate) fn of(new: &[ProblemRef<'a>], unresolved: &[ProblemRef<'a>]) -> Option<Self> {
+        let (mut wrong, _) = partition_active(unresolved);
+        if wrong.iter().any(|(_, problem)| !problem.is_acknowledged()) {
+            wrong.retain(|(_, problem)| !problem.is_acknowledged());
+        }
+        let mut all = CauseGroup::group(&wrong);
+        let new = CauseGroup::group(&partition_active(new).0);
+        // A symptom leads only if no failure explains it, and a mere warning only if nothing harms.
+        let is_harmed = all.iter().any(CauseGroup::is_symptom);
+        let has_failure = all.iter().any(CauseGroup::is_failure);
+        let main = new.iter().find(|cause| {
+            if cause.is_symptom() {
+                !has_failure
+            } else {
+                cause.is_failure() || !is_harmed
+            }
+        });
+        let main = main.or(all.first())?;
+        let is_it = |(entity, _): &ProblemRef<'_>| *entity == main.entity;
+        let place = all
+            .iter()
+            .position(|it| it.entities.iter().chain(&it.osds).any(is_it));
+        // Count all nodes and OSDs that are down, not only the new ones. Otherwise, the others
+        // would seem to be up again.
+        let main = match place {
+            Some(place) if main.entity.is_node_or_osd() => all[place].clone(),
+            _ => main.clone(),
+        };
+        if let Some(place) = place {
+            all.remove(place);
+        }
+        all.retain(|it| !it.is_symptom() && !is_included(main.entity, &it.entities));
+        Some(Headline {
+            main,
+            new,
+            others: all,
+        })
+    }
+
+    /// Returns what may follow a title, the most detailed first.
+    fn endings(&self, catalog: &Catalog, cluster: &Cluster, title: &str) -> Vec<String> {
+        let Some(second) = self.others.first() else {
+            return Vec::new();
+        };
+        let counted = |start: String, number: usize| match number {
+            0 => start,
+            _ => tr!(catalog, "title-and-others", title = start, number),
+        };
+        let separator = tr!(catalog, "note-separator");
+        let named = cause_titles(catalog, cluster, second).into_iter();
+        let named =
+            named.map(|it| counted(format!("{title}{separator}{it}"), self.others.len() - 1));
+        // A name that is shorter than the count, such as "node down", does not say where.
+        let only_counted = counted(title.to_owned(), self.others.len());
+        let least = only_counted.chars().count();
+        named
+            .filter(|it| it.chars().count() >= least)
+            .chain([only_counted])
+            .collect()
+    }
+}
+
+/// Returns alternative headlines about the current problems, the most detailed first.
 pub(super) fn active_headlines(
     catalog: &Catalog,
     cluster: &Cluster,
     new: &[ProblemRef<'_>],
     unresolved: &[ProblemRef<'_>],
 ) -> Vec<String> {
-    let (mut wrong, resting) = partition_active(unresolved);
-    if wrong.iter().any(|(_, problem)| !problem.is_acknowledged()) {
-        wrong.retain(|(_, problem)| !problem.is_acknowledged());
-    }
-    let all = CauseGroup::group(&wrong);
-    let new = CauseGroup::group(&partition_active(new).0);
-    // A symptom leads only if no failure explains it, and a mere warning only if nothing harms.
-    let is_harmed = all.iter().any(CauseGroup::is_symptom);
-    let has_failure = all.iter().any(CauseGroup::is_failure);
-    let main = new.iter().find(|cause| {
-        if cause.is_symptom() {
-            !has_failure
-        } else {
-            cause.is_failure() || !is_harmed
-        }
-    });
-    // Count all nodes and OSDs that are down, not only the new ones. Otherwise, the others would
-    // seem to be up again.
-    let main = main.map(|main| {
-        let is_it = |(entity, _): &ProblemRef<'_>| *entity == main.entity;
-        let with_known = all.iter().find(|cause| cause.entities.iter().any(is_it));
-        let is_counted = main.entity.is_node_or_osd();
-        with_known.filter(|_| is_counted).unwrap_or(main)
-    });
-    let Some(main) = main.or(all.first()) else {
-        let resting = CauseGroup::group(&resting);
+    let Some(headline) = Headline::of(new, unresolved) else {
+        let resting = CauseGroup::group(&partition_active(unresolved).1);
         let first = resting.first();
         return first.map_or(Vec::new(), |cause| solved_titles(catalog, cluster, cause));
     };
-    let titles = cause_titles(catalog, cluster, main);
-    let effect = effect_clause(catalog, cluster, main, &new);
+    let titles = cause_titles(catalog, cluster, &headline.main);
+    let effect = effect_clause(catalog, cluster, &headline.main, &headline.new);
     let full: Vec<String> = titles
         .iter()
         .map(|title| match &effect {
@@ -153,8 +201,6 @@ pub(super) fn active_headlines(
             None => title.clone(),
         })
         .collect();
-    let causes = all.iter().filter(|cause| !cause.is_symptom()).count();
-    let number = causes.saturating_sub(usize::from(!main.is_symptom()));
     // Without its effect, the subject of a worse mail would repeat that of the last one.
     let last = if effect.is_some() {
         Vec::from_iter(effect)
@@ -162,8 +208,7 @@ pub(super) fn active_headlines(
         titles
     };
     full.iter()
-        .filter(|_| number > 0)
-        .map(|title| tr!(catalog, "title-and-others", title, number))
+        .flat_map(|title| headline.endings(catalog, cluster, title))
         .chain(full.iter().cloned())
         .chain(last)
         .collect()
@@ -224,7 +269,7 @@ fn effect_clause(
 }
 
 /// Returns alternative titles for these problems, the most detailed first.
-pub(super) fn cause_titles(
+pub(crate) fn cause_titles(
     catalog: &Catalog,
     cluster: &Cluster,
     cause: &CauseGroup<'_>,
@@ -378,7 +423,7 @@ pub(crate) fn domains_down_title(
 
 /// Returns whether the other nodes may only seem to be down, because this node has lost its
 /// network.
-pub(super) fn may_be_isolated(cluster: &Cluster) -> bool {
+pub(crate) fn may_be_isolated(cluster: &Cluster) -> bool {
     cluster.leaderless.is_some() && may_have_lost_network(cluster)
 }
 
@@ -435,7 +480,10 @@ pub(super) fn failed_check_title(
     match why.kind() {
         CheckErrorKind::NoMonitor => tr!(catalog, "no-monitor-title"),
         CheckErrorKind::NoManager => tr!(catalog, "no-manager-title"),
-        _ => {
+        CheckErrorKind::DeafManager => tr!(catalog, "deaf-manager-title"),
+        CheckErrorKind::NoOsdUp => tr!(catalog, "no-osd-title"),
+        CheckErrorKind::LostKeys => tr!(catalog, "lost-keys-title"),
+        CheckErrorKind::Other => {
             let checks = phrases::list_checks(catalog, &cause.entities);
             tr!(catalog, "unseen-title", checks)
         }
@@ -493,7 +541,9 @@ pub(super) fn recovery_titles(
             let what = match why.kind() {
                 CheckErrorKind::NoMonitor => "monitors",
                 CheckErrorKind::NoManager => "manager",
-                _ => "checks",
+                CheckErrorKind::DeafManager => "hears",
+                CheckErrorKind::LostKeys => "keys",
+                CheckErrorKind::NoOsdUp | CheckErrorKind::Other => "checks",
             };
             (what, vec![phrases::list_checks(catalog, &cause.entities)])
         }
@@ -526,13 +576,18 @@ fn solved_titles(catalog: &Catalog, cluster: &Cluster, cause: &CauseGroup<'_>) -
     }
     let effect = match (cause.restriction(), cause.problem.detail.effect()) {
         (Some(Restriction::Paused | Restriction::WritesPaused), _) => Some("Paused"),
+        _ if cause.row().is_some_and(|it| it.hangs_after.is_some()) => None,
         (_, Some(it)) if it.is_symptom() || it == Effect::Damaged => Some(it.selector()),
         _ => None,
     };
-    let good_news = effect.map(|effect| tr!(catalog, "solved-effect", effect));
-    good_news
-        .into_iter()
-        .chain(cause_titles(catalog, cluster, cause))
+    let of_effect = effect.map(|effect| tr!(catalog, "solved-effect", effect));
+    let row = cause.row();
+    let meaning = cause.problem.detail.effect().map(Effect::selector);
+    let name = cause.entity.to_string();
+    let kinds = [row.and_then(|it| it.title).or(meaning), None].map(|it| it.unwrap_or("other"));
+    let of_kind = kinds.map(|kind| tr!(catalog, "solved-finding", kind, name = name.as_str()));
+    let titles = of_effect.into_iter().chain(of_kind);
+    titles
         .map(|title| tr!(catalog, "solved-title", title))
         .collect()
 }

@@ -177,6 +177,17 @@ impl Statement {
 }
 
 impl Clients {
+    /// Returns whether starting OSDs that are down may be what these clients need.
+    pub(crate) fn waits_for_osds(&self) -> bool {
+        matches!(
+            self,
+            Clients::ReachNothing
+                | Clients::Blocked(_)
+                | Clients::InDoubt(_)
+                | Clients::WereBlocked(Harm::Unreachable)
+        )
+    }
+
     pub(crate) fn is_urgent(&self) -> bool {
         self.rating().1 == Urgency::Now
     }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Evaluation;
 use crate::config::CheckName;
-use crate::facts::{Absence, CheckError, Membership, Presence};
+use crate::facts::{Absence, CheckError, Membership, NO_KEYS, Presence};
 use crate::monitor::Category;
 use crate::monitor::cluster::CheckResult;
 use crate::monitor::problems::entity::{Entity, Name};
@@ -144,11 +144,11 @@ pub(crate) fn describe_unreadable_nodes(
     let entries = list_first(entries, 5);
     match (nodes.len(), broken.len()) {
         (0, 0) if known > 0 => Err(format!(
-            "Consul holds no key below {prefix} any more, where {known} nodes were listed before; \
+            "{NO_KEYS} {prefix} any more, where {known} nodes were listed before; \
              has it lost its data, or do its ACLs hide the keys from the token? look with: consul kv get -recurse {prefix}"
         )),
         (0, 0) => Err(format!(
-            "Consul holds no key below {prefix}: no node is known; is this a PetaSAN cluster? \
+            "{NO_KEYS} {prefix}: no node is known; is this a PetaSAN cluster? \
              else set consul.nodes_prefix, or checks.nodes.enabled = false"
         )),
         (0, many) => Err(format!(

@@ -47,10 +47,10 @@ pub(super) static TABLE: &[Row] = &[
         .means(Effect::Unreachable).restricts(Restriction::Pools).from(OsdReports).transient(),
     mail(&["OBJECT_UNFOUND"], Now, "step-unfound").title("health-unfound")
         .means(Effect::Unreachable).restricts(Restriction::Pools).from(OsdFindings),
-    mail(&["SLOW_OPS", "REQUEST_*"], Now, "step-slow-osds").when(Form::Blocked)
+    mail(&["SLOW_OPS", "REQUEST_*"], Now, "step-slow-osds").of_slow_osds().when(Form::Blocked)
         .means(Effect::Waiting).from(OsdReports),
     quote(&["SLOW_OPS"], &[Monitors, Osds]).when(Form::OfMonitors).from(OsdReports),
-    mail(&["SLOW_OPS"], Today, "step-slow-osds").title("health-slow-requests").after(minutes(30))
+    mail(&["SLOW_OPS"], Today, "step-slow-osds").of_slow_osds().title("health-slow-requests").after(minutes(30))
         .restricts(Restriction::SlowRequests).explains(&[Osds, Clients]).from(OsdReports),
     mail(&["OSD_UNREACHABLE"], Today, "step-osd-addresses").title("health-osd-unreachable")
         .restricts(Restriction::Unverified),
@@ -98,7 +98,7 @@ pub(super) static TABLE: &[Row] = &[
     // details.
     mail(&["MDS_SLOW_REQUEST"], Today, "step-mds-requests").title("health-fs-slow")
         .restricts(Restriction::SlowRequests).hangs_after(MDS_HANG).explains(&[Clients, FileSystem]),
-    mail(&["MDS_SLOW_METADATA_IO"], Today, "step-slow-osds").title("health-fs-slow")
+    mail(&["MDS_SLOW_METADATA_IO"], Today, "step-slow-osds").of_slow_osds().title("health-fs-slow")
         .restricts(Restriction::SlowRequests).hangs_after(MDS_HANG).explains(&[Clients, FileSystem]),
     mail(&["MDS_INSUFFICIENT_STANDBY"], Today, "step-start-mds").only_title("health-no-standby")
         .of_spare().after(REBOOT).explains(&[FileSystem]),
@@ -196,7 +196,7 @@ pub(super) static TABLE: &[Row] = &[
         .mailed(Mailed::BySeverity).covered_by(Coverage::OsdCheck),
     known(&["PG_*"]).from(OsdReports),
     known(&["OBJECT_*", "OSD_SCRUB_*"]).from(OsdFindings),
-    mail(&["*"], Now, "step-slow-osds").when(Form::Blocked).means(Effect::Waiting),
+    mail(&["*"], Now, "step-slow-osds").of_slow_osds().when(Form::Blocked).means(Effect::Waiting),
 ];
 
 /// Returns a row that only Ceph's severity can turn into a mail.
@@ -217,6 +217,7 @@ const fn known(codes: &'static [&'static str]) -> Row {
         source: Source::Monitors,
         is_transient: false,
         hangs_after: None,
+        is_of_slow_osds: false,
         is_of_spare: false,
         is_failure: false,
         title: None,
@@ -303,6 +304,11 @@ impl Row {
 
     const fn hangs_after(mut self, time: Duration) -> Row {
         self.hangs_after = Some(time);
+        self
+    }
+
+    const fn of_slow_osds(mut self) -> Row {
+        self.is_of_slow_osds = true;
         self
     }
 

@@ -27,6 +27,9 @@ pub struct PoolMargins {
     /// The pools whose clients wait.
     #[serde(skip_serializing_if = "is_default")]
     pub blocked: PoolList,
+    /// A blocked pool that has all its data, but fewer copies than its `min_size`.
+    #[serde(skip_serializing_if = "is_default")]
+    pub below_min_size: Option<PoolMargin>,
     /// The number of blocked groups, if all of them are in Ceph's own pools.
     #[serde(skip_serializing_if = "is_default")]
     pub own_blocked_groups: u64,
@@ -74,6 +77,16 @@ pub struct PoolMargin {
 }
 
 impl PoolMargin {
+    fn new(pool: &Pool, tally: &Tally) -> Self {
+        PoolMargin {
+            pool: pool.name.as_str().into(),
+            left: tally.left,
+            size: pool.size,
+            min_size: pool.min_size,
+            data_chunks: pool.data_chunks,
+        }
+    }
+
     /// Returns how many more OSDs may fail before clients wait; `None` if they wait now.
     pub(crate) fn spare_for_clients(&self) -> Option<usize> {
         self.left.checked_sub(self.min_size)
@@ -157,13 +170,7 @@ fn worst_margin<'a>(
     let has_figures = |pool: &Pool| !pool.is_erasure_coded || pool.data_chunks.is_some();
     let worst = (degraded.clone())
         .filter(|(pool, _)| has_figures(pool))
-        .map(|(pool, tally)| PoolMargin {
-            pool: pool.name.as_str().into(),
-            left: tally.left,
-            size: pool.size,
-            min_size: pool.min_size,
-            data_chunks: pool.data_chunks,
-        })
+        .map(|(pool, tally)| PoolMargin::new(pool, tally))
         .min_by_key(|it| (it.spare_for_data(), it.spare_for_clients()))?;
     let is_exact =
         { degraded }.all(|(pool, _)| has_figures(pool) && !pool.is_count_unsafe) && { pools }
@@ -216,8 +223,15 @@ pub(super) fn of_groups(
     let is_only_own = pools.iter().all(|(pool, _)| pool.is_own());
     let blocked_groups = pools.iter().map(|(_, tally)| tally.blocked).sum();
     let (awaited, is_awaited_vague) = awaited_osds(&pools, (map, crush), tree);
+    let below_min_size = (pools.iter())
+        .filter(|(pool, tally)| {
+            tally.unknown == 0 && (!pool.is_erasure_coded || pool.data_chunks.is_some())
+        })
+        .map(|(pool, tally)| PoolMargin::new(pool, tally))
+        .find(|it| it.spare_for_clients().is_none() && it.spare_for_data().is_some());
     PoolMargins {
         worst,
+        below_min_size,
         blocked: PoolList::new(pools.iter().map(|(pool, _)| *pool)),
         own_blocked_groups: if is_only_own { blocked_groups } else { 0 },
         in_doubt: PoolList::new(in_doubt.into_iter()),

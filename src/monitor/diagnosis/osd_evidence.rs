@@ -17,15 +17,15 @@ const CRASH_WINDOW: Duration = Duration::from_secs(6 * 60);
 /// The evidence of one pass, arranged by OSD.
 pub(crate) struct OsdEvidence<'a> {
     evidence: &'a Evidence,
-    crashes: BTreeMap<OsdId, Vec<Crash>>,
+    crashes: BTreeMap<OsdId, Vec<&'a Crash>>,
     shared_disks: BTreeMap<OsdId, &'a (Disk, Vec<OsdId>)>,
 }
 
 impl<'a> OsdEvidence<'a> {
     pub(crate) fn new(evidence: &'a Evidence, tree: &OsdTree) -> Self {
-        let mut crashes: BTreeMap<OsdId, Vec<Crash>> = BTreeMap::new();
+        let mut crashes: BTreeMap<OsdId, Vec<&Crash>> = BTreeMap::new();
         for crash in &evidence.crashes {
-            crashes.entry(crash.osd).or_default().push(*crash);
+            crashes.entry(crash.osd).or_default().push(crash);
         }
         let has_living_host = |id: &OsdId| {
             let host = tree.down.get(id).and_then(|osd| osd.host.as_ref());
@@ -84,6 +84,10 @@ impl<'a> OsdEvidence<'a> {
             .max_by_key(|crash| (crash.disk_error.is_some(), crash.at));
         if let Some(crash) = crash.filter(|_| cause.disk_error.is_none()) {
             (cause.crashed_at, cause.disk_error) = (Some(crash.at), crash.disk_error);
+            // Without a manager, a crash has no report.
+            if crash.error.is_some() || crash.disk_error.is_some() {
+                cause.crash_error.clone_from(&crash.error);
+            }
         }
         if evidence.disks.is_some() && !is_orderly {
             let shared = self.shared_disks.get(&id).copied().cloned();

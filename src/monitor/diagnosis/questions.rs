@@ -42,6 +42,8 @@ pub struct Questions {
     pub log: bool,
     pub crashes: bool,
     pub disks: bool,
+    pub latencies: bool,
+    pub balancer: bool,
     pub metadata: Vec<OsdId>,
 }
 

@@ -3,6 +3,8 @@
 //! Ceph 14 and 16 keep only 50 lines of their log, so the evidence may be gone within a minute.
 //! What is once known therefore stays until the OSD is up again.
 
+use std::collections::BTreeMap;
+
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -17,6 +19,9 @@ pub struct OsdCause {
     /// Only a report proves a crash. A missing one proves nothing.
     #[serde(skip_serializing_if = "is_default")]
     pub crashed_at: Option<Timestamp>,
+    /// What failed in the crash, unless that was a disk.
+    #[serde(skip_serializing_if = "is_default")]
+    pub crash_error: Option<String>,
     /// The disk whose I/O error caused the crash.
     #[serde(skip_serializing_if = "is_default")]
     pub disk_error: Option<DiskRole>,
@@ -54,6 +59,10 @@ impl OsdCause {
         }
     }
 
+    pub(crate) fn blames_disk(&self) -> bool {
+        self.disk_error.is_some() || self.shared_disk.is_some()
+    }
+
     /// Returns whether a crash report could still add something.
     pub(crate) fn awaits_report(&self) -> bool {
         self.stop != Some(Stop::Orderly) && self.crashed_at.is_none()
@@ -71,4 +80,20 @@ impl OsdCause {
             found
         }
     }
+}
+
+/// Returns the error with which most of these OSDs have crashed, if several have. Their disks and
+/// machines are then hardly to blame.
+pub(crate) fn common_crash_error<'a>(
+    causes: impl IntoIterator<Item = &'a OsdCause>,
+) -> Option<&'a str> {
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+    for error in causes
+        .into_iter()
+        .filter_map(|it| it.crash_error.as_deref())
+    {
+        *counts.entry(error).or_default() += 1;
+    }
+    let (error, times) = counts.into_iter().max_by_key(|(_, times)| *times)?;
+    (times > 1).then_some(error)
 }

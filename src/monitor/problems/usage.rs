@@ -9,7 +9,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::config::Limits;
-use crate::facts::{NO_MANAGER, Usage};
+use crate::facts::{NO_MANAGER, NO_SIZE, Usage};
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -84,11 +84,10 @@ pub fn check_plausible(usage: Usage) -> Result<(), String> {
         ));
     }
     if usage.total_bytes == 0 {
-        const NO_SIZE_ERROR: &str = "ceph status: the cluster has no size (pgmap.bytes_total is 0)";
         return Err(match usage.osds_up {
-            0 => format!("{NO_SIZE_ERROR}, for no OSD is up; look with: ceph osd stat"),
+            0 => format!("{NO_SIZE}, for no OSD is up; look with: ceph osd stat"),
             up => format!(
-                "{NO_SIZE_ERROR}: the active manager hears of no OSD, though {up} are up; \
+                "{NO_SIZE}: the active manager hears of no OSD, though {up} are up; \
                  can they reach it (ports 6800-7568)? look with: ceph mgr stat"
             ),
         });

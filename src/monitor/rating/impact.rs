@@ -45,7 +45,11 @@ impl Impact {
             // A monitor may just have failed. The others then need some seconds to elect a leader.
             CheckErrorKind::NoMonitor if was_fine => ClientAccess::Pausing,
             CheckErrorKind::NoMonitor => ClientAccess::NoMonitor,
-            CheckErrorKind::NoManager | CheckErrorKind::Other => ClientAccess::Unknown,
+            CheckErrorKind::NoManager
+            | CheckErrorKind::DeafManager
+            | CheckErrorKind::NoOsdUp
+            | CheckErrorKind::LostKeys
+            | CheckErrorKind::Other => ClientAccess::Unknown,
         };
         Impact {
             clients,

@@ -116,7 +116,7 @@ fn blocked(play: Play) -> Night {
     let mut night = Night::of(play);
     night.then(|it| it.down("osd.1")).minutes(3);
     let mail = night.then(|it| it.down("osd.13")).only_mail(2);
-    assert_says(&mail, &["Urgent: yes, now. Clients: cannot reach"], &[]);
+    assert_says(&mail, &["Urgent: yes, now.", "Clients: cannot reach"], &[]);
     night
 }
 
@@ -129,7 +129,7 @@ fn urgency_is_that_of_the_cluster_whatever_the_mail_is_about() {
     let mail = night.then(|it| it.down("osd.1")).only_mail(1);
     assert_says(
         &mail,
-        &["osd.1", "Urgent: yes, now. Clients: cannot write"],
+        &["osd.1", "Urgent: yes, now.", "Clients: cannot write"],
         &[],
     );
     // The thread about space takes "now" back, and the other one need not.
@@ -474,11 +474,7 @@ fn reboot_under_a_silence_is_ok_and_names_the_node_first() {
     assert_eq!(night.then(|it| it.down("node2")).minutes(5), [""; 0]);
     let (level, line) = night.verdict();
     assert_eq!(level, Level::Ok, "{line}");
-    assert_says(
-        &line,
-        &["prod: silenced or new: node down: node2; Data: "],
-        &[],
-    );
+    assert_says(&line, &["prod: silenced: node down: node2; Data: "], &[]);
     night.then(|it| it.down("osd.0")).minutes(1);
     assert_eq!(night.verdict().0, Level::Critical);
 }

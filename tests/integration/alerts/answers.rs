@@ -117,7 +117,7 @@ fn group_without_a_copy_outranks_those_that_heal() {
     let said = [
         "6 placement groups have no usable copy",
         "17 objects are unfound",
-        "Do not wipe or remove the OSDs that are down (osd.0, osd.2)",
+        "Do not wipe or remove the OSDs that are down: they may hold the only copies",
     ];
     assert_says(&cluster.only_mail_within(5), &said, &["is restoring"]);
 }
@@ -252,7 +252,7 @@ fn failed_daemon_is_named_and_no_dead_osd_hides_it() {
     cluster.ceph.details("CEPHADM_FAILED_DAEMON", &[osd, nfs]);
     let said = [
         "a daemon has failed: nfs.a.0.node2.xyz",
-        "ceph orch daemon restart nfs.a.0.node2.xyz",
+        "ceph orch daemon start nfs.a.0.node2.xyz",
     ];
     assert_says(
         &cluster.only_mail_within(17),
@@ -419,7 +419,7 @@ fn warning_that_turns_into_a_worse_one_is_not_solved() {
     cluster.ceph.capacity(Status::healthy().into());
     assert_says(
         &cluster.only_mail_within(5),
-        &["[prod] solved: a monitor may stop"],
+        &["[prod] solved: the monitor's disk has room again"],
         &[],
     );
 }

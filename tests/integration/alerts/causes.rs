@@ -209,7 +209,7 @@ fn device_with_the_errors_of_two_osds_is_named_once() {
     answer(&cluster, "osd metadata", PACIFIC, "osd-metadata.down");
     post_crashes(&cluster, "crash-ls-new.db-io-error", 1);
     let said = [
-        "The DB device of osd.4, osd.5: INTEL",
+        "osd.4, osd.5; DB device: INTEL",
         "Check the DB device of osd.4, osd.5",
     ];
     assert_says(&cluster.only_mail_within(1), &said, &[]);

@@ -281,7 +281,7 @@ fn mail_is_up_to_date_when_sent() {
             ("unseen; osds", ""),
             (
                 "",
-                "boss: petanotify cannot check * | ops, sleeper: petanotify cannot check *; 1 more problem",
+                "boss: petanotify cannot check * | ops, sleeper: petanotify cannot check *; 1 OSD down on node3",
             ),
             (
                 "well",
@@ -366,7 +366,8 @@ fn names_with_numbers_are_in_the_order_of_the_numbers() {
     let mut story = Story::new();
     story.happens("nodes 2 10");
     story.happens("osds 9 10");
-    let subject = "ops, sleeper: 2 nodes down: node2, node10; 1 more problem";
+    let subject =
+        "ops, sleeper: 2 nodes down: node2, node10; 2 OSDs down on node5, node6: osd.9, osd.10";
     assert_eq!(story.minutes(), subject);
     story.happens("silence add --for 1h --node node10 --node node2");
     for (look, names) in [

@@ -189,7 +189,7 @@ fn health_problem_shorter_than_two_passes_is_not_reported_by_default() {
     );
     cluster.ceph.capacity(status_with(&[peering]));
     let run = cluster.run(&["check", "--dry-run"]);
-    let would = "(1 silenced or new): PG_AVAILABILITY";
+    let would = "(1 not reported yet): PG_AVAILABILITY";
     assert!(run.exits(0).stdout.contains(would), "{}", run.stdout);
     assert!(cluster.pass(0).is_empty());
     cluster.ceph.capacity(status_used(30.0));

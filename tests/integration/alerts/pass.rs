@@ -596,7 +596,10 @@ fn each_recipient_gets_a_separate_mail_for_subscribed_checks() {
     received.sort();
     let expected = [
         ("disks@example.org", "[prod] 1 OSD down on node2: osd.1"),
-        ("ops@example.org", "[prod] node down: node5; 1 more problem"),
+        (
+            "ops@example.org",
+            "[prod] node down: node5; 1 OSD down on node2: osd.1",
+        ),
         ("rooms@example.org", "[prod] node down: node5"),
     ];
     assert_eq!(

@@ -40,7 +40,7 @@ fn night() -> Cluster {
     cluster
 }
 
-const MORNING: &str = "ops@example.org: [prod] node down: node5; 1 more problem";
+const MORNING: &str = "ops@example.org: [prod] node down: node5; 1 OSD down on node2: osd.1";
 
 #[test]
 fn quiet_hours_hold_one_mail_back_until_the_morning() {
@@ -62,7 +62,8 @@ fn quiet_hours_hold_one_mail_back_until_the_morning() {
     assert_eq!(told(&mails), [MORNING]);
     let text = mails[0].text();
     let held = "Your quiet hours held this mail back until";
-    assert!(text.starts_with(held) && !text.contains("late"), "{text}");
+    assert!(text.starts_with("Urgent:"), "{text}");
+    assert!(text.contains(held) && !text.contains("late"), "{text}");
     assert_eq!(mails[0].header("X-Petanotify-Delayed"), None);
     std::fs::write(cluster.state_file(), "torn").unwrap();
     assert!(cluster.pass(0).is_empty(), "the backup knows of it");

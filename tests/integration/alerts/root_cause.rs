@@ -40,7 +40,7 @@ fn node_alert_mentions_that_the_node_has_no_osds() {
     down(&cluster, HOSTS, &[5], &[]);
     cluster.advance_time(SignedDuration::from_mins(1));
     let text = in_one_line(&only(cluster.pass(0)));
-    assert!(text.contains("; no OSD is on it."), "{text}");
+    assert!(text.contains("the node; no OSD is on it"), "{text}");
 }
 
 #[test]
@@ -50,7 +50,7 @@ fn dead_machine_is_one_mail_and_one_more_when_it_is_back() {
     let mail = only(cluster.pass(0));
     assert_eq!(mail.subject(), "[prod] node down: node3");
     let text = in_one_line(&mail);
-    assert!(text.contains("2 OSDs (osd.4, osd.5)"), "{text}");
+    assert!(text.contains("the node, with osd.4, osd.5"), "{text}");
     assert!(cluster.run_minutes(3).is_empty());
     down(&cluster, HOSTS, &[], &[]);
     assert!(cluster.run_minutes(3).is_empty());
@@ -67,7 +67,7 @@ fn node_that_is_reported_after_its_osds_is_the_same_failure() {
     assert!(cluster.run_minutes(15).is_empty());
     // An OSD of another machine makes the outage larger.
     down(&cluster, HOSTS, &[3], &[1, 4, 5]);
-    let one_more = "[prod] node down: node3; 1 more problem";
+    let one_more = "[prod] node down: node3; 1 OSD down on node1: osd.1";
     assert_eq!(cluster.run_minutes(1), [one_more]);
 }
 
@@ -138,7 +138,10 @@ fn osds_that_stay_down_when_their_node_is_back_are_reported_after_an_hour() {
 fn ceph_hosts_map_to_nodes_as_configured() {
     let hosts = ["node1", "NODE2.example.org", "ceph-c"];
     for (names, subject) in [
-        ("{}", "[prod] 2 nodes down: node2, node3; 1 more problem"),
+        (
+            "{}",
+            "[prod] 2 nodes down: node2, node3; 2 OSDs down on ceph-c: osd.4, osd.5",
+        ),
         (
             "{ ceph-c = \"node3\" }",
             "[prod] 2 nodes down: node2, node3",
@@ -313,7 +316,7 @@ fn live_node_is_not_down_because_another_one_dies() {
     assert_eq!(cluster.run_minutes(6), [lost]);
     down(&cluster, HOSTS, &[2], &[2, 3]);
     cluster.consul.nodes(5, &[2, 3]);
-    let subject = "[prod] node down: node2; 1 more problem";
+    let subject = "[prod] node down: node2; Consul has lost node3, whose OSDs are up";
     assert_eq!(cluster.run_minutes(12), [subject]);
     // Now node3 really fails.
     down(&cluster, HOSTS, &[2, 3], &[2, 3, 4, 5]);

@@ -65,7 +65,7 @@ fn silenced_problem_is_reported_when_the_silence_ends() {
         assert_eq!(check["checks"][2]["state"], "ok");
         assert_eq!(
             check["checks"][2]["summary"],
-            "1 of 4 OSDs down (1 silenced or new): osd.1/node2"
+            "1 of 4 OSDs down (1 silenced): osd.1/node2"
         );
         if ends == "by hand" {
             let run = cluster.run(&["silence", "end", "1"]);
@@ -435,7 +435,7 @@ fn noout_delays_osd_alerts_as_configured() {
     );
     let check = cluster.run(&["check", "--json"]).exits(0).json();
     let summary = check["checks"][2]["summary"].as_str().unwrap();
-    assert!(summary.contains("1 silenced or new"), "{summary}");
+    assert!(summary.contains("1 under maintenance"), "{summary}");
     cluster.advance_time(SignedDuration::from_mins(239));
     assert_eq!(cluster.subjects(), Vec::<String>::new());
     cluster.advance_time(SignedDuration::from_mins(1));
@@ -484,7 +484,7 @@ fn noout_is_detected_if_only_the_health_check_reads_the_status() {
     assert_eq!(check.exits(0).stderr, "");
     let osds = &check.json()["checks"][1];
     let summary = osds["summary"].as_str().unwrap();
-    assert!(summary.contains("1 silenced or new"), "{summary}");
+    assert!(summary.contains("1 under maintenance"), "{summary}");
     let status = cluster.run(&["status"]).exits(0).stdout.clone();
     assert!(status.contains("noout since "), "{status}");
 

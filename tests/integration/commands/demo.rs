@@ -99,7 +99,7 @@ const CLAIMS: &[Claim] = &[
         |it| it.shows("02:44", &["last check 0 s ago", "grows by"]),
     ),
     ("02:14 The disk of osd.17 on node3 fails.", |it| {
-        let found = ["osd.17 on node3 has been down since 02:14", "I/O error"];
+        let found = ["node3 since 02:14 UTC osd.17", "I/O error"];
         it.has_no_mail("00:00", "02:14") && it.shows("02:14", &found)
     }),
     ("02:14 A mail arrives:", |it| {
@@ -111,8 +111,8 @@ const CLAIMS: &[Claim] = &[
     (
         "02:40 node5 dies before Ceph has restored the copies of osd.17.",
         |it| {
-            let waits = "blocked data waits for some or all of osd.17";
-            it.shows("02:44", &["node5 has been down since 02:40", waits])
+            let waits = "blocked data waits for some or all of these OSDs";
+            it.shows("02:44", &["node5 since 02:40 UTC (4 min) the node", waits])
         },
     ),
     (
@@ -144,7 +144,8 @@ const CLAIMS: &[Claim] = &[
         },
     ),
     ("03:05 The all-clear waits for osd.17.", |it| {
-        it.has_no_mail("03:09", "03:20") && it.shows("03:08", &["Still wrong: osd.17"])
+        it.has_no_mail("03:09", "03:20")
+            && it.shows("03:08", &["Down: node3 since 02:14 UTC (54 min) osd.17"])
     }),
     ("03:08 A mail arrives:", |it| {
         it.shows(

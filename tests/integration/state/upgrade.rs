@@ -141,7 +141,7 @@ const STORIES: [(&str, Story, Mails, Mails); 6] = [
             (0..3).for_each(|_| pass(cluster));
         },
         &[
-            "boss: data may be damaged: 1 wrong; 2 more problems",
+            "boss: data may be damaged: 1 wrong; node down: node5; 1 more problem",
             "boss: storage 61 % full (over 60 %)",
         ],
         &[

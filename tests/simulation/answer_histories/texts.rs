@@ -68,19 +68,53 @@ pub(super) fn render_mail(notification: &Notification<'_>) -> Mail {
     let (incident, _) = signature.split_once(", mail ").unwrap();
     // It has the text of the mail, without line breaks in sentences.
     let message = WebhookMessage::new(notification, &SENDER);
-    let lines = || message.flowing_text.lines().map(str::trim);
+    let (tables, others): (Vec<&str>, Vec<&str>) = message
+        .flowing_text
+        .split("\n\n")
+        .partition(|it| it.starts_with("Down:"));
+    let rows = unfold_table(tables.iter().flat_map(|it| it.lines().skip(1)));
+    let lines = || others.iter().flat_map(|it| it.lines()).map(str::trim);
     let answers = LABELS.map(|label| lines().find_map(|line| line.strip_prefix(label)));
     let is_detail = |line: &&str| !line.is_empty() && !LABELS.iter().any(|it| line.starts_with(it));
     Mail {
         to: to.user().to_owned(),
         text: Text {
             answers: read_answers(answers),
-            details: lines().filter(is_detail).map(str::to_owned).collect(),
+            details: lines()
+                .filter(is_detail)
+                .map(str::to_owned)
+                .chain(rows)
+                .collect(),
         },
         subject: message.subject,
         incident: incident.to_owned(),
         is_all_clear: message.kind == Some(MailKind::Cleared),
     }
+}
+
+/// Turns each line of the table of what is down into one that has its host and its time.
+fn unfold_table<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<String> {
+    let (mut host, mut since) = ("", "");
+    let unfold = |line: &'a str| {
+        let mut cells: Vec<&str> = line
+            .split("  ")
+            .map(str::trim)
+            .filter(|it| !it.is_empty())
+            .collect();
+        let what = cells.pop().unwrap();
+        for cell in cells {
+            *(if cell.starts_with("since") {
+                &mut since
+            } else {
+                &mut host
+            }) = cell;
+        }
+        match what.strip_prefix("the node") {
+            Some(rest) => format!("{host}{rest} {since}"),
+            None => format!("{what} on {host} {since}"),
+        }
+    };
+    lines.map(unfold).collect()
 }
 
 /// Returns whether a line without a label goes on with the `previous` one.
@@ -110,12 +144,17 @@ pub(super) fn render_screen(state: &State, now: Timestamp) -> Text {
     let screen = render_status(state, &view, &[], &SENDER.catalog);
     let (_headline, table) = screen.split_once("\n\n").unwrap();
     let mut rows: Vec<(&str, String)> = Vec::new();
-    let mut previous = "";
+    let (mut previous, mut down, mut is_in_table) = ("", Vec::new(), false);
     for (label, line) in table
         .lines()
         .filter_map(|it| it.split_at_checked(LABEL_COLUMNS))
     {
         let label = label.trim();
+        is_in_table = label == "down" || (is_in_table && label.is_empty());
+        if is_in_table {
+            down.push(line);
+            continue;
+        }
         match rows.last_mut().filter(|_| label.is_empty()) {
             Some((above, row)) if LABELS.contains(above) || continues(previous, line) => {
                 *row = format!("{row} {line}");
@@ -130,10 +169,15 @@ pub(super) fn render_screen(state: &State, now: Timestamp) -> Text {
     });
     // The screen leaves out that nothing is urgent.
     let answers = read_answers([urgent.or(Some("no")), clients, data]);
-    let details = rows.into_iter().filter(|(label, _)| label.is_empty());
+    let details = rows
+        .into_iter()
+        .filter(|(label, _)| ["", "cause"].contains(label));
     Text {
         answers,
-        details: details.map(|(_, text)| text).collect(),
+        details: details
+            .map(|(_, text)| text)
+            .chain(unfold_table(down.into_iter()))
+            .collect(),
     }
 }
 

@@ -63,6 +63,7 @@ impl Mail {
         let WebhookMessage {
             subject,
             text,
+            flowing_text,
             kind,
             ..
         } = WebhookMessage::new(notice, sender);
@@ -72,7 +73,7 @@ impl Mail {
             kind: kind.unwrap(),
             harm: Harm::None,
             is_urgent: text.contains("yes, now"),
-            is_cut: text.contains("more: petanotify status"),
+            is_cut: text.contains("more: petanotify status") || text.contains(" more host"),
             new: Names::new(),
             still: Names::new(),
             eased: Names::new(),
@@ -82,9 +83,27 @@ impl Mail {
             waited,
             in_doubt,
         };
-        for block in text.split("\n\n") {
+        mail.harm = Harm::said(&text);
+        // Only the table marks what is new, and only if something in it is not.
+        let [news, known] = [&notice.diff.new, &notice.diff.unchanged].map(|problems| {
+            let texts: Vec<String> = problems
+                .iter()
+                .map(|(entity, _)| entity.to_string())
+                .collect();
+            names(&texts.join(" ")).collect::<Names>()
+        });
+        for block in flowing_text.split("\n\n") {
             let (heading, rows) = block.split_once('\n').unwrap_or((block, ""));
             let (list, rows) = match heading {
+                "Down:" => {
+                    mail.read_table(rows, [&news, &known]);
+                    continue;
+                }
+                "In Ceph's words:" => {
+                    let is_new = |it: &Thing| matches!(it, Thing::Health(_)) && news.contains(it);
+                    mail.new.extend(names(rows).filter(is_new));
+                    continue;
+                }
                 "Still wrong:" => (&mut mail.still, rows),
                 "Still wrong, but no longer critical:" => (&mut mail.eased, rows),
                 "Solved for now:" => (&mut mail.resting, rows),
@@ -94,11 +113,7 @@ impl Mail {
                     mail.sees_again = checks.iter().any(|it| rows.contains(it));
                     (&mut mail.over, rows)
                 }
-                _ if heading.ends_with(':') => continue,
-                _ if heading.starts_with("Urgent:") => {
-                    mail.harm = Harm::said(rows);
-                    continue;
-                }
+                _ if heading.ends_with(':') || heading.starts_with("Urgent:") => continue,
                 _ => (&mut mail.new, block),
             };
             list.extend(names(rows));
@@ -110,6 +125,41 @@ impl Mail {
             mail.eased.extend(things.collect::<Vec<_>>());
         }
         mail
+    }
+
+    fn read_table(&mut self, rows: &str, [news, known]: [&Names; 2]) {
+        let mut host = "";
+        for row in rows.lines() {
+            host = row
+                .split_whitespace()
+                .next()
+                .filter(|it| it.starts_with("node"))
+                .unwrap_or(host);
+            // The first brackets after the names have the mark.
+            let what = row.rsplit("  ").next().unwrap();
+            let mark = what.split(['(', ')']).nth(1).unwrap_or("");
+            let osds = names(row).filter(|it| matches!(it, Thing::Osd(_)));
+            for thing in osds.chain(names(host).filter(|_| row.contains("the node"))) {
+                let list = match mark {
+                    "silenced" | "under maintenance" | "not reported yet" => continue,
+                    "no longer critical" => &mut self.eased,
+                    // The OSDs of a node share its mark.
+                    "new" if matches!(thing, Thing::Node(_)) || !row.contains("the node") => {
+                        &mut self.new
+                    }
+                    _ if news.contains(&thing) => &mut self.new,
+                    // It may be silenced, and is then news only as a part of its node.
+                    _ if matches!(thing, Thing::Osd(_))
+                        && row.contains("the node")
+                        && !known.contains(&thing) =>
+                    {
+                        continue;
+                    }
+                    _ => &mut self.still,
+                };
+                list.insert(thing);
+            }
+        }
     }
 
     /// Returns what the mail says is wrong.

@@ -39,6 +39,16 @@ pub fn parse_health_detail(printed: &[u8]) -> anyhow::Result<BTreeMap<String, Ve
         .collect())
 }
 
+/// Parses the output of `ceph balancer status`. Returns whether the balancer is on.
+pub fn parse_balancer(printed: &[u8]) -> anyhow::Result<bool> {
+    #[derive(Deserialize)]
+    struct Answer {
+        active: bool,
+    }
+    let Answer { active } = parse_json(printed)?;
+    Ok(active)
+}
+
 /// Parses the output of `ceph osd dump`.
 pub fn parse_osd_map(printed: &[u8]) -> anyhow::Result<OsdMap> {
     #[derive(Deserialize)]

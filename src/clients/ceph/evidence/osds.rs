@@ -28,6 +28,9 @@ const ROLES: [(DiskRole, &str, &str); 3] = [
     (DiskRole::Wal, "bluefs_wal", "block.wal"),
 ];
 
+/// How the signature of a crash without a stack begins: the SHA-256 of nothing.
+const NO_STACK: &str = "e3b0c44298fc1c14";
+
 /// An OSD on more disks than this, such as a software RAID, gets only the first ones named.
 const MAX_DISKS: usize = 4;
 
@@ -63,36 +66,118 @@ pub fn parse_log(printed: &[u8]) -> anyhow::Result<BTreeMap<OsdId, LoggedStop>> 
     Ok(stops)
 }
 
-/// Parses the output of `ceph crash ls-new`, and leaves out the crashes of other daemons.
-pub fn parse_crashes(printed: &[u8]) -> anyhow::Result<Vec<Crash>> {
-    /// Whoever posts a report chooses its fields and their types. One odd report must not hide the
-    /// others.
-    #[derive(Default, Deserialize)]
-    #[serde(default)]
-    struct Report {
-        entity_name: Value,
-        timestamp: Value,
-        assert_func: Value,
-        io_error: Value,
-        io_error_path: Value,
-    }
-    fn text(field: &Value) -> &str {
-        field.as_str().unwrap_or_default()
-    }
-    let reports: Vec<Report> = parse_json(printed)?;
-    let crashes = reports.iter().filter_map(|report| {
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct CrashReports {
+    pub of_osds: Vec<Crash>,
+    /// What failed in daemons of any kind, and how often.
+    pub errors: BTreeMap<String, usize>,
+}
+
+/// Whoever posts a report chooses its fields and their types. One odd report must not hide the
+/// others.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Report {
+    entity_name: Value,
+    timestamp: Value,
+    assert_func: Value,
+    assert_msg: Value,
+    assert_file: Value,
+    assert_line: Value,
+    assert_condition: Value,
+    stack_sig: Value,
+    io_error: Value,
+    io_error_path: Value,
+}
+
+fn text(field: &Value) -> &str {
+    field.as_str().unwrap_or_default()
+}
+
+impl Report {
+    fn disk_error(&self) -> Option<DiskRole> {
         // On Ceph 20, a failed flush has no `io_error`.
         let is_of_disk =
-            report.io_error == true || text(&report.assert_func).contains("KernelDevice::flush()");
-        let path = text(&report.io_error_path);
+            self.io_error == true || text(&self.assert_func).contains("KernelDevice::flush()");
+        let path = text(&self.io_error_path);
         let role = ROLES.into_iter().find(|(.., end)| path.ends_with(end));
-        Some(Crash {
-            osd: OsdId::from_name(text(&report.entity_name))?,
-            at: text(&report.timestamp).parse().ok()?,
-            disk_error: is_of_disk.then(|| role.map_or(DiskRole::Unknown, |(role, ..)| role)),
-        })
-    });
-    Ok(crashes.collect())
+        is_of_disk.then(|| role.map_or(DiskRole::Unknown, |(role, ..)| role))
+    }
+
+    /// Returns the words by which Ceph's tracker knows the crash. Only the signature of its stack
+    /// identifies one without an assertion.
+    fn error(&self) -> Option<String> {
+        let file = text(&self.assert_file).rsplit('/').next().unwrap_or("");
+        // The other lines of the message have the time and the thread.
+        let mut lines = beginning(text(&self.assert_msg)).lines();
+        let failed = lines.find_map(|line| {
+            let start = line.find("FAILED ").or_else(|| line.find("ceph_abort"))?;
+            Some(line[start..].to_owned())
+        });
+        let condition = Some(text(&self.assert_condition)).filter(|it| !it.is_empty());
+        let error = match (failed.or(condition.map(str::to_owned)), file) {
+            (Some(failed), "") => failed,
+            (Some(failed), _) => match self.assert_line.as_u64() {
+                Some(line) => format!("{file}: {line}: {failed}"),
+                None => format!("{file}: {failed}"),
+            },
+            (None, _) => {
+                let signature =
+                    clean(text(&self.stack_sig)).filter(|it| !it.starts_with(NO_STACK))?;
+                format!("stack_sig {signature}")
+            }
+        };
+        clean(&error)
+    }
+}
+
+/// Parses the output of `ceph crash ls-new`.
+pub fn parse_crashes(printed: &[u8]) -> anyhow::Result<CrashReports> {
+    let reports: Vec<Report> = parse_json(printed)?;
+    let mut found = CrashReports::default();
+    for report in reports {
+        let disk_error = report.disk_error();
+        // The assertion that notices an I/O error is no fault of Ceph.
+        let error = report.error().filter(|_| disk_error.is_none());
+        if let Some(error) = &error {
+            *found.errors.entry(error.clone()).or_default() += 1;
+        }
+        let osd = OsdId::from_name(text(&report.entity_name));
+        if let Some((osd, at)) = osd.zip(text(&report.timestamp).parse().ok()) {
+            found.of_osds.push(Crash {
+                osd,
+                at,
+                disk_error,
+                error,
+            });
+        }
+    }
+    Ok(found)
+}
+
+/// Parses the output of `ceph osd perf`. An OSD without writes reports 0, and is left out.
+pub fn parse_latencies(printed: &[u8]) -> anyhow::Result<BTreeMap<OsdId, u64>> {
+    #[derive(Deserialize)]
+    struct Answer {
+        osdstats: Stats,
+    }
+    #[derive(Deserialize)]
+    struct Stats {
+        osd_perf_infos: Vec<Osd>,
+    }
+    #[derive(Deserialize)]
+    struct Osd {
+        id: OsdId,
+        perf_stats: Figures,
+    }
+    #[derive(Deserialize)]
+    struct Figures {
+        commit_latency_ms: u64,
+    }
+    let Answer { osdstats } = parse_json(printed)?;
+    let osds = osdstats.osd_perf_infos.into_iter();
+    let latencies = osds.map(|it| (it.id, it.perf_stats.commit_latency_ms));
+    Ok(latencies.filter(|(_, it)| *it > 0).collect())
 }
 
 /// Reads lines such as "osd.3 crashed on host node4 at 2026-12-25T18:36:59.409852Z".
@@ -109,6 +194,7 @@ pub(super) fn crashes_in_details(
                 osd: OsdId::from_name(name)?,
                 at: rest.rsplit_once(" at ")?.1.parse::<Timestamp>().ok()?,
                 disk_error: None,
+                error: None,
             })
         })
 }

@@ -25,9 +25,53 @@ fn log_says_nothing_about_an_osd_that_has_started_again() {
 }
 
 #[test]
+fn equal_crashes_have_one_error_whatever_their_time_and_thread() {
+    let report = |name: &str, thread: &str| {
+        let message = format!(
+            "./src/os/BlueFS.cc: In function 'f()' thread {thread}\n./src/os/BlueFS.cc: 2352: FAILED ceph_assert(r == 0)\n"
+        );
+        serde_json::json!({"entity_name": name, "timestamp": "2026-11-23T02:13:00Z", "assert_msg": message,
+            "assert_file": "./src/os/BlueFS.cc", "assert_line": 2352})
+    };
+    let signal =
+        serde_json::json!({"entity_name": "mon.a", "stack_sig": "3f2a", "assert_line": []});
+    let reports = serde_json::json!([report("osd.1", "7f1"), report("osd.2", "7f2"), signal]);
+    let found = parse_crashes(reports.to_string().as_bytes()).unwrap();
+    let expected = [
+        ("BlueFS.cc: 2352: FAILED ceph_assert(r == 0)", 2),
+        ("stack_sig 3f2a", 1),
+    ];
+    assert_eq!(
+        found.errors,
+        expected
+            .map(|(error, times)| (error.to_owned(), times))
+            .into()
+    );
+    // Ceph 14 has no signature for the crash by a signal. The other is a disk error.
+    for (release, has_signature) in [("14.2.21", false), ("16.2.15", true), ("20.2.4", true)] {
+        let crashes = parse_crashes(&recorded(release, "crash-ls-new.io-error")).unwrap();
+        let has_error = crashes.of_osds.iter().map(|it| it.error.is_some());
+        assert_eq!(
+            has_error.collect::<Vec<_>>(),
+            [has_signature, false],
+            "{release}"
+        );
+    }
+}
+
+#[test]
+fn osd_without_writes_has_no_latency() {
+    let printed = br#"{"pg_ready": true, "osdstats": {"osd_perf_infos": [
+        {"id": 1, "perf_stats": {"commit_latency_ms": 259, "apply_latency_ms": 259}},
+        {"id": 0, "perf_stats": {"commit_latency_ms": 0, "apply_latency_ms": 0}}]}}"#;
+    let found = super::osds::parse_latencies(printed).unwrap();
+    assert_eq!(found, [(OsdId(1), 259)].into());
+}
+
+#[test]
 fn crash_report_says_which_disk_had_the_error() {
     let errors = |printed: &[u8]| -> Vec<(i64, Option<DiskRole>)> {
-        let crashes = parse_crashes(printed).unwrap();
+        let crashes = parse_crashes(printed).unwrap().of_osds;
         crashes.iter().map(|it| (it.osd.0, it.disk_error)).collect()
     };
     // Debian's Ceph 18 takes no reports.

@@ -1,72 +1,200 @@
-//! The steps for OSDs that are down. Each follows from why they are down, and none can destroy
-//! data.
+//! The steps for nodes and OSDs that are down. Each follows from why they are down, and none can
+//! destroy data. What failed last comes first, because it has the newest copies.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
-use super::Steps;
+use jiff::Timestamp;
+
+use super::{Steps, shell};
 use crate::facts::{Deployment, DiskRole, DownOsd, Flag, OsdId, Stop};
 use crate::mail::alert::ContentBuilder;
-use crate::mail::render::blocks::{COMMAND_COLUMNS, Step};
+use crate::mail::render::blocks::Step;
+use crate::mail::wording::causes::CauseGroup;
 use crate::mail::wording::osd_causes::{describe_role, shared_disks, suspect_disks};
-use crate::mail::wording::phrases::format_osd_ranges;
+use crate::mail::wording::phrases::{self, format_osd_ranges};
 use crate::mail::wording::selector::Selector;
-use crate::monitor::memory::impact::ClientAccess;
+use crate::mail::wording::titles::domains_down_title;
 use crate::monitor::problems::entity::Name;
-use crate::monitor::problems::osd_cause::Reason;
+use crate::monitor::problems::osd_cause::{Reason, common_crash_error};
 use crate::notify::diff::ProblemRef;
 use crate::tr;
 
-/// A step has at most this many commands.
-const MAX_COMMANDS: usize = 4;
+/// Up to this many machines get a step each. More share one.
+const MAX_OWN_STEPS: usize = 2;
 
-/// If more steps than this would start OSDs, one without commands stands for all.
-const MAX_STEPS: usize = 2;
+/// A step without commands names at most this many OSDs, or ranges of them.
+const MAX_NAMED: usize = 40;
 
-/// A step names at most this many OSDs.
-const MAX_NAMED: usize = 100;
+/// If more machines than this fail together, they probably share the cause.
+const MAX_UNRELATED: usize = 3;
 
-const STOPPED: Reason = Reason::Stopped(Stop::Orderly);
+/// The OSDs that are down on one machine.
+struct Machine<'a> {
+    name: Option<&'a Name>,
+    osds: Vec<ProblemRef<'a>>,
+}
 
-type ByMachine<'a> = BTreeMap<Option<&'a Name>, Vec<ProblemRef<'a>>>;
+/// What the OSDs of a machine show about the machine itself.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Suspicion {
+    None,
+    /// It runs, but all its OSDs are down.
+    Running,
+    /// None of its OSDs is up, and nothing shows that it runs.
+    Lost,
+}
+
+/// A step, and the latest failure among the OSDs that it may bring back.
+type Start = (Option<Timestamp>, Step);
+
+fn last_failure(problems: &[ProblemRef<'_>]) -> Option<Timestamp> {
+    problems.iter().map(|(_, it)| it.last_onset()).max()
+}
+
+/// Returns the machines of these OSDs, beginning with the latest failure.
+fn by_machine<'a>(down: impl IntoIterator<Item = ProblemRef<'a>>) -> Vec<Machine<'a>> {
+    let mut machines: BTreeMap<Option<&Name>, Vec<ProblemRef<'a>>> = BTreeMap::new();
+    for osd in down {
+        machines
+            .entry(osd.1.machine.as_ref())
+            .or_default()
+            .push(osd);
+    }
+    let mut machines: Vec<Machine<'a>> = machines
+        .into_iter()
+        .map(|(name, osds)| Machine { name, osds })
+        .collect();
+    machines.sort_by_key(|it| Reverse(last_failure(&it.osds)));
+    machines
+}
+
+fn stop_of((_, osd): &ProblemRef<'_>) -> Option<Stop> {
+    match osd.cause.reason() {
+        Reason::Unknown => None,
+        Reason::Stopped(stop) => Some(stop),
+        Reason::Crashed | Reason::DiskError(_) => Some(Stop::Ended),
+    }
+}
 
 impl ContentBuilder<'_> {
-    pub(super) fn add_steps_for_osds(&self, osds: &[ProblemRef<'_>], steps: &mut Steps) {
+    pub(super) fn add_steps_for_nodes(&self, cause: &CauseGroup<'_>, steps: &mut Steps) {
+        steps.extend(self.step_for_shared_cause(cause, cause.entities.len()));
+        let mut nodes = cause.entities.clone();
+        nodes.sort_by_key(|(_, it)| Reverse(it.last_onset()));
+        let (number, names) = self.count_and_list(nodes.iter().map(|(it, _)| it));
+        steps.push(tr!(self.sender.catalog, "step-start-node", number, names));
+        steps.extend(self.step_to_unset_noup().filter(|_| !cause.osds.is_empty()));
+        steps.extend(self.step_for_disks(&mut cause.osds.clone()));
+    }
+
+    pub(super) fn add_steps_for_osds(&self, cause: &CauseGroup<'_>, steps: &mut Steps) {
         let catalog = &self.sender.catalog;
-        let cluster = self.notification.cluster;
-        let (destroyed, mut down): (Vec<ProblemRef<'_>>, Vec<_>) = osds
-            .iter()
+        let (destroyed, mut down): (Vec<ProblemRef<'_>>, Vec<_>) = (cause.entities.iter())
             .partition(|(_, it)| it.detail.osd().is_some_and(DownOsd::is_destroyed));
-        if !down.is_empty() && cluster.maintenance.flags.contains(&Flag::Noup) {
-            steps.push(tr!(catalog, "step-unset-noup"));
+        steps.extend(self.step_to_unset_noup().filter(|_| !down.is_empty()));
+        let for_disks = self.step_for_disks(&mut down);
+        let error = common_crash_error(down.iter().map(|(_, it)| &it.cause));
+        let is_alike = |(_, osd): &ProblemRef<'_>| {
+            error.is_some() && osd.cause.crash_error.as_deref() == error
+        };
+        let mut look_up = error.map(|_| tr!(catalog, "step-look-up-crash"));
+        // If most have crashed alike, starting them will hardly help.
+        steps.extend(
+            look_up.take_if(|_| down.iter().filter(|it| is_alike(it)).count() * 2 > down.len()),
+        );
+
+        let dark = self
+            .notification
+            .cluster
+            .topology
+            .machines_without_osds_up();
+        let (lost, others): (Vec<_>, Vec<_>) = by_machine(down)
+            .into_iter()
+            .partition(|it| self.suspicion(it, &dark) == Suspicion::Lost);
+        // A crash that several machines share is not their fault.
+        let is_widespread = others
+            .iter()
+            .filter(|it| it.osds.iter().any(is_alike))
+            .count()
+            > 1;
+        let is_unexplained = |machine: &&Machine<'_>| {
+            let mut osds = machine.osds.iter();
+            osds.any(|it| stop_of(it) != Some(Stop::Orderly) && !(is_widespread && is_alike(it)))
+        };
+        let unexplained = lost.iter().chain(&others).filter(is_unexplained).count();
+        let mut shared = self
+            .step_for_shared_cause(cause, unexplained)
+            .filter(|_| unexplained > 0);
+        steps.extend(shared.take_if(|_| !lost.is_empty()));
+        let running = others
+            .iter()
+            .filter(|it| self.suspicion(it, &dark) == Suspicion::Running && is_unexplained(it));
+        let (number, nodes) = self.count_and_list(running.filter_map(|it| it.name));
+        let for_running = (number > 0).then(|| tr!(catalog, "step-all-osds-of-node", nodes));
+        let mut checks: Vec<String> = [shared, for_running, for_disks]
+            .into_iter()
+            .flatten()
+            .collect();
+
+        let mut starts = self.steps_for_lost_machines(&lost);
+        starts.extend(self.steps_to_start(others.iter().flat_map(|it| &it.osds).copied()));
+        // While clients wait, an OSD that can be started helps sooner than the search for a cause.
+        if self.are_pools_blocked() {
+            starts.sort_by_key(|(latest, _)| Reverse(*latest));
+        } else {
+            steps.extend(checks.drain(..));
         }
-        let mut for_disks = self.step_for_disks(&mut down);
-        // While clients wait, an OSD that can be started helps sooner than a disk.
-        let is_blocked = cluster.assessment().pool_access() == ClientAccess::Unreachable;
-        steps.extend(for_disks.take_if(|_| !is_blocked));
-        let mut machines = ByMachine::new();
-        for osd in down {
-            machines
-                .entry(osd.1.machine.as_ref())
-                .or_default()
-                .push(osd);
-        }
-        steps.extend(self.steps_for_machines(&mut machines));
-        steps.extend(self.steps_to_start(&machines));
-        steps.extend(for_disks);
+        steps.extend(starts.into_iter().map(|(_, step)| step));
+        steps.extend(checks.into_iter().chain(look_up));
         if !destroyed.is_empty() {
             let ids = format_osd_ranges(catalog, &destroyed);
             steps.push(tr!(catalog, "step-replace-destroyed", ids));
         }
     }
 
+    fn steps_for_lost_machines(&self, lost: &[Machine<'_>]) -> Vec<Start> {
+        let Some(latest) = lost.first() else {
+            return Vec::new();
+        };
+        let (number, names) = self.count_and_list(lost.iter().filter_map(|it| it.name));
+        let check = tr!(self.sender.catalog, "step-start-node", number, names);
+        // A silent machine must come back first. With one OSD, either may be at fault.
+        let startable = lost.iter().flat_map(|machine| {
+            let osds = machine.osds.iter();
+            osds.filter(|it| machine.osds.len() == 1 || stop_of(it) != Some(Stop::Silent))
+        });
+        let mut starts = vec![(last_failure(&latest.osds), check.into())];
+        starts.extend(self.steps_to_start(startable.copied()));
+        starts
+    }
+
+    fn step_to_unset_noup(&self) -> Option<String> {
+        let has_noup = self
+            .notification
+            .cluster
+            .maintenance
+            .flags
+            .contains(&Flag::Noup);
+        has_noup.then(|| tr!(self.sender.catalog, "step-unset-noup"))
+    }
+
+    /// Sends the reader to the power supply or switch that these `machines` share.
+    fn step_for_shared_cause(&self, cause: &CauseGroup<'_>, machines: usize) -> Option<String> {
+        let catalog = &self.sender.catalog;
+        match domains_down_title(catalog, self.notification.cluster, cause) {
+            Some(place) => Some(tr!(catalog, "step-shared", place)),
+            None => (machines > MAX_UNRELATED).then(|| tr!(catalog, "step-shared-by-all")),
+        }
+    }
+
     /// Returns the step for OSDs whose disk is under suspicion, and takes those out of `osds`.
     pub(super) fn step_for_disks(&self, osds: &mut Vec<ProblemRef<'_>>) -> Option<String> {
         let catalog = &self.sender.catalog;
-        let is_suspect = |(_, osd): &ProblemRef<'_>| {
-            osd.cause.disk_error.is_some() || osd.cause.shared_disk.is_some()
-        };
-        let suspects: Vec<ProblemRef<'_>> = osds.extract_if(.., |it| is_suspect(it)).collect();
+
+        let suspects: Vec<ProblemRef<'_>> = osds
+            .extract_if(.., |(_, it)| it.cause.blames_disk())
+            .collect();
         let own = suspect_disks(suspects.iter().copied()).into_iter();
         let own = own.filter_map(|group| group.first()?.1.cause.disk_error);
         let shared = shared_disks(&suspects)
@@ -80,137 +208,122 @@ impl ContentBuilder<'_> {
             || !cluster.assessment().pool_access().seems_fine();
         Some(if may_hold_last_copy {
             tr!(catalog, "step-rescue-disk", number, role, ids)
+        } else if self.still.is_empty() && self.new.len() == 1 && self.new == suspects {
+            // The answer "Cause" has just named it.
+            tr!(catalog, "step-that-disk")
         } else {
             tr!(catalog, "step-faulty-disk", number, role, ids)
         })
     }
 
-    /// Sends the reader to each machine whose OSDs are all down. Takes it out of `machines` unless
-    /// it is known to run, or has only one OSD: then either may be at fault.
-    fn steps_for_machines(&self, machines: &mut ByMachine<'_>) -> Vec<String> {
-        let catalog = &self.sender.catalog;
+    fn suspicion(&self, machine: &Machine<'_>, dark: &HashSet<&Name>) -> Suspicion {
         let topology = &self.notification.cluster.topology;
-        let dark = topology.machines_without_osds_up();
-        let (mut lost, mut running) = (Vec::new(), Vec::new());
-        machines.retain(|machine, osds| {
-            let Some(machine) = machine.filter(|it| dark.contains(it)) else {
-                return true;
-            };
-            // Only a machine that runs refuses connections to a process that has ended.
-            let has_answered = osds
-                .iter()
-                .all(|(_, it)| it.cause.stop == Some(Stop::Ended));
-            let is_stopped = osds.iter().all(|(_, it)| it.cause.reason() == STOPPED);
-            if is_stopped && topology.nodes_up.contains(machine) {
-                return true;
-            }
-            match (
-                has_answered || topology.nodes_up.contains(machine),
-                osds.len(),
-            ) {
-                (true, 1) => {}
-                (true, _) => running.push(machine),
-                (false, _) => lost.push(machine),
-            }
-            has_answered || osds.len() == 1
-        });
-        let (lost, names) = self.count_and_list(lost);
-        let (running, nodes) = self.count_and_list(running);
-        let lost = (lost > 0).then(|| tr!(catalog, "step-start-node", number = lost, names));
-        let running = (running > 0).then(|| tr!(catalog, "step-all-osds-of-node", nodes));
-        lost.into_iter().chain(running).collect()
+        let Some(name) = machine.name.filter(|it| dark.contains(it)) else {
+            return Suspicion::None;
+        };
+        let are_all = |stop: Stop| machine.osds.iter().all(|it| stop_of(it) == Some(stop));
+        let is_up = topology.nodes_up.contains(name);
+        // Only a machine that runs refuses connections to a process that has ended.
+        if !is_up && !are_all(Stop::Ended) {
+            Suspicion::Lost
+        } else if machine.osds.len() > 1 && !are_all(Stop::Orderly) {
+            Suspicion::Running
+        } else {
+            Suspicion::None
+        }
     }
 
-    fn steps_to_start(&self, machines: &ByMachine<'_>) -> Vec<Step> {
-        let catalog = &self.sender.catalog;
-        let mut groups: BTreeMap<_, Vec<ProblemRef<'_>>> = BTreeMap::new();
-        for (machine, osds) in machines {
-            for osd in osds {
-                // The OSDs that somebody may have stopped on purpose come last.
-                let stop = Reverse(stop_for_step(osd.1.cause.reason()));
-                groups.entry((stop, *machine)).or_default().push(*osd);
+    /// Those that somebody may have stopped on purpose come last.
+    fn steps_to_start<'p>(&self, osds: impl Iterator<Item = ProblemRef<'p>>) -> Vec<Start> {
+        let mut by_stop: BTreeMap<Reverse<Option<Stop>>, Vec<ProblemRef<'p>>> = BTreeMap::new();
+        for osd in osds {
+            by_stop.entry(Reverse(stop_of(&osd))).or_default().push(osd);
+        }
+        let mut groups: Vec<(Option<Stop>, Vec<Machine<'p>>)> = by_stop
+            .into_iter()
+            .map(|(stop, it)| (stop.0, by_machine(it)))
+            .collect();
+        groups.sort_by_key(|(stop, _)| *stop == Some(Stop::Orderly));
+        let number: usize = groups.iter().map(|(_, machines)| machines.len()).sum();
+        let size = if number <= MAX_OWN_STEPS { 1 } else { number };
+        let (mut steps, mut others) = (Vec::new(), Vec::new());
+        for (stop, machines) in &groups {
+            for some in machines.chunks(size) {
+                match self.step_with_commands(some, *stop) {
+                    Some(step) => steps.push((last_failure(&some[0].osds), step)),
+                    None => others.extend(some.iter().flat_map(|it| &it.osds)),
+                }
             }
         }
-        let with_commands: Option<Vec<Step>> = groups
-            .iter()
-            .map(|((stop, machine), osds)| self.step_with_commands((*machine)?, stop.0, osds))
-            .take(MAX_STEPS + 1)
-            .collect();
-        with_commands
-            .filter(|it| it.len() <= MAX_STEPS)
-            .unwrap_or_else(|| {
-                let mut all: Vec<ProblemRef<'_>> = machines.values().flatten().copied().collect();
-                all.sort_by_key(|(entity, _)| *entity);
-                if all.len() > MAX_NAMED {
-                    return vec![tr!(catalog, "step-start-many-osds").into()];
-                }
-                let what = format_osd_ranges(catalog, &all);
-                vec![tr!(catalog, "step-stopped", what, number = all.len()).into()]
-            })
+        if !others.is_empty() {
+            steps.push((last_failure(&others), self.step_without_commands(others)));
+        }
+        steps
     }
 
-    /// Returns `None` unless the commands are certain.
-    fn step_with_commands(
-        &self,
-        machine: &Name,
-        stop: Option<Stop>,
-        osds: &[ProblemRef<'_>],
-    ) -> Option<Step> {
+    /// Returns `None` unless the commands are certain, and fit into the mail.
+    fn step_with_commands(&self, machines: &[Machine<'_>], stop: Option<Stop>) -> Option<Step> {
         let catalog = &self.sender.catalog;
+        let ids_on =
+            |machine: &Machine<'_>| machine.osds.iter().filter_map(|(it, _)| it.osd()).collect();
+        let named: Vec<(&Name, Vec<OsdId>)> = machines
+            .iter()
+            .map(|it| Some((it.name?, ids_on(it))))
+            .collect::<Option<_>>()?;
+        let on_each_host = tr!(catalog, "on-each-host");
+        let commands = shell::start_osds(self.usable_deployment()?, &named, stop, &on_each_host)?;
+        let number: usize = named.iter().map(|(_, ids)| ids.len()).sum();
+        let stop = stop.map_or("Unknown", Stop::selector);
+        let text = match &named[..] {
+            [(host, ids)] => {
+                let what = phrases::format_osd_ids(catalog, ids);
+                tr!(
+                    catalog,
+                    "step-start-osd",
+                    stop,
+                    what,
+                    host = host.to_string(),
+                    number
+                )
+            }
+            _ => tr!(
+                catalog,
+                "step-start-osds-of-hosts",
+                stop,
+                number,
+                hosts = named.len()
+            ),
+        };
+        Some(Step { text, commands })
+    }
+
+    fn usable_deployment(&self) -> Option<Deployment> {
         let cluster = self.notification.cluster;
         // `ceph orch` hangs without a manager.
         let can_run = |it: &Deployment| *it != Deployment::Cephadm || !cluster.has_no_manager();
-        let deployment = cluster.diagnosis.deployment.filter(can_run)?;
-        let ids: Vec<OsdId> = osds.iter().filter_map(|(it, _)| it.osd()).collect();
-        let commands = start_commands(deployment, &ids, stop)?;
-        let stop = stop.map_or("Unknown", Stop::selector);
-        let what = format_osd_ranges(catalog, osds);
-        let host = machine.to_string();
-        let number = ids.len();
-        let text = tr!(catalog, "step-start-osd", stop, what, host, number);
-        Some(Step { text, commands })
+        cluster.diagnosis.deployment.filter(can_run)
     }
-}
 
-fn stop_for_step(reason: Reason) -> Option<Stop> {
-    match reason {
-        Reason::Unknown => None,
-        Reason::Stopped(stop) => Some(stop),
-        Reason::Crashed | Reason::DiskError(_) => Some(Stop::Ended),
-    }
-}
-
-/// Returns `None` if the commands would be too many or too long for a mail.
-fn start_commands(
-    deployment: Deployment,
-    osds: &[OsdId],
-    stop: Option<Stop>,
-) -> Option<Vec<String>> {
-    // A process that hangs counts as running.
-    let verb = match stop {
-        Some(Stop::Silent) => "restart",
-        _ => "start",
-    };
-    let commands: Vec<String> = match deployment {
-        Deployment::Cephadm => osds
+    fn step_without_commands(&self, mut osds: Vec<ProblemRef<'_>>) -> Step {
+        let catalog = &self.sender.catalog;
+        let number = osds.len();
+        // The target restarts no OSD that hangs, and a stop may be planned.
+        let have_ended = osds
             .iter()
-            .map(|osd| format!("ceph orch daemon {verb} {osd}"))
-            .collect(),
-        Deployment::Systemd => {
-            let ids: Vec<String> = osds.iter().map(|id| id.0.to_string()).collect();
-            let units = match &ids[..] {
-                [id] => format!("ceph-osd@{id}"),
-                _ => format!("ceph-osd@{{{}}}", ids.join(",")),
-            };
-            // After three failures in 30 minutes, systemd refuses to start an OSD.
-            let may_have_failed = !matches!(stop, Some(Stop::Orderly | Stop::Silent));
-            let verbs = may_have_failed.then_some("reset-failed").into_iter();
-            verbs
-                .chain([verb])
-                .map(|verb| format!("systemctl {verb} {units}"))
-                .collect()
+            .all(|it| matches!(stop_of(it), None | Some(Stop::Ended)));
+        if number > MAX_NAMED && have_ended && self.usable_deployment() == Some(Deployment::Systemd)
+        {
+            let (text, commands) = (
+                tr!(catalog, "step-start-all-osds"),
+                shell::start_all("ceph-osd"),
+            );
+            return Step { text, commands };
         }
-    };
-    let is_short = commands.iter().all(|it| it.len() <= COMMAND_COLUMNS);
-    (is_short && commands.len() <= MAX_COMMANDS).then_some(commands)
+        if number > MAX_NAMED {
+            return tr!(catalog, "step-start-many-osds").into();
+        }
+        osds.sort_by_key(|(entity, it)| (Reverse(it.last_onset()), *entity));
+        let what = phrases::list_osds(catalog, &osds, MAX_NAMED);
+        tr!(catalog, "step-stopped", what, number).into()
+    }
 }

@@ -1,15 +1,22 @@
 //! The steps for storage, OSDs and pools that are too full.
 
-use super::Steps;
+use super::{Steps, shell};
+use crate::config::CheckName;
 use crate::mail::alert::ContentBuilder;
+use crate::mail::render::blocks::Step;
 use crate::mail::wording::causes::CauseGroup;
+use crate::monitor::codes::leading_number;
+use crate::monitor::memory::impact::DataRedundancy;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::problem::ProblemDetail;
-use crate::text::shell_quote;
 use crate::tr;
 
 /// An OSD that is this full refuses writes whatever the ratio is (`osd_failsafe_full_ratio`).
 const FAILSAFE_PERCENT: f64 = 97.0;
+
+/// Even with the balancer, OSDs differ by some percent, so above this some stay over Ceph's limit of
+/// 85 % for a warning.
+const MAX_BALANCED_PERCENT: f64 = 80.0;
 
 impl ContentBuilder<'_> {
     pub(super) fn add_steps_for_space(&self, cause: &CauseGroup<'_>, steps: &mut Steps) {
@@ -32,15 +39,53 @@ impl ContentBuilder<'_> {
         }
         // `ProblemDetail::Storage` means that the storage as a whole is too full. Otherwise, only
         // some OSDs are full, because the data is badly distributed.
-        if is_any(|what| matches!(what, ProblemDetail::Storage(_))) {
+        if is_any(|what| matches!(what, ProblemDetail::Storage(_)))
+            || self.do_all_osds_lack_room(cause)
+        {
             steps.push(tr!(catalog, "step-make-room"));
         } else {
-            steps.push(tr!(catalog, "step-balance"));
+            steps.extend(self.step_to_balance());
             steps.push(tr!(catalog, "step-osd-use"));
         }
     }
 
-    fn step_for_quota(&self, cause: &CauseGroup<'_>) -> String {
+    fn do_all_osds_lack_room(&self, cause: &CauseGroup<'_>) -> bool {
+        let cluster = self.notification.cluster;
+        let fullness = cause
+            .entities
+            .iter()
+            .filter_map(|(_, it)| match &it.detail {
+                ProblemDetail::Full(fullness) => Some(&fullness.ceph_messages),
+                _ => None,
+            });
+        // "2 nearfull osd(s)"
+        let of_osds = fullness.flatten().filter(|it| it.contains("osd"));
+        let full: u64 = of_osds.filter_map(|it| leading_number(it)).sum();
+        let all = cluster
+            .checks
+            .get(&CheckName::Osds)
+            .map_or(0, |it| it.total as u64);
+        let emptiest = cluster
+            .storages()
+            .iter()
+            .map(|(_, it)| it.percent)
+            .reduce(f64::min);
+        (all > 0 && full > all / 2) || emptiest.is_some_and(|it| it > MAX_BALANCED_PERCENT)
+    }
+
+    /// Returns `None` while copies are missing, because the balancer then waits.
+    fn step_to_balance(&self) -> Option<String> {
+        let (catalog, cluster) = (&self.sender.catalog, self.notification.cluster);
+        let impact = cluster.assessment().impact;
+        let can_run = impact.is_none_or(|it| it.data == DataRedundancy::Complete);
+        can_run.then(|| match cluster.diagnosis.is_balancer_on {
+            Some(true) => tr!(catalog, "step-balancer-is-on"),
+            Some(false) => tr!(catalog, "step-balance"),
+            None => tr!(catalog, "step-balance-if-off"),
+        })
+    }
+
+    fn step_for_quota(&self, cause: &CauseGroup<'_>) -> Step {
         let catalog = &self.sender.catalog;
         let pools = cause
             .entities
@@ -51,15 +96,19 @@ impl ContentBuilder<'_> {
             });
         match pools.max_by(|(_, one), (_, other)| one.percent().total_cmp(&other.percent())) {
             Some((pool, quota)) => {
-                let pool = shell_quote(&pool.to_string());
                 let kind = if quota.is_of_objects {
                     "max_objects"
                 } else {
                     "max_bytes"
                 };
-                tr!(catalog, "step-raise-quota", pool, kind)
+                // The name comes in last, because a colon in it would move the start of the command.
+                let mut step = Step::from(tr!(catalog, "step-raise-quota", pool = "POOL", kind));
+                for text in step.commands.iter_mut().chain([&mut step.text]) {
+                    *text = text.replace("POOL", &shell::word(&pool.0));
+                }
+                step
             }
-            None => tr!(catalog, "step-quota"),
+            None => tr!(catalog, "step-quota").into(),
         }
     }
 

@@ -1,6 +1,7 @@
 //! Draws the bar and the chart of a storage from table cells, because Outlook and Gmail show
 //! neither SVG nor embedded images.
 
+use super::TABLE;
 use super::markup::Markup;
 use crate::mail::render::blocks::Chart;
 
@@ -58,7 +59,7 @@ pub(super) fn write_chart(out: &mut Markup, chart: &Chart) {
 }
 
 fn write_bar(out: &mut Markup, chart: &Chart) {
-    out.raw("<table role=\"presentation\" class=\"box\" bgcolor=\"#eef1f5\" width=\"100%\" cellspacing=\"0\" cellpadding=\"0\" style=\"table-layout: fixed\"><tr>\n");
+    out.raw("<table role=\"presentation\" class=\"box\" bgcolor=\"#eef1f5\" width=\"100%\" cellspacing=\"0\" cellpadding=\"0\"><tr>\n");
     for (steps, colour) in bands(chart, chart.percent, MEASURED, BAR_STEPS) {
         let width = 100.0 * steps as f64 / f64::from(BAR_STEPS);
         write_band(out, &format!("width=\"{width}%\" height=\"20\""), colour);
@@ -76,7 +77,7 @@ fn write_band(out: &mut Markup, size: &str, colour: Option<&str>) {
 
 /// The limits ascend, so their order tells them apart even without colours.
 fn write_limits(out: &mut Markup, chart: &Chart) {
-    out.raw("<div class=\"mu\" style=\"padding: 3px 0 0; font-size: 12px; line-height: 18px; color: #5d6b7e\">");
+    out.raw(TABLE).raw("<tr><td class=\"mu\" style=\"padding: 3px 0 6px; font-size: 12px; line-height: 18px; color: #5d6b7e\">");
     for ((_, label), colour) in chart.limits.iter().zip(LIMITS) {
         out.raw("<span style=\"white-space: nowrap\"><span aria-hidden=\"true\" style=\"color: ")
             .raw(colour)
@@ -84,16 +85,20 @@ fn write_limits(out: &mut Markup, chart: &Chart) {
             .text(label)
             .raw("</span> &nbsp;\n");
     }
-    out.raw("</div>\n");
+    out.raw("</td></tr></table>\n");
 }
 
 fn write_columns(out: &mut Markup, chart: &Chart) {
-    out.raw("<table role=\"presentation\" width=\"100%\" cellspacing=\"0\" cellpadding=\"0\" style=\"margin: 6px 0 0; table-layout: fixed\"><tr>\n");
+    out.raw(
+        "<table role=\"presentation\" width=\"100%\" cellspacing=\"0\" cellpadding=\"0\"><tr>\n",
+    );
     let past = chart.past.iter().map(|it| it.unwrap_or(0.0));
     let measured = past.chain([chart.percent]).map(|it| (it, MEASURED));
     let forecast = chart.forecast.iter().map(|it| (*it, FORECAST));
+    let width = 100.0 / (chart.past.len() + 1 + chart.forecast.len()) as f64;
     for (percent, colour) in measured.chain(forecast) {
-        out.raw("<td><table width=\"100%\" cellspacing=\"0\" cellpadding=\"0\">\n");
+        out.raw(&format!("<td width=\"{width:.2}%\">"))
+            .raw("<table width=\"100%\" cellspacing=\"0\" cellpadding=\"0\">\n");
         for (pixels, paint) in bands(chart, percent, colour, HEIGHT).into_iter().rev() {
             out.raw("<tr>");
             write_band(out, &format!("height=\"{pixels}\""), paint);

@@ -44,8 +44,7 @@ impl Tone {
 pub(super) const STYLE: &str = "\
 :root { color-scheme: light dark; supported-color-schemes: light dark }
 .cd { border-radius: 10px }
-.name { min-width: 5em }
-.r + .r { border-top: 1px solid #e6e9ee }
+.r + .r > td { border-top: 1px solid #e6e9ee }
 @media (max-width: 520px) {
 .pad { padding-left: 16px !important; padding-right: 16px !important }
 .h { font-size: 21px !important }
@@ -56,6 +55,6 @@ pub(super) const STYLE: &str = "\
 .mu { color: #9aa7b5 !important }
 .box { background: #262e3a !important }
 .up { background: #1f5138 !important }
-.r + .r { border-top-color: #2b333e }
+.r + .r > td { border-top-color: #2b333e }
 }
 ";

@@ -1,59 +1,72 @@
-//! Draws the map of an outage from table cells. Only the cell of an OSD that is up has no sign, so
-//! the map can be read without colours.
+//! Draws the table of what is down as a map, with a table cell for each OSD. Only the cell of an OSD
+//! that is up has no sign, so the map can be read without colours.
 
 use std::iter::repeat_n;
 
 use super::markup::Markup;
-use crate::mail::render::blocks::{HostMap, HostRow};
+use super::write_list;
+use crate::mail::render::blocks::{DownTable, HostRow, OsdCells};
 
-/// More cells than this would be too narrow on a phone, so they continue in another line.
-const MAX_COLUMNS: usize = 16;
-/// The width of a cell with its gap, in pixels, if the screen is wide enough.
-const CELL_WIDTH: usize = 21;
+/// More cells than this would be too wide for a phone, so they continue in another line.
+const MAX_COLUMNS: usize = 12;
 
-const DOWN: &str = "<td bgcolor=\"#c9281c\">&#215;</td>";
-const IN_DOUBT: &str = "<td bgcolor=\"#a15c07\">?</td>";
-const UP: &str = "<td class=\"up\" bgcolor=\"#c4e8d1\">&nbsp;</td>";
-const NO_OSD: &str = "<td></td>\n";
+const DOWN: &str = "<td width=\"17\" bgcolor=\"#c9281c\">&#215;</td>";
+const IN_DOUBT: &str = "<td width=\"17\" bgcolor=\"#a15c07\">?</td>";
+const UP: &str = "<td width=\"17\" class=\"up\" bgcolor=\"#c4e8d1\">&nbsp;</td>";
 
-pub(super) fn write_map(out: &mut Markup, map: &HostMap) {
-    let widest = map.rows.iter().map(|row| cells(row).len()).max();
-    let widest = widest.unwrap_or(0).max(1);
-    // Lines of equal length: 20 cells make two lines of 10.
-    let columns = widest.div_ceil(widest.div_ceil(MAX_COLUMNS));
-    out.raw("<table role=\"presentation\" cellspacing=\"0\" cellpadding=\"0\" style=\"font-size: 13px; line-height: 18px\">\n");
-    for row in &map.rows {
-        write_row(out, row, columns);
-    }
-    out.raw("</table>\n");
-    if let Some(rest) = &map.rest {
-        out.raw("<div class=\"mu\" style=\"padding: 3px 0 0; font-size: 13px; color: #5d6b7e\">")
+const MUTED: &str = "class=\"mu\" style=\"font-size: 13px; color: #5d6b7e\"";
+
+pub(super) fn write_map(out: &mut Markup, table: &DownTable, has_cells: bool) {
+    write_list(out, &table.rows, |out, row, _| {
+        write_row(out, row, has_cells)
+    });
+    if let Some(rest) = &table.rest {
+        out.raw(&format!("<span {MUTED}>"))
             .text(rest)
-            .raw("</div>\n");
+            .raw("</span>\n");
     }
 }
 
-fn cells(row: &HostRow) -> Vec<&'static str> {
-    let kinds = [(DOWN, row.down), (IN_DOUBT, row.in_doubt), (UP, row.up)];
-    let cells = kinds.into_iter().flat_map(|(cell, n)| repeat_n(cell, n));
-    cells.collect()
+fn write_row(out: &mut Markup, row: &HostRow, has_cells: bool) {
+    let cells = row.cells.as_ref().filter(|_| has_cells);
+    out.raw("<td width=\"24%\" style=\"padding: 5px 8px 5px 0\"><b>")
+        .text(&row.name)
+        .raw("</b>");
+    if let Some(cells) = cells {
+        out.raw(&format!("<br><span {MUTED}>"))
+            .text(&cells.note)
+            .raw("</span>");
+    }
+    out.raw("</td>\n<td style=\"padding: 5px 0\">");
+    if let Some(cells) = cells {
+        write_cells(out, cells);
+    }
+    for line in &row.lines {
+        out.text(&line.what)
+            .raw(&format!(" <span {MUTED}>&#183; "))
+            .text(&line.since)
+            .raw("</span><br>\n");
+    }
+    out.raw("</td>");
 }
 
-fn write_row(out: &mut Markup, row: &HostRow, columns: usize) {
-    out.raw("<tr><td class=\"name\" style=\"padding: 0 8px 0 0\"><b>")
-        .text(&row.name)
-        .raw(&format!(
-            "</b></td>\n<td width=\"{}\" style=\"padding: 1px 0\"><table role=\"presentation\" width=\"100%\" cellspacing=\"2\" cellpadding=\"0\" \
-             style=\"table-layout: fixed; font-size: 13px; line-height: 19px; font-weight: 700; color: #ffffff\">\n",
-            columns * CELL_WIDTH + 2
-        ));
-    for line in cells(row).chunks(columns) {
+fn write_cells(out: &mut Markup, osds: &OsdCells) {
+    let kinds = [(DOWN, osds.down), (IN_DOUBT, osds.in_doubt), (UP, osds.up)];
+    let cells: Vec<&str> = kinds
+        .into_iter()
+        .flat_map(|(cell, n)| repeat_n(cell, n))
+        .collect();
+    // Lines of equal length: 20 cells make two lines of 10.
+    let number = cells.len().max(1);
+    let columns = number.div_ceil(number.div_ceil(MAX_COLUMNS));
+    out.raw(
+        "<table role=\"presentation\" cellspacing=\"2\" cellpadding=\"0\" \
+             style=\"font-size: 13px; line-height: 18px; font-weight: 700; color: #ffffff\">\n",
+    );
+    for line in cells.chunks(columns) {
         out.raw("<tr align=\"center\">")
             .raw(&line.concat())
-            .raw(&NO_OSD.repeat(columns - line.len()))
             .raw("</tr>\n");
     }
-    out.raw("</table></td>\n<td class=\"mu\" style=\"padding: 2px 0 2px 8px; min-width: 5em; overflow-wrap: normal; color: #5d6b7e\">")
-        .text(&row.note)
-        .raw("</td></tr>\n");
+    out.raw("</table>\n");
 }

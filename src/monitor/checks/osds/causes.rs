@@ -5,11 +5,18 @@ use crate::facts::{Flag, OsdId, Stop};
 use crate::monitor::Category;
 use crate::monitor::checks::Evaluation;
 use crate::monitor::diagnosis::osd_evidence::{OsdEvidence, wrongly_blaming};
+use crate::monitor::problems::osd_cause::common_crash_error;
 
 impl Evaluation<'_> {
+    fn common_crash_error(&self) -> Option<String> {
+        let causes = self.cluster.active(Category::Osds).map(|(_, it)| &it.cause);
+        common_crash_error(causes).map(str::to_owned)
+    }
+
     pub(super) fn learn_causes(&mut self, evidence: &OsdEvidence<'_>) {
         let revision = self.cluster.revision;
         let has_noup = self.cluster.maintenance.flags.contains(&Flag::Noup);
+        let had_common_error = self.common_crash_error().is_some();
         for (id, problem) in self.cluster.osds_down_mut() {
             let had_disk_error = problem.cause.disk_error.is_some();
             let onset = problem.last_onset();
@@ -23,6 +30,15 @@ impl Evaluation<'_> {
             let is_repeated = problem.renewed > 0 && problem.onsets.len() > 1;
             if !had_disk_error && problem.cause.disk_error.is_some() && !is_repeated {
                 problem.renew(revision);
+            }
+        }
+        // The last mail has sent its reader to disks and machines.
+        if let Some(error) = self.common_crash_error().filter(|_| !had_common_error) {
+            for (_, problem) in self.cluster.osds_down_mut() {
+                let is_repeated = problem.renewed > 0 && problem.onsets.len() > 1;
+                if problem.cause.crash_error.as_ref() == Some(&error) && !is_repeated {
+                    problem.renew(revision);
+                }
             }
         }
         let reported = self.cluster.active(Category::Osds);

@@ -1,0 +1,271 @@
+//! Writes the answer "Cause": what has failed and why, for the problem that leads the subject.
+
+use std::collections::BTreeSet;
+
+use super::{ContentBuilder, evidence};
+use crate::facts::{CheckError, CheckErrorKind, Stop};
+use crate::mail::wording::causes::CauseGroup;
+use crate::mail::wording::findings::meaning;
+use crate::mail::wording::osd_causes::{by_reason, describe_reason, shared_disks};
+use crate::mail::wording::phrases::{self, quote_word};
+use crate::mail::wording::selector::Selector as _;
+use crate::mail::wording::titles::{Headline, cause_titles, domains_down_title, may_be_isolated};
+use crate::monitor::problems::entity::Entity;
+use crate::monitor::problems::osd_cause::Reason;
+use crate::monitor::problems::problem::ProblemDetail;
+use crate::notify::diff::ProblemRef;
+use crate::text::{display_width, one_line};
+use crate::tr;
+
+/// With more or longer names, the answer only counts the nodes.
+const MAX_NODES: usize = 4;
+const MAX_NAME_COLUMNS: usize = 56;
+
+/// The answer, and what the rest of the mail therefore leaves out.
+#[derive(Default)]
+pub(super) struct Cause<'a> {
+    /// Without a full stop. `None` if another answer already says it.
+    pub text: Option<String>,
+    /// The OSDs of which it says why they are down, or the health check whose meaning it gives.
+    pub explained: BTreeSet<&'a Entity>,
+    /// The lines that it contains.
+    pub lines: Vec<String>,
+    /// What one of these lines says besides.
+    pub remainder: Option<String>,
+}
+
+impl Cause<'_> {
+    fn of_line(line: String) -> Self {
+        Cause {
+            text: Some(without_full_stop(&line)),
+            lines: vec![line],
+            ..Cause::default()
+        }
+    }
+}
+
+fn without_full_stop(sentence: &str) -> String {
+    sentence.trim_end_matches(['.', '。']).to_owned()
+}
+
+impl<'a> ContentBuilder<'a> {
+    pub(super) fn cause(&self) -> Cause<'a> {
+        let lasting = self.notification.lasting_problems();
+        let headline = Headline::of(&self.notification.diff.new, &lasting);
+        let Some(Headline { main, .. }) = headline.filter(|_| !self.is_all_clear()) else {
+            return Cause::default();
+        };
+        let cause = match &main.problem.detail {
+            ProblemDetail::Node(_) => self.cause_of_nodes(&main),
+            ProblemDetail::Osd(_) => self.cause_of_osds(&main),
+            ProblemDetail::Health(_) if evidence::is_quoted(&main) => self.cause_of_check(&main),
+            ProblemDetail::CheckFailed(why) if main.entity.is_check() => {
+                self.cause_of_failed_check(&main, why)
+            }
+            // The subject and the section "Space" say it.
+            ProblemDetail::Storage(_) if self.lines.describe_cause(&main).is_empty() => {
+                Cause::default()
+            }
+            ProblemDetail::Storage(_) | ProblemDetail::CheckFailed(_) => self.cause_of_title(&main),
+            ProblemDetail::Health(_)
+            | ProblemDetail::Full(_)
+            | ProblemDetail::Lost(_)
+            | ProblemDetail::Iscsi(_) => {
+                match <[String; 1]>::try_from(self.lines.describe_cause(&main)) {
+                    Ok([line]) => Cause::of_line(line),
+                    Err(_) => self.cause_of_title(&main),
+                }
+            }
+        };
+        let reason = self.notification.cluster.assessment().hidden_reason();
+        let reason = reason.map(|it| self.answers().describe(it));
+        match (&cause.text, reason) {
+            (Some(text), Some(reason)) if *text == reason => Cause {
+                text: None,
+                ..cause
+            },
+            // Right below that reason, it would read as its cause.
+            (Some(text), _)
+                if self.urgent_problem().is_some() && !self.gives_the_urgency(&main) =>
+            {
+                Cause {
+                    text: Some(tr!(self.sender.catalog, "cause-besides", cause = text)),
+                    ..cause
+                }
+            }
+            _ => cause,
+        }
+    }
+
+    fn cause_of_title(&self, main: &CauseGroup<'a>) -> Cause<'a> {
+        let titles = cause_titles(&self.sender.catalog, self.notification.cluster, main);
+        let title = titles.into_iter().next();
+        let mut lines = self.lines.describe_cause(main).into_iter();
+        match lines.find(|line| title.as_ref().is_some_and(|it| line.starts_with(it))) {
+            Some(line) => Cause::of_line(line),
+            None => Cause {
+                text: title,
+                ..Cause::default()
+            },
+        }
+    }
+
+    fn cause_of_failed_check(&self, main: &CauseGroup<'a>, why: &CheckError) -> Cause<'a> {
+        let catalog = &*self.sender.catalog;
+        let titled = self.cause_of_title(main);
+        let text = match why.kind() {
+            // "Clients" says it.
+            CheckErrorKind::NoMonitor => None,
+            CheckErrorKind::NoManager => titled.text,
+            CheckErrorKind::Other => titled.text.map(|what| {
+                without_full_stop(&tr!(
+                    catalog,
+                    "title-names",
+                    what,
+                    names = one_line(why.reason())
+                ))
+            }),
+            // The reason is long, and the title has its gist.
+            CheckErrorKind::DeafManager | CheckErrorKind::NoOsdUp | CheckErrorKind::LostKeys => {
+                return titled;
+            }
+        };
+        let since = self.lines.describe_since(&main.entities);
+        let checks = phrases::list_checks(catalog, &main.entities);
+        Cause {
+            text,
+            lines: self.lines.describe_cause(main),
+            remainder: Some(tr!(catalog, "unseen-since", since, checks)),
+            ..Cause::default()
+        }
+    }
+
+    fn cause_of_check(&self, main: &CauseGroup<'a>) -> Cause<'a> {
+        let (catalog, cluster) = (&*self.sender.catalog, self.notification.cluster);
+        let finding = main.problem.detail.finding();
+        let is_of_slow_osds = main.row().is_some_and(|it| it.is_of_slow_osds)
+            && cluster.diagnosis.has_slow_osds()
+            && !self.is_network_slow();
+        if let Some(line) = self
+            .lines
+            .describe_slowest_osds()
+            .filter(|_| is_of_slow_osds)
+        {
+            return Cause::of_line(line);
+        }
+        let effect = main.problem.detail.effect();
+        if effect.is_some_and(|it| it.traits().is_in_impact_lines) {
+            let margin = self.pool_below_min_size().filter(|_| main.is_of_pools());
+            let text = margin.map(|it| {
+                let pool = quote_word(catalog, &it.pool);
+                tr!(
+                    catalog,
+                    "cause-min-size",
+                    pool,
+                    left = it.left,
+                    least = it.min_size
+                )
+            });
+            return Cause {
+                text,
+                ..Cause::default()
+            };
+        }
+        match finding.and_then(|it| meaning(catalog, cluster, main.entity, it)) {
+            Some(meaning) => Cause {
+                text: Some(meaning),
+                explained: [main.entity].into(),
+                ..Cause::default()
+            },
+            None => self.cause_of_title(main),
+        }
+    }
+
+    fn cause_of_nodes(&self, main: &CauseGroup<'a>) -> Cause<'a> {
+        let (catalog, cluster) = (&*self.sender.catalog, self.notification.cluster);
+        let number = main.entities.len();
+        let named = phrases::list(
+            catalog,
+            main.entities
+                .iter()
+                .take(MAX_NODES)
+                .map(|(it, _)| quote_word(catalog, it)),
+        );
+        let names = match domains_down_title(catalog, cluster, main) {
+            Some(domains) => tr!(catalog, "all-nodes-of", domains),
+            None if number > MAX_NODES || display_width(&named) > MAX_NAME_COLUMNS => {
+                tr!(catalog, "many-nodes", number)
+            }
+            None => named,
+        };
+        let (alone, osds) = (may_be_isolated(cluster).selector(), main.osds.len());
+        let is_orderly =
+            |(_, it): &ProblemRef<'_>| it.cause.reason() == Reason::Stopped(Stop::Orderly);
+        let orderly = (osds > 0 && main.osds.iter().all(is_orderly)).selector();
+        Cause {
+            text: Some(tr!(
+                catalog,
+                "cause-nodes",
+                names,
+                number,
+                alone,
+                osds,
+                orderly
+            )),
+            ..Cause::default()
+        }
+    }
+
+    fn cause_of_osds(&self, main: &CauseGroup<'a>) -> Cause<'a> {
+        let catalog = &*self.sender.catalog;
+        let new: BTreeSet<&Entity> = self.new.iter().map(|(it, _)| *it).collect();
+        let has_news = |osds: &[ProblemRef<'_>]| osds.iter().any(|(it, _)| new.contains(it));
+        let most_telling =
+            |osds: &[ProblemRef<'a>]| by_reason(osds).into_iter().next().unwrap_or_default();
+        let mut osds = main.entities.clone();
+        // An old failure is not the cause of a new one.
+        if has_news(&osds) && !has_news(&most_telling(&osds)) {
+            osds.retain(|(it, _)| new.contains(it));
+        }
+        let of_reason = most_telling(&osds);
+        let has_disk_error = of_reason
+            .iter()
+            .any(|(_, it)| it.cause.disk_error.is_some());
+        let shared = shared_disks(&osds)
+            .into_iter()
+            .next()
+            .filter(|_| !has_disk_error);
+        let (told, line) = match shared {
+            Some((_, group)) => {
+                let line = self.lines.describe_suspect_disks(&group).into_iter().next();
+                (group, line)
+            }
+            None => {
+                let line = describe_reason(
+                    catalog,
+                    &of_reason,
+                    self.notification.now,
+                    &self.sender.zone,
+                );
+                (of_reason, line)
+            }
+        };
+        let Some(line) = line else {
+            let ids = phrases::format_osd_ranges(catalog, &osds);
+            return Cause::of_line(tr!(catalog, "cause-unknown", ids, number = osds.len()));
+        };
+        let mut cause = Cause::of_line(line);
+        if let number @ 1.. = main.entities.len() - told.len() {
+            cause.text = cause.text.map(|first| {
+                tr!(
+                    catalog,
+                    "sentences",
+                    first,
+                    then = tr!(catalog, "cause-further-osds", number)
+                )
+            });
+        }
+        cause.explained = told.into_iter().map(|(it, _)| it).collect();
+        cause
+    }
+}

@@ -1,0 +1,247 @@
+//! The steps for what Ceph, a disk or PetaSAN reports. Most come from the table of codes.
+
+use super::{CONFIG_CHECK, HEALTH_DETAIL, Steps, has_systemd_units, shell};
+use crate::facts::{Deployment, Flag, GatewayKind};
+use crate::mail::alert::ContentBuilder;
+use crate::mail::render::blocks::Step;
+use crate::mail::wording::causes::CauseGroup;
+use crate::mail::wording::findings::{failed_daemons, fill_step, missing_gateways};
+use crate::mail::wording::osd_causes::describe_role;
+use crate::mail::wording::phrases::quote_word;
+use crate::monitor::codes::Row;
+use crate::monitor::diagnosis::file_system_name;
+use crate::monitor::diagnosis::margins::PoolMargin;
+use crate::monitor::effect::{Effect, Restriction};
+use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::finding::Finding;
+use crate::tr;
+
+/// Steps of the table of codes, each with the one that follows it.
+const NEXT_STEPS: [(&str, &str); 1] = [("step-repair", "step-repair-copy")];
+
+/// Steps of the table of codes, each with the one that replaces it on Ceph 14.
+const NAUTILUS_STEPS: [(&str, &str); 1] = [("step-mds-requests", "step-mds-requests-locally")];
+
+/// Steps that cannot help while a health check says these words. No metadata server takes a rank
+/// that is marked as damaged.
+const FUTILE_STEPS: [(&str, &str, &str); 2] = [
+    ("step-start-mds", "MDS_DAMAGE", "daemon"),
+    ("step-fs-degraded", "MDS_DAMAGE", "daemon"),
+];
+
+impl ContentBuilder<'_> {
+    pub(super) fn add_steps_for_finding(
+        &self,
+        cause: &CauseGroup<'_>,
+        finding: &Finding,
+        steps: &mut Steps,
+    ) {
+        let (catalog, entity) = (&self.sender.catalog, cause.entity);
+        // The steps that let Ceph restore the copies follow.
+        let can_be_restored =
+            !self.flags_in_the_way().is_empty() || self.step_to_mark_out().is_some();
+        let first = finding.row(entity).and_then(|row| row.step);
+        if (finding.effect == Some(Effect::Copies) && can_be_restored) || self.is_futile(first) {
+            return;
+        }
+        steps.extend(self.step_for_culprit(cause));
+        let mut step = self.step_for_finding(cause, finding);
+        step.commands
+            .extend(self.commands_to_start(entity, finding).unwrap_or_default());
+        let lacks_id = step
+            .commands
+            .iter()
+            .chain([&step.text])
+            .any(|it| it.contains(" ID"));
+        steps.extend(lacks_id.then(|| tr!(catalog, "step-find-group")));
+        steps.push(step);
+        if matches!(
+            cause.restriction(),
+            Some(Restriction::Paused | Restriction::WritesPaused)
+        ) {
+            steps.extend(self.step_to_unset_other_flags());
+        }
+        let next = NEXT_STEPS.iter().filter(|(it, _)| Some(*it) == first);
+        steps.extend(next.map(|(_, it)| fill_step(catalog, it, &finding.details)));
+        let may_be_retired = matches!(entity, Entity::Gateways(_));
+        steps.extend(may_be_retired.then(|| tr!(catalog, "step-retire-gateways")));
+    }
+
+    fn is_futile(&self, step: Option<&str>) -> bool {
+        let mut checks = FUTILE_STEPS.iter().filter(|(it, ..)| Some(*it) == step);
+        checks.any(|(_, code, words)| {
+            let problem = self
+                .notification
+                .cluster
+                .problem(&Entity::Health((*code).into()));
+            let finding = problem
+                .filter(|it| it.is_active())
+                .and_then(|it| it.detail.finding());
+            finding.is_some_and(|it| it.check.summary.contains(words))
+        })
+    }
+
+    /// Ceph's manual sets further flags with a pause. With `nodown`, clients wait for a dead OSD.
+    fn step_to_unset_other_flags(&self) -> Option<Step> {
+        let flags = self.notification.cluster.maintenance.flags.iter();
+        let others = flags.filter(|it| ![Flag::Pauserd, Flag::Pausewr].contains(it));
+        let commands: Vec<String> = others
+            .map(|it| format!("ceph osd unset {}", it.as_str()))
+            .collect();
+        let text = tr!(self.sender.catalog, "step-unset-others");
+        (!commands.is_empty()).then_some(Step { text, commands })
+    }
+
+    /// Returns the commands that start the daemons that are missing, if they are certain.
+    fn commands_to_start(&self, entity: &Entity, finding: &Finding) -> Option<Vec<String>> {
+        let cluster = self.notification.cluster;
+        let has_cephadm = cluster.diagnosis.deployment == Some(Deployment::Cephadm);
+        let has_units = has_systemd_units(cluster);
+        // Ceph 20 refuses `restart` for a gateway that has failed.
+        let start = |daemon: &str| format!("ceph orch daemon start {}", shell::word(daemon));
+        let failed = failed_daemons(finding);
+        if !failed.is_empty() {
+            Some(failed.iter().map(|it| start(it)).collect())
+        } else if let Some(Effect::Monitors { .. }) = finding.effect {
+            let down: Vec<&Name> = cluster.topology.monitors_down.keys().collect();
+            if has_cephadm {
+                return Some(down.iter().map(|it| start(&format!("mon.{it}"))).collect());
+            }
+            let on_each_host = tr!(self.sender.catalog, "on-each-host");
+            (has_units && !down.is_empty()).then(|| shell::start_monitors(&down, &on_each_host))
+        } else if *entity == Entity::Gateways(GatewayKind::Rgw) {
+            has_units.then(|| shell::start_all("ceph-radosgw"))
+        } else if finding.row(entity)?.step != Some("step-start-mds") {
+            None
+        } else if has_cephadm {
+            let name = finding.details.iter().find_map(|it| file_system_name(it))?;
+            Some(vec![format!(
+                "ceph orch start {}",
+                shell::word(&format!("mds.{name}"))
+            )])
+        } else {
+            has_units.then(|| shell::start_all("ceph-mds"))
+        }
+    }
+
+    fn step_for_finding(&self, cause: &CauseGroup<'_>, finding: &Finding) -> Step {
+        let catalog = &self.sender.catalog;
+        let (cluster, entity) = (self.notification.cluster, cause.entity);
+        let monitors_down = &cluster.topology.monitors_down;
+        let row = finding.row(entity);
+        if let Some((osd, crash)) = finding.disk_error.as_deref() {
+            let role = describe_role(catalog, crash.disk_error.unwrap_or_default());
+            return tr!(
+                catalog,
+                "step-faulty-disk",
+                number = 1,
+                role,
+                ids = osd.to_string()
+            )
+            .into();
+        }
+        if let number @ 1.. = failed_daemons(finding).len() {
+            return tr!(catalog, "step-start-daemons", number).into();
+        }
+        let text = match (entity, finding.effect) {
+            (Entity::Disk(_), _) => tr!(catalog, "step-replace-disk"),
+            (Entity::Job(_), _) => tr!(catalog, "step-petasan-jobs"),
+            (Entity::Contact(_), _) => CONFIG_CHECK.to_owned(),
+            (Entity::Gateways(kind), _) => {
+                let names = missing_gateways(catalog, cluster, *kind);
+                tr!(catalog, "step-start-gateways", names)
+            }
+            (_, Some(Effect::Monitors { .. })) if !monitors_down.is_empty() => {
+                let (number, monitor) = self.count_and_list(monitors_down.keys());
+                let what = tr!(catalog, "with-monitor", monitor);
+                tr!(catalog, "step-stopped", what, number)
+            }
+            _ if cause.is_of_pools()
+                && row.is_some_and(|it| it.is_transient)
+                && self.are_all_osds_up() =>
+            {
+                return self.step_for_blocked_groups(finding);
+            }
+            _ => row
+                .and_then(|it| self.advice_of_row(it, finding))
+                .unwrap_or_else(|| HEALTH_DETAIL.to_owned()),
+        };
+        text.into()
+    }
+
+    /// Returns the step against what another of Ceph's warnings blames for slow requests.
+    fn step_for_culprit(&self, cause: &CauseGroup<'_>) -> Option<String> {
+        let (catalog, cluster) = (&self.sender.catalog, self.notification.cluster);
+        let row = cause.row()?;
+        if row.is_of_slow_osds {
+            return self
+                .is_network_slow()
+                .then(|| tr!(catalog, "step-slow-network"));
+        }
+        let (number, clients) = self.count_and_list(cluster.diagnosis.late_clients());
+        let is_blamed = number > 0 && row.step == Some("step-mds-requests");
+        is_blamed.then(|| tr!(catalog, "step-late-clients", number, clients))
+    }
+
+    pub(in crate::mail::alert) fn is_network_slow(&self) -> bool {
+        let mut codes = self.notification.cluster.explanatory_checks.keys();
+        codes.any(|it| it.starts_with("OSD_SLOW_PING_TIME"))
+    }
+
+    /// Returns the step of the table of codes, or one that names the slowest OSDs.
+    fn advice_of_row(&self, row: &Row, finding: &Finding) -> Option<String> {
+        let catalog = &self.sender.catalog;
+        let diagnosis = &self.notification.cluster.diagnosis;
+        let step = row.step?;
+        if let Some(slowest) = diagnosis.slowest.as_ref().filter(|_| row.is_of_slow_osds) {
+            let (number, ids) = self.count_and_list(slowest.iter().map(|it| it.osd));
+            return Some(tr!(catalog, "step-slowest-osds", number, ids));
+        }
+
+        let older = NAUTILUS_STEPS
+            .iter()
+            .find(|(it, _)| *it == step && diagnosis.is_nautilus);
+        Some(fill_step(
+            catalog,
+            older.map_or(step, |(_, it)| it),
+            &finding.details,
+        ))
+    }
+
+    fn step_for_blocked_groups(&self, finding: &Finding) -> Step {
+        let catalog = &self.sender.catalog;
+        if self
+            .notification
+            .cluster
+            .assessment()
+            .consequences
+            .is_data_stranded()
+        {
+            return fill_step(catalog, "step-query-groups", &finding.details).into();
+        }
+        let Some(PoolMargin { pool, left, .. }) = self.pool_below_min_size() else {
+            return tr!(catalog, "step-manager-or-network").into();
+        };
+        let command = format!("ceph osd pool set {} min_size {left}", shell::word(&pool.0));
+        Step::with_command(
+            tr!(catalog, "step-min-size", pool = quote_word(catalog, pool)),
+            &command,
+        )
+    }
+
+    /// Returns a pool that its own `min_size` blocks, because no OSD is missing.
+    pub(in crate::mail::alert) fn pool_below_min_size(&self) -> Option<&PoolMargin> {
+        let found = &self.notification.cluster.assessment().consequences;
+        let is_only_cause = self.are_all_osds_up() && !found.is_data_stranded();
+        found
+            .pools
+            .below_min_size
+            .as_ref()
+            .filter(|_| is_only_cause)
+    }
+
+    fn are_all_osds_up(&self) -> bool {
+        let impact = self.notification.cluster.assessment().impact;
+        impact.is_some_and(|it| it.awaited_osds == 0) && self.startable_osds().is_empty()
+    }
+}
