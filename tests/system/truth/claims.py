@@ -82,7 +82,7 @@ def judge_clients(text, truth):
     if found := re.search(
         r"(cannot|may not) reach part of the data in pools? (.*?)(?: and (\d+) more)?([.:;]|$)", text
     ):
-        named = set(re.split(", | and ", found[2]))
+        named = set(re.split(", | and ", found[2].replace('"', "")))
         yield from judge_blocked_pools(named, len(named) + int(found[3] or 0), truth, is_sure=found[1] == "cannot")
 
 
@@ -141,7 +141,7 @@ def judge_copies(text, truth):
 
 
 def judge_margin_in(text, truth):
-    found = re.search(r"pool (\S+) has (\d+) of (\d+) \w+ left([^.]*)", text)
+    found = re.search(r'pool "?([^ "]+)"? has (\d+) of (\d+) \w+ left([^.]*)', text)
     if not found:
         return
     name, left, size, outlook = found.groups()
@@ -183,7 +183,7 @@ def judge_margin(name, left, size, truth):
 
 def judge_losses(text, truth):
     pools = truth.pools.values()
-    if found := re.search(r"data of pool (\S+) is only on", text):
+    if found := re.search(r'data of pool "?([^ "]+)"? is only on', text):
         lost = truth.names(lambda pool: (pool.stranded or pool.unfound) and not pool.is_empty)
         yield Verdict("losses", true_if(found[1] in lost, ALARM), text)
     if found := re.search(r"(\d+) placement groups? ha\w+ no usable", text):
@@ -199,7 +199,7 @@ def judge_promise(text, truth):
     """Judges what "Data" said before Ceph's ten minutes ran out by what came of it."""
     if PROMISE in text and "has not begun" not in text:
         yield Verdict("promise", true_if(not truth.degraded, COMFORT), text)
-    elif found := re.search(r"has no place .* for pool (\w+)", text):
+    elif found := re.search(r'has no place .* for pool "?(\w+)', text):
         yield Verdict("promise", true_if(found[1] in truth.undersized, ALARM), text)
     elif re.search(NOT_RESTORED, text):
         yield Verdict("promise", true_if(truth.undersized, ALARM), text)

@@ -6,7 +6,7 @@ from collections import Counter
 
 from tests.system.cluster.common import MINUTE
 from tests.system.cluster.whole_mails import SHOW_MAILS
-from tests.system.truth import claims, judges, oracle
+from tests.system.truth import claims, judges, oracle, reader
 from tests.system.truth.claims import MISSING, Verdict, true_if
 from tests.system.truth.watcher import Watcher
 
@@ -33,10 +33,14 @@ class Player:
         """Raises Disturbed if a round cannot be judged."""
         for event in story.events(self.stage, self.watcher):
             self.events.append(event)
-            self.stage.happen(event)
+            happened = reader.events_of(self.watcher.mails[-1]) if event == "follow" else [event]
+            for each in happened:
+                self.stage.happen(each)
             truth = oracle.measure(self.stage)
             first = len(self.watcher.passes)
             found = self._watch(event.split()[0], truth)
+            if event == "follow":
+                found += [(0, "last mail", verdict) for verdict in reader.judge_steps(happened, truth)]
             self.outcomes.update(verdict.outcome for _, _, verdict in found)
             if SHOW_MAILS:
                 print(self._transcript(first), flush=True)

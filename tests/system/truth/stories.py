@@ -14,6 +14,11 @@ WRITTEN = (
     "pools rep3; backfillfull; kill 1; wait",
     # A new manager knows nothing of the groups that have no OSD left.
     "pools two1; killmgr; kill node1; kill node3; startmgr",
+    # The data waits for the host that failed last, and for more OSDs than a few steps could name.
+    "pools two1; kill node1; kill node3; follow",
+    "pools rep3; kill 0; stop 1,2,3; follow",
+    # Every OSD runs, and only a setting blocks the pool.
+    "pools rep3; size rep3 5; min_size rep3 5; follow",
     # Pools without data lose copies.
     "pools empty; size empty 2; kill node2",
     # Too few chunks are left, and Ceph cannot mark all of the OSDs out.
@@ -46,6 +51,11 @@ class Random(NamedTuple):
         yield f"pools {' '.join(sorted(pools))}"
         for _ in range(self.rounds - 1):
             weights = possible_events(dice, stage, watcher.passes[-1].truth)
+            # The reader follows a mail only while it describes the cluster.
+            if watcher.passes[-1].truth.unread and any(
+                each.mails for each in watcher.passes if each.truth is watcher.passes[-1].truth
+            ):
+                weights["follow"] = 15
             yield dice.choices(list(weights), list(weights.values()))[0]
         yield "heal"
 

@@ -56,6 +56,10 @@ class Watcher(MailedToFiles):
         self.passes = []
         self._last_begun = time.monotonic()
 
+    @property
+    def mails(self):
+        return [mail for each in self.passes for mail in each.mails]
+
     def make_pass(self, truth, after):
         """Adds a Pass so long after the last one, however long the cluster took to settle in between."""
         begun = time.monotonic()
