@@ -309,7 +309,7 @@ cause-further-osds = { $number ->
     [one] { $number } weiteres OSD fehlt
    *[other] { $number } weitere OSDs fehlen
 }
-cause-besides = ein zweites Problem: { $cause }
+two-causes = zwei Probleme: { $first }; { $then }
 cause-min-size = Pool { $pool } hat min_size { $least }, aber nur { $left } seiner Kopien
 full-soon = { $storage } ist in wenigen Stunden voll
 tone = { $tone ->
@@ -607,7 +607,9 @@ step-balance-if-off = Falls der Balancer aus ist, ihn die Daten gleichmäßiger 
 step-osd-use = Daten löschen oder OSDs hinzufügen, falls auch den leereren der Platz fehlt: ceph osd df tree
 step-full-ratio = Die Grenze um 0.01 zu erhöhen (ceph osd set-full-ratio, standardmäßig 0.95) lässt Clients für kurze Zeit wieder schreiben. Später zurücksetzen.
 step-raise-full-ratio = Clients für kurze Zeit wieder schreiben lassen und die Grenze später auf { $ratio } zurücksetzen: ceph osd set-full-ratio { $raised }
+step-low-ratio = Die Grenze von Ceph steht auf nur { $limit }. Falls das keine Absicht ist, die Vorgabe wiederherstellen:
 step-raise-quota = Daten im Pool löschen oder seine Quota erhöhen: ceph osd pool set-quota { $pool } { $kind } LIMIT
+step-quota-reached = Pool { $pool } hat seine Quota erreicht. Sie erhöhen oder Daten aus dem Pool löschen: ceph osd pool set-quota { $pool } { $kind } LIMIT
 step-quota = Daten im Pool löschen oder seine Quota erhöhen (ceph osd pool set-quota). ceph df detail zeigt, welcher Pool es ist.
 step-ask-ceph = Prüfen, ob Ceph die Clients bedient: ceph status
 step-missing-osds = Die OSDs starten, auf die die Daten warten: siehe ceph health detail, dann ceph pg { $group } query

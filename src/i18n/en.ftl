@@ -309,7 +309,7 @@ cause-further-osds = { $number ->
     [one] { $number } more OSD is down
    *[other] { $number } more OSDs are down
 }
-cause-besides = a second problem: { $cause }
+two-causes = two problems: { $first }; { $then }
 cause-min-size = pool { $pool } has min_size { $least }, but only { $left } of its copies
 full-soon = the { $storage } will be full within hours
 tone = { $tone ->
@@ -607,7 +607,9 @@ step-balance-if-off = If the balancer is off, let it spread the data more evenly
 step-osd-use = Delete data or add OSDs if even the emptier ones lack room: ceph osd df tree
 step-full-ratio = Raising the limit by 0.01 (ceph osd set-full-ratio, by default 0.95) lets clients write again for a short time. Set it back later.
 step-raise-full-ratio = Let clients write again for a short time, and set the limit back to { $ratio } later: ceph osd set-full-ratio { $raised }
+step-low-ratio = Ceph's limit is set to only { $limit }. Unless that is intended, restore the default:
 step-raise-quota = Delete data from the pool, or raise its quota: ceph osd pool set-quota { $pool } { $kind } LIMIT
+step-quota-reached = Pool { $pool } has reached its quota. Raise that, or delete data from the pool: ceph osd pool set-quota { $pool } { $kind } LIMIT
 step-quota = Delete data from the pool, or raise its quota (ceph osd pool set-quota). ceph df detail shows which pool it is.
 step-ask-ceph = See whether Ceph serves its clients: ceph status
 step-missing-osds = Start the OSDs that the data waits for: see ceph health detail, then ceph pg { $group } query

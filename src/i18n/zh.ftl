@@ -290,7 +290,7 @@ cause-further-osds = { $number ->
     [1] 另有 1 个 OSD 离线
    *[other] 另有 { $number } 个 OSD 离线
 }
-cause-besides = 另一个问题：{ $cause }
+two-causes = 两个问题：{ $first }；{ $then }
 cause-min-size = Pool { $pool } 的 min_size 为 { $least }，但只有 { $left } 份副本
 full-soon = { $storage }将在数小时内写满
 tone = { $tone ->
@@ -565,7 +565,9 @@ step-balance-if-off = 如果 balancer 未开启，让它更均匀地分布数据
 step-osd-use = 如果较空的 OSD 也没有空间，请删除数据或增加 OSD：ceph osd df tree
 step-full-ratio = 将上限提高 0.01（ceph osd set-full-ratio，默认为 0.95）可让客户端在短时间内恢复写入。之后请改回原值。
 step-raise-full-ratio = 让客户端暂时恢复写入，之后再将上限改回 { $ratio }：ceph osd set-full-ratio { $raised }
+step-low-ratio = Ceph 的上限仅设为 { $limit }。如非有意，请恢复默认值：
 step-raise-quota = 删除该 Pool 的数据，或提高其配额：ceph osd pool set-quota { $pool } { $kind } LIMIT
+step-quota-reached = Pool { $pool } 已达到配额。请提高配额，或从该 Pool 删除数据：ceph osd pool set-quota { $pool } { $kind } LIMIT
 step-quota = 删除该 Pool 的数据，或提高其配额（ceph osd pool set-quota）。ceph df detail 会显示是哪个 Pool。
 step-ask-ceph = 查看 Ceph 是否仍在为客户端服务：ceph status
 step-missing-osds = 启动数据所等待的 OSD：先看 ceph health detail，再看 ceph pg { $group } query

@@ -68,6 +68,9 @@ pub struct Diagnosis {
     /// The usage of one OSD at which Ceph refuses writes, when it was last asked.
     #[serde(skip_serializing_if = "is_default")]
     pub full_percent: Option<f64>,
+    /// The usage from which Ceph moves no copy to an OSD.
+    #[serde(skip_serializing_if = "is_default")]
+    pub backfill_full_percent: Option<f64>,
 }
 
 impl Diagnosis {
@@ -134,6 +137,8 @@ impl Diagnosis {
         let FirstAnswers { health, tree, .. } = answers;
         let (map, crush_map) = (evidence.osd_map.as_ref(), evidence.crush_map.as_ref());
         self.full_percent = map.and_then(|it| it.full_percent).or(self.full_percent);
+        let backfill_full_percent = map.and_then(|it| it.backfill_full_percent);
+        self.backfill_full_percent = backfill_full_percent.or(self.backfill_full_percent);
         let maps = map.zip(crush_map);
         self.placement = maps
             .and_then(|(osds, crush)| placement::outlook(osds, crush))

@@ -50,50 +50,50 @@ fn without_full_stop(sentence: &str) -> String {
 
 impl<'a> ContentBuilder<'a> {
     pub(super) fn cause(&self) -> Cause<'a> {
+        let catalog = &*self.sender.catalog;
         let lasting = self.notification.lasting_problems();
         let headline = Headline::of(&self.notification.diff.new, &lasting);
-        let Some(Headline { main, .. }) = headline.filter(|_| !self.is_all_clear()) else {
-            return Cause::default();
+        let main = headline.filter(|_| !self.is_all_clear()).map(|it| it.main);
+        let mut cause = main
+            .as_ref()
+            .map(|it| self.cause_of(it))
+            .unwrap_or_default();
+        // Without it, the reader would take the problem of this mail for the cause of everything.
+        let weightier = self
+            .weightier_cause(main.as_ref())
+            .and_then(|it| cause_titles(catalog, self.notification.cluster, &it).pop());
+        cause.text = match (weightier, cause.text) {
+            (Some(first), Some(then)) => Some(tr!(catalog, "two-causes", first, then)),
+            (first, then) => first.or(then),
         };
-        let cause = match &main.problem.detail {
-            ProblemDetail::Node(_) => self.cause_of_nodes(&main),
-            ProblemDetail::Osd(_) => self.cause_of_osds(&main),
-            ProblemDetail::Health(_) if evidence::is_quoted(&main) => self.cause_of_check(&main),
+        let reason = self.notification.cluster.assessment().hidden_reason();
+        let reason = reason.map(|it| self.answers().describe(it));
+        cause.text.take_if(|it| reason.as_ref() == Some(it));
+        cause
+    }
+
+    fn cause_of(&self, main: &CauseGroup<'a>) -> Cause<'a> {
+        match &main.problem.detail {
+            ProblemDetail::Node(_) => self.cause_of_nodes(main),
+            ProblemDetail::Osd(_) => self.cause_of_osds(main),
+            ProblemDetail::Health(_) if evidence::is_quoted(main) => self.cause_of_check(main),
             ProblemDetail::CheckFailed(why) if main.entity.is_check() => {
-                self.cause_of_failed_check(&main, why)
+                self.cause_of_failed_check(main, why)
             }
             // The subject and the section "Space" say it.
-            ProblemDetail::Storage(_) if self.lines.describe_cause(&main).is_empty() => {
+            ProblemDetail::Storage(_) if self.lines.describe_cause(main).is_empty() => {
                 Cause::default()
             }
-            ProblemDetail::Storage(_) | ProblemDetail::CheckFailed(_) => self.cause_of_title(&main),
+            ProblemDetail::Storage(_) | ProblemDetail::CheckFailed(_) => self.cause_of_title(main),
             ProblemDetail::Health(_)
             | ProblemDetail::Full(_)
             | ProblemDetail::Lost(_)
             | ProblemDetail::Iscsi(_) => {
-                match <[String; 1]>::try_from(self.lines.describe_cause(&main)) {
+                match <[String; 1]>::try_from(self.lines.describe_cause(main)) {
                     Ok([line]) => Cause::of_line(line),
-                    Err(_) => self.cause_of_title(&main),
+                    Err(_) => self.cause_of_title(main),
                 }
             }
-        };
-        let reason = self.notification.cluster.assessment().hidden_reason();
-        let reason = reason.map(|it| self.answers().describe(it));
-        match (&cause.text, reason) {
-            (Some(text), Some(reason)) if *text == reason => Cause {
-                text: None,
-                ..cause
-            },
-            // Right below that reason, it would read as its cause.
-            (Some(text), _)
-                if self.urgent_problem().is_some() && !self.gives_the_urgency(&main) =>
-            {
-                Cause {
-                    text: Some(tr!(self.sender.catalog, "cause-besides", cause = text)),
-                    ..cause
-                }
-            }
-            _ => cause,
         }
     }
 

@@ -122,6 +122,25 @@ impl<'a> ContentBuilder<'a> {
         Block::Steps(tr!(catalog, "heading-steps"), steps.0)
     }
 
+    /// Returns the problem besides `main` that makes the mail urgent, or that leaves its answers
+    /// unknown.
+    pub(super) fn weightier_cause(&self, main: Option<&CauseGroup<'_>>) -> Option<CauseGroup<'a>> {
+        let cluster = self.notification.cluster;
+        let is_main = |it: &CauseGroup<'_>| {
+            main.is_some_and(|main| it.entities.iter().any(|(entity, _)| *entity == main.entity))
+        };
+        let is_weighty = |it: &CauseGroup<'_>| {
+            self.purpose(it) == Purpose::Unblock || self.gives_the_urgency(it)
+        };
+        let failed_checks = CauseGroup::group(&cluster.active(Category::Other).collect::<Vec<_>>());
+        let no_manager = failed_checks.into_iter().filter(|it| {
+            let detail = &it.problem.detail;
+            main.is_some() && matches!(detail, ProblemDetail::CheckFailed(why) if why.kind() == CheckErrorKind::NoManager)
+        });
+        let weighty = self.causes_to_mend().into_iter().filter(is_weighty);
+        weighty.chain(no_manager).find(|it| !is_main(it))
+    }
+
     /// Returns the causes in the order of their steps. Besides those of this mail, it has whatever
     /// keeps clients from working, even if that is silenced or has another thread.
     fn causes_to_mend(&self) -> Vec<CauseGroup<'a>> {
@@ -141,10 +160,11 @@ impl<'a> ContentBuilder<'a> {
             }
             let is_elsewhere = entity.topic() != notification.queued.topic();
             let mut alone = CauseGroup::group(&[(entity, problem)]).into_iter();
+            // Only this problem knows which pool has reached its quota.
+            let is_at_quota = matches!(&problem.detail, ProblemDetail::Full(it) if it.quota.is_some_and(|quota| quota.percent() >= 100.0));
             is_urgent
                 && is_elsewhere
-                && problem.is_announced()
-                && alone.any(|it| self.purpose(&it) <= Purpose::Restore)
+                && (is_at_quota || (problem.is_announced() && alone.any(|it| self.purpose(&it) <= Purpose::Restore)))
         });
         let mut wrong = [own, others].concat();
         wrong.sort_by_key(|(entity, _)| *entity);
@@ -199,7 +219,9 @@ impl<'a> ContentBuilder<'a> {
             cause.restriction(),
             Some(Restriction::Paused | Restriction::WritesPaused | Restriction::Full)
         );
-        if is_setting || is_any(|it| matches!(it, ProblemDetail::Full(full) if full.is_read_only)) {
+        let is_full = is_any(|it| matches!(it, ProblemDetail::Full(full) if full.is_read_only));
+        // Data that nobody can read comes before data that nobody can write.
+        if is_setting || (is_full && !self.are_pools_blocked()) {
             return Purpose::Unblock;
         }
         let restores = match &cause.problem.detail {
@@ -209,7 +231,8 @@ impl<'a> ContentBuilder<'a> {
             ProblemDetail::Health(finding) => finding.blocks_clients(),
             ProblemDetail::Iscsi(fault) => fault.is_outage(),
             ProblemDetail::CheckFailed(_) => cause.is_symptom(),
-            ProblemDetail::Storage(_) | ProblemDetail::Full(_) | ProblemDetail::Lost(_) => false,
+            ProblemDetail::Storage(_) | ProblemDetail::Full(_) => is_full,
+            ProblemDetail::Lost(_) => false,
         };
         if restores {
             Purpose::Restore

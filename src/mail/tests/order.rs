@@ -416,3 +416,34 @@ fn ceph_14_gets_the_command_that_works_there() {
         );
     }
 }
+
+#[test]
+fn mail_names_the_other_problem_that_makes_it_urgent() {
+    let full = Play::small()
+        .reports(Error, "OSD_FULL", "1 full osd(s)")
+        .told("02:00");
+    let down = full.stopped("osd.1", Stop::Ended);
+    let expected = [
+        "osd.1, clients cannot write Urgent",
+        "Cause: two problems: Ceph refuses writes",
+        "osd.1 ended",
+    ];
+    assert_in_order(&mail(&down.clone().pass("02:14")), &expected);
+    let back = down.told("02:14").up("osd.1").calm("02:30");
+    let still = [
+        "up again; still: Ceph refuses writes",
+        "Cause: Ceph refuses writes",
+        "set-full-ratio",
+    ];
+    assert_in_order(&mail(&back), &still);
+}
+
+#[test]
+fn mistyped_limit_is_corrected_and_no_data_is_deleted() {
+    let mut play = Play::small()
+        .reports(Error, "OSD_FULL", "60 full osd(s)")
+        .pass("02:14");
+    play.state.cluster.diagnosis.full_percent = Some(9.5);
+    assert_in_order(&mail(&play), &["only 9.5 %", "set-full-ratio 0.95"]);
+    assert!(!mail(&play).contains("Delete"));
+}

@@ -15,7 +15,7 @@ use crate::mail::Notification;
 use crate::monitor::assessment::statement::Clients;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::{Effect, Restriction};
-use crate::monitor::harm::Harm;
+use crate::monitor::harm::{Harm, Urgency};
 use crate::monitor::memory::impact::ClientAccess;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::iscsi_fault::IscsiFault;
@@ -242,6 +242,11 @@ fn effect_clause(
     }
     let plain = |harm: Harm| tr!(catalog, "effect", effect = harm.selector());
     let now = cluster.last_evaluated.unwrap_or_default();
+    // Space has a thread of its own, and no part in the harm of an outage.
+    if assessment.harm() < Harm::Waiting && assessment.clients().any(|it| *it == Clients::PoolsFull)
+    {
+        return Some(plain(Harm::ReadOnly));
+    }
     match assessment.harm() {
         Harm::None | Harm::Soon => return None,
         Harm::Copies => return assessment.is_repair_stuck(now).then(|| plain(Harm::Copies)),
@@ -644,6 +649,16 @@ fn recovered_cause<'a, 'c>(over: &'a [CauseGroup<'c>]) -> Option<&'a CauseGroup<
         .find(|cause| cause.entity.is_node_or_osd())
 }
 
+/// Returns the shortest title of the other topic, if that is urgent.
+fn urgent_elsewhere(notification: &Notification<'_>, catalog: &Catalog) -> Option<String> {
+    let cluster = notification.cluster;
+    let topic = Topic::ALL.into_iter().find(|it| {
+        *it != notification.queued.topic() && cluster.assessment().urgency_from(*it) == Urgency::Now
+    })?;
+    let problems: Vec<ProblemRef<'_>> = cluster.topic(topic)?.active().collect();
+    active_headlines(catalog, cluster, &[], &problems).pop()
+}
+
 fn all_clear_headlines(notification: &Notification<'_>, catalog: &Catalog) -> Vec<String> {
     let diff = &notification.diff;
     let cluster = notification.cluster;
@@ -671,6 +686,13 @@ fn all_clear_headlines(notification: &Notification<'_>, catalog: &Catalog) -> Ve
     let all = all.map(|what| tr!(catalog, "all-again", what)).into_iter();
     let first = over.iter().take(1);
     let titles = all.chain(first.flat_map(|cause| solved_titles(catalog, cluster, cause)));
+    // Good news alone would send the reader back to bed.
+    if let Some(urgent) = urgent_elsewhere(notification, catalog) {
+        let then = tr!(catalog, "title-still", title = urgent);
+        let separator = tr!(catalog, "note-separator");
+        let both = titles.chain([tr!(catalog, "heading-over")]);
+        return both.map(|it| format!("{it}{separator}{then}")).collect();
+    }
     if number == 0 {
         // A check that was muted is not well, so its title is cut instead.
         let is_muted =

@@ -109,7 +109,7 @@ class Answers(WholeMails):
         wait_until(lambda: {"OSD_FULL", "POOL_FULL"} <= self.ceph.health_codes(), "OSDs and the pool to be full")
         self.expect(
             self.next_mail(),
-            "back to 0.05 … ceph osd set-full-ratio 0.06",
+            "only 5 … ceph osd set-full-ratio 0.95",
             subject=["refuses writes", "full"],
             urgent="yes",
             clients="cannot write",

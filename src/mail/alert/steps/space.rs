@@ -5,6 +5,7 @@ use crate::config::CheckName;
 use crate::mail::alert::ContentBuilder;
 use crate::mail::render::blocks::Step;
 use crate::mail::wording::causes::CauseGroup;
+use crate::mail::wording::phrases::format_threshold;
 use crate::monitor::codes::leading_number;
 use crate::monitor::memory::impact::DataRedundancy;
 use crate::monitor::problems::entity::Entity;
@@ -17,6 +18,9 @@ const FAILSAFE_PERCENT: f64 = 97.0;
 /// Even with the balancer, OSDs differ by some percent, so above this some stay over Ceph's limit of
 /// 85 % for a warning.
 const MAX_BALANCED_PERCENT: f64 = 80.0;
+
+/// Nobody means Ceph to stop at less than this.
+const MIN_SENSIBLE_PERCENT: f64 = 50.0;
 
 impl ContentBuilder<'_> {
     pub(super) fn add_steps_for_space(&self, cause: &CauseGroup<'_>, steps: &mut Steps) {
@@ -31,6 +35,11 @@ impl ContentBuilder<'_> {
         if cause.entities.iter().all(|(_, it)| is_of_quota(&it.detail)) {
             return;
         }
+        // Deleting data would not mend a limit that somebody has mistyped.
+        let is_storage_full = is_any(|what| matches!(what, ProblemDetail::Storage(_)));
+        if let Some(step) = self.step_for_low_ratio().filter(|_| !is_storage_full) {
+            return steps.push(step);
+        }
         // If Ceph refuses writes because OSDs are full, its manual recommends raising the limit for
         // a short time (section "Health checks", OSD_FULL).
         if is_any(|what| matches!(what, ProblemDetail::Full(it) if it.is_read_only && !it.is_quota))
@@ -39,14 +48,30 @@ impl ContentBuilder<'_> {
         }
         // `ProblemDetail::Storage` means that the storage as a whole is too full. Otherwise, only
         // some OSDs are full, because the data is badly distributed.
-        if is_any(|what| matches!(what, ProblemDetail::Storage(_)))
-            || self.do_all_osds_lack_room(cause)
-        {
+        if is_storage_full || self.do_all_osds_lack_room(cause) {
             steps.push(tr!(catalog, "step-make-room"));
         } else {
             steps.extend(self.step_to_balance());
             steps.push(tr!(catalog, "step-osd-use"));
         }
+    }
+
+    fn step_for_low_ratio(&self) -> Option<Step> {
+        let (catalog, diagnosis) = (&self.sender.catalog, &self.notification.cluster.diagnosis);
+        let ratios = [
+            (diagnosis.full_percent, "ceph osd set-full-ratio 0.95"),
+            (
+                diagnosis.backfill_full_percent,
+                "ceph osd set-backfillfull-ratio 0.9",
+            ),
+        ];
+        let (percents, commands): (Vec<f64>, Vec<String>) = (ratios.into_iter())
+            .filter_map(|(percent, command)| Some((percent?, command.to_owned())))
+            .filter(|(percent, _)| *percent < MIN_SENSIBLE_PERCENT)
+            .unzip();
+        let limit = format_threshold(catalog, (percents.first()? * 10.0).round() / 10.0);
+        let text = tr!(catalog, "step-low-ratio", limit);
+        Some(Step { text, commands })
     }
 
     fn do_all_osds_lack_room(&self, cause: &CauseGroup<'_>) -> bool {
@@ -102,7 +127,11 @@ impl ContentBuilder<'_> {
                     "max_bytes"
                 };
                 // The name comes in last, because a colon in it would move the start of the command.
-                let mut step = Step::from(tr!(catalog, "step-raise-quota", pool = "POOL", kind));
+                let mut step = Step::from(if quota.percent() >= 100.0 {
+                    tr!(catalog, "step-quota-reached", pool = "POOL", kind)
+                } else {
+                    tr!(catalog, "step-raise-quota", pool = "POOL", kind)
+                });
                 for text in step.commands.iter_mut().chain([&mut step.text]) {
                     *text = text.replace("POOL", &shell::word(&pool.0));
                 }
