@@ -203,7 +203,7 @@ again = { $what ->
     [quorum] alle Ceph-Monitore wieder in Betrieb
     [monitors] Ceph-Monitore antworten wieder
     [manager] Ceph hat wieder einen aktiven Manager
-    [hears] der Manager von Ceph hört wieder von den OSDs
+    [hears] der Manager von Ceph arbeitet wieder und hört von den OSDs
     [keys] Consul kennt die Knoten von PetaSAN wieder
     [checks] petanotify kann { $names } wieder prüfen
     [leader] Consul hat wieder einen Leader

@@ -203,7 +203,7 @@ again = { $what ->
     [quorum] all monitors of Ceph are up again
     [monitors] Ceph's monitors answer again
     [manager] Ceph has an active manager again
-    [hears] Ceph's manager hears of the OSDs again
+    [hears] Ceph's manager works again, and hears of the OSDs
     [keys] Consul lists PetaSAN's nodes again
     [checks] petanotify can check { $names } again
     [leader] Consul has a leader again

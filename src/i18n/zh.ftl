@@ -185,7 +185,7 @@ again = { $what ->
     [quorum] 所有 Ceph Monitor 均已恢复
     [monitors] Ceph Monitor 已恢复响应
     [manager] Ceph 又有活动的 Manager
-    [hears] Ceph 的 Manager 又能收到 OSD 的报告
+    [hears] Ceph 的 Manager 已恢复工作，并能收到 OSD 的报告
     [keys] Consul 又列出了 PetaSAN 的节点
     [checks] petanotify 又可以检查：{ $names }
     [leader] Consul 又有 leader

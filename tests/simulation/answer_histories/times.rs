@@ -27,6 +27,7 @@ const NAMES: &[(&str, &[Thing])] = &[
     (": capacity;", &[Thing::Figures]),
     ("check capacity again", &[Thing::Figures]),
     ("active manager again", &[Thing::Figures]),
+    ("manager works again", &[Thing::Figures]),
     ("MGR_DOWN", &[Thing::Figures]),
     ("storage back to", &[Thing::Storage, Thing::Usage]),
     ("refuses writes", &[Thing::Full]),
@@ -114,6 +115,12 @@ pub(super) struct TimeJudge<'a> {
 impl TimeJudge<'_> {
     /// Judges a line of a mail or a screen, other than the answers.
     pub(super) fn judge_line(&self, line: &str) -> Result<(), Fault> {
+        if let Some((first, then)) = line
+            .split_once("two problems: ")
+            .and_then(|(_, both)| both.split_once("; "))
+        {
+            return self.judge_line(first).and(self.judge_line(then));
+        }
         if line.contains("not come back from the maintenance") {
             return self.judge_maintenance(line);
         }
