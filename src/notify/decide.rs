@@ -179,9 +179,12 @@ impl DecisionInput<'_> {
 
     /// Returns whether the last mail said "now", and that has been over for long enough.
     fn is_relief_due(&self) -> bool {
+        let is_all_clear_near = self.diff.active().next().is_none()
+            && self.diff.eased.is_empty()
+            && !self.situation.lacks_copies;
         let rest = if self.situation.is_restless && self.notify.flapping {
             FLAPPING_RECOVERY_HOLD
-        } else if self.diff.active().next().is_none() && self.diff.eased.is_empty() {
+        } else if is_all_clear_near {
             ALL_CLEAR_WAIT
         } else {
             RECOVERY_HOLD

@@ -195,7 +195,8 @@ fn relief_keeps_the_thread_open_for_an_all_clear_that_has_to_wait() {
         .health
         .pg_states
         .insert("active+undersized+degraded".to_owned(), 1);
-    let mail = night.then(|it| it.up("osd.1 osd.13")).only_mail(20);
+    let mail = night.then(|it| it.up("osd.1 osd.13")).only_mail(4);
+    assert_eq!(night.minutes(16).len(), 0);
     assert_says(&mail, &["] no longer urgent Urgent: not now"], &[]);
     night.0.health.pg_states.clear();
     assert_says(

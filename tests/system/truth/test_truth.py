@@ -2,6 +2,8 @@
 
 It judges the mails, `status`, `status --json` and `status --nagios` of every pass. Each story counts as one test. With
 PETANOTIFY_SHOW_MAILS=1 it prints the truth of each round, the mails and the screens. Needs root and the release build.
+
+The event `follow` runs the commands of the last mail, which must bring the clients back.
 """
 
 import argparse
@@ -44,8 +46,9 @@ def parse(arguments):
     options = parser.parse_args(arguments)
     for text in options.play or []:
         verbs = [event.split()[0] for event in Written(text).events(None, None)]
-        if verbs[:1] != ["pools"] or "pools" in verbs[1:] or not all(hasattr(Stage, f"on_{verb}") for verb in verbs):
-            parser.error(f"{text!r} must have `pools` first, and then other events of cluster.py")
+        are_known = all(verb == "follow" or hasattr(Stage, f"on_{verb}") for verb in verbs)
+        if verbs[:1] != ["pools"] or "pools" in verbs[1:] or not are_known:
+            parser.error(f"{text!r} must have `pools` first, and then `follow` or other events of cluster.py")
     return options
 
 
