@@ -136,19 +136,33 @@ fn format_message(bundle: &Bundle, name: &str, arguments: &FluentArgs<'_>) -> Op
     problems.is_empty().then(|| text.into_owned())
 }
 
-/// The maximum number of brackets in an administrator's file. The parser recurses into brackets,
-/// and a stack overflow would end the pass. petanotify's own files have fewer than 500.
+/// The maximum number of brackets in one message of an administrator's file. The parser recurses
+/// into brackets, and a stack overflow would end the pass.
 const MAX_BRACKETS: usize = 1000;
 
+/// The parser leaves all brackets at a line that begins a message, even if they are not closed.
 fn has_too_many_brackets(written: &str) -> bool {
-    written.matches(['{', '(']).count() > MAX_BRACKETS
+    let begins_message = |line: &str| {
+        let name = line
+            .split_once('=')
+            .map_or("", |(name, _)| name.trim_end_matches(' '));
+        name.starts_with(|c: char| c.is_ascii_alphabetic())
+            && name
+                .chars()
+                .all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
+    };
+    let mut count = 0;
+    written.lines().any(|line| {
+        count = line.matches(['{', '(']).count() + if begins_message(line) { 0 } else { count };
+        count > MAX_BRACKETS
+    })
 }
 
 /// Returns the mistakes in an administrator's file: syntax errors, and messages that petanotify
 /// does not have.
 pub(crate) fn find_mistakes(written: &str, language: Language) -> Vec<String> {
     if has_too_many_brackets(written) {
-        return vec![format!("more than {MAX_BRACKETS} brackets")];
+        return vec![format!("a message has more than {MAX_BRACKETS} brackets")];
     }
     let (parsed, errors) = match parser::parse(written) {
         Ok(parsed) => (parsed, Vec::new()),
@@ -318,6 +332,17 @@ pub(crate) mod tests {
                 "2 nodes down",
                 "{written}"
             );
+        }
+    }
+
+    #[test]
+    fn open_brackets_cannot_overflow_the_stack() {
+        for (line, is_refused) in [("{ A(\n", true), ("a = { A(\n", false)] {
+            let written = format!("a = {}", line.repeat(20_000));
+            assert_eq!(has_too_many_brackets(&written), is_refused);
+            if !is_refused {
+                assert_ne!(parse_resource(written).entries().count(), 0);
+            }
         }
     }
 

@@ -131,7 +131,6 @@ impl Names {
         let mut text = String::new();
         for (name, variables) in message_variables(builtin_source(Language::English)) {
             let mut parts: Vec<String> = variables.iter().map(|v| format!("{{ ${v} }}")).collect();
-            // With more of them, the file would have too many brackets.
             for _ in 0..1 + usize::from(self.number(4) == 0) {
                 let place = self.number(parts.len() + 1);
                 let literal = self.name().replace('\\', "\\\\").replace('"', "\\\"");
