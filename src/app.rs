@@ -224,6 +224,8 @@ fn run_command(
         Command::Silence(Silence::List(format)) => commands::silence::list(context, *format),
         Command::Silence(Silence::End(options)) => commands::silence::end(context, options),
         Command::Ack(options) => commands::ack::ack(context, options),
+        Command::Risks(options) => commands::risks::risks(context, options),
+        Command::OkToStop(options) => commands::ok_to_stop::ok_to_stop(context, options),
         Command::TestMail(options) => {
             let completion = commands::test_mail::test_mail(context, options)?;
             if completion == Completion::Incomplete

@@ -26,16 +26,15 @@ Examples:
   petanotify help queue drop         the help of a command
 
 A timer runs the check every minute. Without a command the status is shown.
+See petanotify(1) and petanotify.toml(5).
 
 Exit status:
   0   done: every check was carried out, no mail is left over
-  1   a check could not be carried out, or mail was not sent
+  1   a check could not run, mail was not sent, or a node may not stop
   2   wrong usage
   74  the state could not be read or written
   75  another pass is running
-  78  the configuration is wrong
-
-See petanotify(1) and petanotify.toml(5)."
+  78  the configuration is wrong"
 )]
 pub struct Cli {
     #[command(subcommand)]
@@ -123,6 +122,24 @@ Examples:
   petanotify ack osds --why 'disk ordered'
   petanotify ack --undo osds         tell of it again")]
     Ack(Ack),
+    /// List what the loss of any one host or OSD would do
+    #[command(after_help = "\
+Examples:
+  petanotify risks                   asks the cluster now
+  petanotify risks --json | jq -r '.risks[].id'
+  petanotify risks accept monitors   if it is built so on purpose")]
+    Risks(Risks),
+    /// Tell whether nodes may be stopped now
+    ///
+    /// Exits with 0 for yes, and 1 for no. It is a yes only if clients, monitors, Consul and iSCSI
+    /// would go on without the nodes, and the cluster has healed from the last stop. A yes takes
+    /// some seconds, because a second look confirms it.
+    #[command(after_help = "\
+Examples:
+  petanotify ok-to-stop node3 && ssh node3 reboot
+  petanotify ok-to-stop node3 --wait 1h   until the cluster has healed
+  petanotify ok-to-stop node3 node4       both at the same time")]
+    OkToStop(OkToStop),
     /// Send a test mail to each recipient, and print the answers
     #[command(after_help = "\
 Examples:
@@ -321,6 +338,56 @@ pub struct Ack {
     /// Withdraw the acknowledgement, so that mails report the problems again
     #[arg(long)]
     pub undo: bool,
+    #[command(flatten)]
+    pub format: OutputFormat,
+}
+
+#[derive(Debug, Clone, Args)]
+pub struct Risks {
+    #[command(subcommand)]
+    pub action: Option<RiskAction>,
+    #[command(flatten)]
+    pub format: OutputFormat,
+}
+
+#[derive(Debug, Clone, Subcommand)]
+pub enum RiskAction {
+    /// Accept risks, so that no mail, report or status names them
+    #[command(after_help = "\
+Examples:
+  petanotify risks accept pool-stops:scans --why 'scratch data'
+  petanotify risks accept --all      all that the cluster has now
+  petanotify risks accept --undo monitors")]
+    Accept(RiskAccept),
+}
+
+#[derive(Debug, Clone, Args)]
+#[command(group(ArgGroup::new("which").required(true).args(["ids", "all"])))]
+pub struct RiskAccept {
+    /// The ids of the risks; `petanotify risks` shows them
+    #[arg(value_name = "ID", value_hint = ValueHint::Other)]
+    pub ids: Vec<String>,
+    /// Accept all risks that the cluster has now; new ones are still reported
+    #[arg(long)]
+    pub all: bool,
+    /// The reason, which `petanotify risks` shows
+    #[arg(long, value_name = "TEXT", value_parser = parse_reason, value_hint = ValueHint::Other, conflicts_with = "undo")]
+    pub why: Option<String>,
+    /// Withdraw the acceptance
+    #[arg(long)]
+    pub undo: bool,
+    #[command(flatten)]
+    pub format: OutputFormat,
+}
+
+#[derive(Debug, Clone, Args)]
+pub struct OkToStop {
+    /// The nodes or CRUSH hosts that would be down at the same time
+    #[arg(value_name = "NODE", required = true, value_parser = parse_node_name, value_hint = ValueHint::Hostname)]
+    pub nodes: Vec<String>,
+    /// Wait up to this long for a yes, unless waiting cannot help: 10m or 2h
+    #[arg(long, value_name = "DURATION", value_parser = |text: &str| duration::parse(text, silence::MAX_DURATION), value_hint = ValueHint::Other)]
+    pub wait: Option<Duration>,
     #[command(flatten)]
     pub format: OutputFormat,
 }

@@ -119,6 +119,8 @@ pub struct Settings {
     pub notify: Notify,
     /// When the weekly report is sent; `None` if it is off.
     pub report: Option<WeeklyTime>,
+    /// Set if the check looks for risks, and reports them.
+    pub reports_risks: bool,
     pub mail: Mail,
     pub smtp: Smtp,
     /// The section `[fallback]`, or `None` if it sets no `command`.

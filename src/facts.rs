@@ -5,6 +5,7 @@ mod check_error;
 mod evidence;
 mod gateway;
 pub mod kv;
+mod survey;
 
 pub use self::check_error::{CheckError, CheckErrorKind, NO_KEYS, NO_MANAGER, NO_MONITOR, NO_SIZE};
 pub use self::evidence::{
@@ -12,6 +13,7 @@ pub use self::evidence::{
     OsdMap, OsdMetadata, PlacementGroup, Pool, Selection, Stop,
 };
 pub use self::gateway::{Gateway, GatewayKind};
+pub use self::survey::{FileSystems, Part, Rank, Space, Survey};
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -44,6 +46,8 @@ pub struct SpaceUsage {
     pub quotas: BTreeMap<String, Quota>,
     /// The pools without any object.
     pub empty_pools: BTreeSet<String>,
+    /// The raw bytes of each pool (`bytes_used`).
+    pub pool_bytes: BTreeMap<String, u64>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -282,6 +286,9 @@ pub struct Disks {
     /// Disks that answered a SMART query in this pass. The value is `true` if the disk expects to
     /// fail soon.
     pub failing: BTreeMap<String, bool>,
+    /// How much of their rated life those of them have used that tell it, in percent. It can exceed
+    /// 100.
+    pub wear: BTreeMap<String, u32>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -299,6 +306,17 @@ pub struct DiskLocation {
 impl DiskLocation {
     pub(crate) fn osd(&self) -> Option<&String> {
         self.daemons.iter().find(|name| name.starts_with("osd."))
+    }
+}
+
+/// Shows, for example, `sdb on node3 (osd.4)`.
+impl fmt::Display for DiskLocation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.places.join(", "))?;
+        if !self.daemons.is_empty() {
+            write!(f, " ({})", self.daemons.join(", "))?;
+        }
+        Ok(())
     }
 }
 
@@ -351,6 +369,8 @@ pub struct Membership {
     /// Consul's servers, and whether each of them is alive. Set only while Consul has no leader.
     /// `nodes` may then be out of date.
     pub leaderless: Option<BTreeMap<String, Presence>>,
+    /// Consul's servers, except those that have left and are no nodes of the cluster any more.
+    pub servers: BTreeMap<String, Presence>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -7,6 +7,7 @@ pub(crate) mod entry;
 pub(crate) mod event;
 pub(crate) mod impact;
 pub(crate) mod report_log;
+pub(crate) mod risk_log;
 pub(crate) mod tally;
 #[cfg(test)]
 mod tests;
@@ -19,13 +20,14 @@ use serde::{Deserialize, Serialize};
 use self::entry::{Entry, ProblemGroup};
 use self::event::{Event, EventKind, MailOutcome};
 use self::report_log::ReportLog;
+use self::risk_log::RiskLog;
 use self::tally::Tally;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::problems::silence::Silence;
 use crate::monitor::{Topic, age};
 use crate::notify::diff::ProblemRef;
 use crate::notify::queue::QueuedMail;
-use crate::stored::is_default;
+use crate::stored::{deserialize_or_default, is_default};
 
 pub(crate) const RETENTION: Duration = Duration::from_secs(90 * 24 * 3600);
 
@@ -59,6 +61,11 @@ pub struct History {
     pub(crate) tally: Tally,
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) report: ReportLog,
+    #[serde(
+        skip_serializing_if = "is_default",
+        deserialize_with = "deserialize_or_default"
+    )]
+    pub(crate) risks: RiskLog,
 }
 
 impl History {
@@ -195,6 +202,7 @@ impl History {
     /// Adds what another copy knows.
     pub(crate) fn join(&mut self, other: History) {
         self.report.join(other.report);
+        self.risks.join(other.risks);
         self.since = self.since.into_iter().chain(other.since).min();
         let is_later = other.revision >= self.revision && other.observed.is_some();
         if is_later {
@@ -268,6 +276,7 @@ impl History {
         (self.entries.iter_mut().flat_map(Entry::times_mut))
             .chain(self.tally.times_mut())
             .chain(self.report.times_mut())
+            .chain(self.risks.times_mut())
             .chain(&mut self.observed)
             .chain(&mut self.since)
     }

@@ -15,14 +15,14 @@
 //!    through Consul, [`ha`] decides which node is the leader and sends the mails. On all other
 //!    nodes, the pass ends here.
 //! 3. [`pass::observe`] asks Ceph and Consul through [`clients::ceph`] and [`clients::consul`], and
-//!    returns [`facts`].
+//!    returns [`facts`]. [`pass::errands`] has the questions that are asked only now and then.
 //! 4. [`pass::evaluate`] calls [`monitor`], which turns the facts into problems and one
 //!    [assessment](monitor::assessment), and [`notify`], which decides who gets a mail about them.
 //!    The state is saved before the first mail is sent.
 //! 5. [`pass::deliver`] sends the queued mails through a [`transport`]. [`mail`] writes each mail
 //!    only at this point, so that it shows the current state.
-//! 6. If no mail was sent, [`pass::weekly_report`] sends the report that is due. It is written from
-//!    the [`history`], which steps 4 and 5 keep.
+//! 6. If no mail was sent, [`pass::risks`] and [`pass::weekly_report`] send what is due. Both are
+//!    written from the [`history`], which steps 4 and 5 keep.
 //! 7. The state is saved again. [`report::metrics`] are written, and [`clients::heartbeat`] reports
 //!    that the pass was complete.
 //!
@@ -78,6 +78,9 @@
 //! * **A reason for urgency**: Add a [`Statement`](monitor::assessment::statement::Statement) with
 //!   its row in the table there, find it in [`monitor::rating`], and word it in
 //!   [`mail::wording::answers`].
+//! * **A risk**: Add its question to [`clients::ceph::survey`]. If it is about daemons of which some
+//!   must run, add a service in [`monitor::foresight::services`]; otherwise, a
+//!   [`Danger`](monitor::foresight::risks::Danger). Word it in [`mail::wording::risks`].
 //! * **A text in mails**: Add it to the file of each language in `src/i18n/`. To update the mails
 //!   that the tests compare with, run `UPDATE_GOLDEN=1 cargo test --lib mail`.
 //! * **A setting**: Add it to [`config::keys`]. Then update the manual with

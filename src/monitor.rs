@@ -10,7 +10,8 @@
 //!
 //! 1. The steps of a pass: `inquiry` and `settling` decide what else to ask, then `evaluation`
 //!    runs.
-//! 2. The rules: `checks` find problems, and `rating` says how bad they are.
+//! 2. The rules: `checks` find problems, `rating` says how bad they are, and `foresight` what one
+//!    more failure would do.
 //! 3. What is known: `cluster`, with its parts in `assessment`, `memory`, `diagnosis` and
 //!    `problems`.
 //! 4. What Ceph's reports mean: `codes`, `effect`, `harm`.
@@ -22,6 +23,7 @@ pub(crate) mod codes;
 pub mod diagnosis;
 pub(crate) mod effect;
 pub mod evaluation;
+pub mod foresight;
 pub(crate) mod harm;
 pub mod inquiry;
 pub(crate) mod memory;

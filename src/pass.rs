@@ -4,10 +4,12 @@
 //! [`routing`] determines the mail servers and recipients, and [`import`] reads those that PetaSAN
 //! configures. [`time_budget`] limits each step.
 
+mod bulletins;
 pub(crate) mod channel;
 pub(crate) mod conclude;
 pub(crate) mod deliver;
 pub(crate) mod elect;
+pub(crate) mod errands;
 pub(crate) mod evaluate;
 pub(crate) mod follow;
 pub(crate) mod identify;
@@ -17,6 +19,7 @@ pub(crate) mod observe;
 pub(crate) mod obstacles;
 pub(crate) mod probe;
 pub(crate) mod rejoin;
+pub(crate) mod risks;
 pub(crate) mod routing;
 pub(crate) mod self_monitoring;
 pub(crate) mod settle;
@@ -47,7 +50,7 @@ pub(crate) fn run(context: &Context, show: Show<'_>) -> Result<Completion, Comma
         Ok((locked, None)) => return follow(context, locked, begin, show),
         Err(error) => return send_heartbeat(context, Err(error), begin),
     };
-    let seen = observe(context, ceph, &locked.state.cluster, Mode::Real, begin);
+    let seen = observe(context, ceph, &locked.state, Mode::Real, begin);
     locked.state.has_library_hung = seen.has_library_hung;
     if let Some(doubt) = identify(context, &mut locked.state, seen.fsid.as_deref())? {
         return ignore_answers(context, locked, &seen, &doubt, show);
@@ -61,6 +64,7 @@ pub(crate) fn run(context: &Context, show: Show<'_>) -> Result<Completion, Comma
         // before the next alert.
         let until = begin + PASS_TIME - MIN_MAIL_TIME;
         probe_channels(context, &mut locked.state, routing, until);
+        risks::send_if_due(context, &mut locked, routing, until);
         weekly_report::send_if_due(context, &mut locked, routing, until);
     }
     let ended = conclude(context, locked, &evaluation, sent, begin, show);

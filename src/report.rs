@@ -2,7 +2,9 @@
 //! metrics for Prometheus, the verdict for other monitoring, and why recipients get no mail.
 
 pub mod metrics;
+pub(crate) mod risks;
 pub mod screen;
+pub(crate) mod stopping;
 pub(crate) mod timeline;
 pub mod verdict;
 pub(crate) mod waits;

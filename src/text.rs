@@ -148,6 +148,11 @@ pub(crate) fn sanitize_name(raw: &str) -> String {
     clean
 }
 
+/// Returns a name from outside as one word of a command.
+pub(crate) fn shell_word(name: &str) -> String {
+    shell_quote(&sanitize_name(name))
+}
+
 /// Returns a number and its noun: `1 OSD`, `2 OSDs` or `2 passes`.
 pub(crate) fn count(number: usize, noun: &str) -> String {
     let plural = match number {

@@ -12,6 +12,7 @@ pub(crate) mod librados;
 mod question;
 pub(crate) mod quotas;
 mod session;
+pub mod survey;
 #[cfg(test)]
 mod tests;
 

@@ -170,6 +170,11 @@ impl Agent {
             .collect()
     }
 
+    /// Returns how many servers Consul's quorum counts.
+    pub(crate) fn voters(&self, log: &Log) -> Option<usize> {
+        self.get_status("peers", log).map(|it: Vec<Value>| it.len())
+    }
+
     /// Asks Consul for its leader (if `what` is `leader`) or for all its servers (`peers`):
     /// `GET /v1/status/WHAT`. Consul can answer this even without a leader.
     fn get_status<T: DeserializeOwned>(&self, what: &str, log: &Log) -> Option<T> {

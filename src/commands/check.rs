@@ -60,7 +60,7 @@ fn dry_run(context: &Context, format: cli::OutputFormat) -> Result<Completion, C
     let seen = observe(
         context,
         ask_ceph(context, &state),
-        &state.cluster,
+        &state,
         Mode::DryRun,
         begin,
     );

@@ -28,7 +28,8 @@ pub(crate) fn report(context: &Context, options: cli::Report) -> Result<Completi
         &Routing::from_cache(context),
         &sender,
         None,
-    );
+    )
+    .to_bulletin();
     match report.render() {
         (_, Some(html)) => print(&html)?,
         (text, None) => print(&format!("{}\n\n{text}", report.subject()))?,

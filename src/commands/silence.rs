@@ -9,6 +9,7 @@ use anyhow::anyhow;
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
+use super::ok_to_stop::warn_before_stop;
 use crate::cli;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::memory::gateways::GatewayService;
@@ -78,6 +79,9 @@ pub(crate) fn add(
     } else {
         let text = describe(context, &silence, &cluster);
         print(&context.style.wrap_beside("", &text))?;
+    }
+    if !options.nodes.is_empty() {
+        warn_before_stop(context, &cluster, &options.nodes);
     }
     Ok(Completion::Complete)
 }

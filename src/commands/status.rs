@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::silence;
+use super::{risks, silence};
 use crate::cli::OutputFormat;
 use crate::commands::config::check::service::is_timer_off;
 use crate::mail::wording::answers::AnswerWriter;
@@ -36,6 +36,7 @@ pub(crate) fn status(context: &Context, format: OutputFormat) -> Result<Completi
         is_timer_off: is_late && is_timer_off(&context.log),
         ignores_flapping: !context.settings.notify.flapping,
         unshared: context.reason_for_not_sharing(&state),
+        shows_risks: context.settings.reports_risks,
     };
     let plan = Routing::from_cache(context).plan_mails(context, &mut state.clone());
     let waits = waits::describe_waits(&plan.waits, context.now, &context.zone);
@@ -53,6 +54,7 @@ pub(crate) fn status(context: &Context, format: OutputFormat) -> Result<Completi
 fn to_json(context: &Context, state: &State) -> Value {
     let cluster = &state.cluster;
     let queue = &state.queue;
+    let log = &state.history.risks;
     let checks = cluster.checks.iter().map(|(name, outcome)| {
         json!({
             "name": name, "state": outcome.state, "since": outcome.since,
@@ -102,6 +104,10 @@ fn to_json(context: &Context, state: &State) -> Value {
         "consequences": cluster.assessment().consequences,
         "incidents": incidents.collect::<Value>(),
         "silences": silence::silences_to_json(cluster, context.now),
+        // What one more failure would do, as of the last look. Null if `notify.risks` is off.
+        "risks": context.settings.reports_risks.then(|| json!({
+            "looked": log.looked(), "found": risks::to_json(context, &log.all(), log),
+        })),
         "maintenance": {
             "flags": maintenance.flags, "flagged": maintenance.flagged,
             "mutes": maintenance.mutes, "noout_since": cluster.noout_since,

@@ -226,6 +226,9 @@ pub const KEYS: &[Key] = keys! {
     "notify.report" = "off", Parsed(value::parse_weekly_time, "a day and a time such as \"mon 08:00\", or \"off\""),
         "When the weekly report is sent: a day and a time in mail.time_zone, such as \"mon 08:00\". If none arrives, petanotify has \
         stopped or cannot send mail. See WEEKLY REPORT in petanotify(1).";
+    "notify.risks" = true, Flag,
+        "With false, the check does not look for what one more failure would do, and no mail, report or status names such risks. \
+        See RISKS in petanotify(1).";
     "notify.flapping.enabled" = true, Flag,
         "With false, a problem that comes back starts a new incident, with mails of its own.";
 

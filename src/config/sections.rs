@@ -42,6 +42,7 @@ pub(super) fn build_settings(mut raw: RawSettings) -> Settings {
         report: raw
             .text(key!("notify.report"))
             .and_then(|it| it.parse().ok()),
+        reports_risks: raw.value(key!("notify.risks")),
         mail: Mail {
             time_zone: zone.and_then(|name| zone::find(&name)),
             ..raw.section("mail")

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::OsdId;
+use super::{OsdId, Space};
 
 /// An empty value means that a question was not asked or not answered.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -28,6 +28,8 @@ pub struct Evidence {
     pub disks: Option<Vec<(Disk, Vec<OsdId>)>>,
     /// `None` also while a manager that has just started has no figures.
     pub groups: Option<Vec<PlacementGroup>>,
+    /// An OSD that is down keeps its last figures until it is out.
+    pub osd_space: Option<BTreeMap<OsdId, Space>>,
 }
 
 impl Evidence {
@@ -130,6 +132,8 @@ pub struct OsdMap {
     pub osds: BTreeMap<OsdId, MappedOsd>,
     /// CRUSH buckets and device classes on which `noout` is set.
     pub noout_groups: BTreeSet<String>,
+    /// Set if the flag `nodown` is set for all OSDs, or for some.
+    pub has_nodown: bool,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -181,6 +185,8 @@ pub struct Bucket {
     pub kind: String,
     /// Leaves out items without weight, because they get no data.
     pub items: Vec<i64>,
+    /// The items that `items` leaves out. They have data until they are drained.
+    pub weightless: Vec<i64>,
 }
 
 /// The steps of a CRUSH rule from `take` to `emit`.

@@ -16,6 +16,7 @@ span-at-least = { $time }, nach mindestens { $length }
 again-since = { $what }, wieder seit { $time }
 list-separator = { ", " }
 list-and = { $list } und { $last }
+list-or = { $list } oder { $last }
 list-and-more = { $list } und { $number } weitere
 clauses = { $first }, { $then }
 sentences = { $first }. { $then }
@@ -417,6 +418,7 @@ data-unrepaired = die Reparatur von { $number ->
 } ist fehlgeschlagen; vielleicht ist keine Kopie intakt
 data-place-unknown = { $copies } fehlen; ob Ceph einen Ort hat, um sie wiederherzustellen, ist unbekannt
 data-may-lack-room = { $copies } fehlen; Ceph hat vielleicht keinen Platz, um sie wiederherzustellen
+data-will-not-fit = { $copies } fehlen und werden nicht { $place }
 data-overdue = { $copies } fehlen, und ihre Wiederherstellung hat nach { $length } noch nicht begonnen
 data-partly-restoring = { $copies } fehlen; Ceph stellt einen Teil davon wieder her
 data-not-restored = { $copies } fehlen{ $outlook ->
@@ -601,6 +603,7 @@ step-restart-none = Keinen anderen Knoten mit einem Monitor neu starten: Fällt 
 step-unset = Jemand hat { $flag } gesetzt, daher stellt Ceph keine Kopien wieder her. Falls das nicht mehr nötig ist: ceph osd unset { $flag }
 step-unset-own-noout = Falls die Wartung vorbei ist: ceph osd unset-group noout { $name }
 step-make-room = Daten löschen oder OSDs hinzufügen.
+step-add-room = { $add } oder Daten löschen, damit die fehlenden Kopien Platz haben.
 step-balance = Die Daten gleichmäßiger auf die OSDs verteilen: ceph balancer on
 step-balancer-is-on = Der Balancer ist an, aber die OSDs sind ungleich gefüllt. Nachsehen, was ihn aufhält: ceph balancer status
 step-balance-if-off = Falls der Balancer aus ist, ihn die Daten gleichmäßiger verteilen lassen: ceph balancer on
@@ -901,3 +904,105 @@ test-sentence = Dies ist ein Test. Jemand hat am { $time } auf { $node } „peta
 test-checks = Diese Adresse bekommt Meldungen über: { $checks }.
 test-nothing = Diese Adresse bekommt keine Meldungen, weil sie nicht zu den Empfängern gehört. Die Empfänger zeigt: petanotify config show
 test-mail = Testmail
+
+## Risiken: was ein weiterer Ausfall bewirken würde.
+
+risks-title = { $number ->
+    [one] neues Risiko
+   *[other] { $number } neue Risiken
+}
+risks-intro = Dies ist kein Ausfall, sondern das, was einer bewirken würde.
+heading-risks = Risiken
+risks-as-of = Risiken, Stand { $time }
+heading-accept = Falls das in Kauf genommen wird
+risks-accept = Akzeptieren, damit Status und Wochenbericht es auslassen:
+risks-once = Dazu folgt keine weitere Mail. Erneut prüfen: petanotify risks
+risks-footer = Suche nach Risiken, erstellt von { $node }
+risk-topic-room = Platz zum Wiederherstellen
+risk-topic-worn = abgenutzte SSD
+risk-topic-service = { $kind ->
+    [monitors] Monitore
+    [consul] Consul
+   *[managers] Manager
+}
+risk-pools = { $number ->
+    [one] Pool
+   *[other] Pools
+} { $names }
+risk-any-host = irgendein Host
+risk-one-of = einer von { $number } Hosts ({ $list }, …)
+risk-if = Wenn { $who } ausfällt, { $effect }.
+risk-pool-stops = stehen die Clients von { $what } still: { $why }
+risk-pool-lost = sind Daten von { $what } unerreichbar, und mit den Platten verloren: { $why }
+risk-needs-all = { $number ->
+    [one] Er
+   *[other] Jeder
+} hat { $coded ->
+    [true] { $size } Teile und braucht alle
+   *[false] { $size ->
+        [1] nur eine Kopie
+        [2] 2 Kopien und braucht beide
+       *[other] { $size } Kopien und braucht alle
+    }
+}
+risk-shared-host = Ein Host hat { $shared } von { $size } { $coded ->
+    [true] Teilen
+   *[false] Kopien
+}, und min_size ist { $min }
+risk-no-spare = Nach { $failures ->
+    [one] einem Ausfall
+   *[other] { $failures } Ausfällen
+} haben neue Daten in { $what } { $coded ->
+    [true] keinen Teil
+   *[false] keine Kopie
+} in Reserve: { $number ->
+    [one] Seine
+   *[other] Ihre
+} min_size ist { $min }.
+risk-service = { $kind ->
+    [monitors] stehen alle Clients still: Es blieben { $left } von { $all } Monitoren, und Ceph braucht mehr als die Hälfte
+    [consul] steht Consul still: Es blieben { $left } von { $all } Servern, und es braucht mehr als die Hälfte
+    [iscsi] stehen die Clients von { $what } still, bis ein Pfad umgezogen ist: Kein anderer Knoten hat einen
+    [metadata-servers] stehen die Clients von { $what } still: Kein Standby kann übernehmen
+    [gateways] bleibt kein { $what } übrig
+   *[managers] bleibt kein Manager übrig: Clients arbeiten weiter, aber Ceph meldet den Zustand der Daten nicht mehr
+}
+risk-room = Wenn { $who } ausfällt, werden die Kopien nicht { $place }.{ $others ->
+    [0] { "" }
+   *[other] { " " }Dasselbe gilt für weitere { $host ->
+        [true] Hosts
+       *[false] OSDs
+    } ({ $others }).
+}
+short-of-host = auf { $name } passen, der zu { $percent } % voll wäre
+short-of-host-class = auf die { $class }-OSDs von { $name } passen, die zu { $percent } % voll wären
+short-of-all = auf die übrigen OSDs passen, die zu { $percent } % voll wären
+short-of-class = auf die übrigen { $class }-OSDs passen, die zu { $percent } % voll wären
+risk-worn = Die SSD { $place } hat { $percent } % ihrer Nennlebensdauer verbraucht: { $disk }.
+add-osd-to = Auf { $name } eine OSD hinzufügen
+add-osds = OSDs hinzufügen
+remedy-room = { $add } oder den { $storage } unter { $percent } % halten.
+remedy-size = { $lacking ->
+    [0] Drei
+    [one] Einen Host hinzufügen und dann drei
+   *[other] { $lacking } Hosts hinzufügen und dann drei
+} Kopien halten, wenn dafür Platz ist:
+remedy-min-size = min_size auf { $min } setzen:
+remedy-coding = Die Daten in einen Pool mit mindestens zwei Paritätsteilen (m) auf mindestens { $hosts } Hosts verschieben.
+remedy-spread = { $lacking ->
+    [0] Eine
+    [one] Einen Host hinzufügen und dann eine
+   *[other] { $lacking } Hosts hinzufügen und dann eine
+} CRUSH-Regel verwenden, die { $coded ->
+    [true] jeden Teil
+   *[false] jede Kopie
+} auf einen anderen Host legt. Ceph verschiebt dann Daten.
+remedy-service = { $kind ->
+    [monitors] Drei oder fünf Monitore betreiben, jeden auf einer anderen Maschine.
+    [consul] Drei oder fünf Consul-Server betreiben, jeden auf einer anderen Maschine.
+    [iscsi] Jeder Disk Pfade auf zwei Knoten geben. Path Assignment in PetaSAN verschiebt einen Pfad.
+    [metadata-servers] Einen Metadatenserver als Standby auf einer anderen Maschine betreiben.
+    [gateways] Ein zweites auf einer anderen Maschine betreiben.
+   *[managers] Einen zweiten Manager auf einer anderen Maschine betreiben.
+}
+remedy-worn = Den Austausch einplanen. SSDs einer Charge nutzen sich etwa gleichzeitig ab.

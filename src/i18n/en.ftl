@@ -16,6 +16,7 @@ span-at-least = { $time }, after at least { $length }
 again-since = { $what }, again since { $time }
 list-separator = { ", " }
 list-and = { $list } and { $last }
+list-or = { $list } or { $last }
 list-and-more = { $list } and { $number } more
 clauses = { $first }, { $then }
 sentences = { $first }. { $then }
@@ -417,6 +418,7 @@ data-unrepaired = the repair of { $number ->
 } has failed; perhaps no copy is intact
 data-place-unknown = { $copies } are missing; whether Ceph has a place to restore them is unknown
 data-may-lack-room = { $copies } are missing; Ceph may have no room to restore them
+data-will-not-fit = { $copies } are missing, and will not fit { $place }
 data-overdue = { $copies } are missing, and their restoring has not begun after { $length }
 data-partly-restoring = { $copies } are missing; Ceph is restoring some of them
 data-not-restored = { $copies } are missing{ $outlook ->
@@ -601,6 +603,7 @@ step-restart-none = Restart no other node that has a monitor: one more down stop
 step-unset = Somebody has set { $flag }, which keeps Ceph from restoring copies. If it is no longer needed: ceph osd unset { $flag }
 step-unset-own-noout = If the maintenance is over: ceph osd unset-group noout { $name }
 step-make-room = Delete data or add OSDs.
+step-add-room = { $add }, or delete data, so that the missing copies fit.
 step-balance = Spread the data more evenly over the OSDs: ceph balancer on
 step-balancer-is-on = The balancer is on, but the OSDs are filled unevenly. See what holds it back: ceph balancer status
 step-balance-if-off = If the balancer is off, let it spread the data more evenly: ceph balancer on
@@ -901,3 +904,108 @@ test-sentence = This is a test. Somebody ran "petanotify test-mail" on { $node }
 test-checks = This address gets alerts about: { $checks }.
 test-nothing = This address gets no alerts, because it is not among the recipients. petanotify config show lists them.
 test-mail = test mail
+
+## Risks: what one more failure would do.
+
+risks-title = { $number ->
+    [one] new risk
+   *[other] { $number } new risks
+}
+risks-intro = This is no failure, but what one would do.
+heading-risks = Risks
+risks-as-of = Risks, as of { $time }
+heading-accept = If you can live with that
+risks-accept = Accept it, so that status and the weekly report leave it out:
+risks-once = No further mail reports this. To look again: petanotify risks
+risks-footer = look for risks, written by { $node }
+risk-topic-room = room to heal
+risk-topic-worn = worn SSD
+risk-topic-service = { $kind ->
+    [monitors] monitors
+    [consul] Consul
+   *[managers] managers
+}
+risk-pools = { $number ->
+    [one] pool
+   *[other] pools
+} { $names }
+risk-any-host = any one host
+risk-one-of = one of { $number } hosts ({ $list }, …)
+risk-if = If { $who } fails, { $effect }.
+risk-pool-stops = the clients of { $what } stop: { $why }
+risk-pool-lost = data of { $what } is out of reach, and lost if the disks are: { $why }
+risk-needs-all = { $number ->
+    [one] it
+   *[other] each
+} has { $coded ->
+    [true] { $size } chunks and needs all
+   *[false] { $size ->
+        [1] only one copy
+        [2] 2 copies and needs both
+       *[other] { $size } copies and needs all
+    }
+}
+risk-shared-host = one host has { $shared } of { $size } { $coded ->
+    [true] chunks
+   *[false] copies
+}, and min_size is { $min }
+risk-no-spare = After { $failures ->
+    [one] one failure
+   *[other] { $failures } failures
+}, new data in { $what } has no spare { $coded ->
+    [true] chunk
+   *[false] copy
+}: { $number ->
+    [one] its
+   *[other] their
+} min_size is { $min }.
+risk-service = { $kind ->
+    [monitors] all clients stop: { $left } of { $all } monitors would be left, and Ceph needs more than half
+    [consul] Consul stops: { $left } of { $all } servers would be left, and it needs more than half
+    [iscsi] the clients of { $what } stop until a path has moved: no other node has one
+    [metadata-servers] the clients of { $what } stop: no standby can take over
+    [gateways] no { $what } is left
+   *[managers] no manager is left: clients go on, but Ceph no longer tells the state of the data
+}
+risk-room = If { $who } fails, its copies will not fit { $place }.{ $others ->
+    [0] { "" }
+   *[other] { " " }The same goes for { $others } other { $host ->
+        [true] host
+       *[false] OSD
+    }{ $others ->
+        [one] .
+       *[other] s.
+    }
+}
+short-of-host = on { $name }, which would be { $percent } % full
+short-of-host-class = on the { $class } OSDs of { $name }, which would be { $percent } % full
+short-of-all = on the other OSDs, which would be { $percent } % full
+short-of-class = on the other { $class } OSDs, which would be { $percent } % full
+risk-worn = The SSD { $place } has used { $percent } % of its rated life: { $disk }.
+add-osd-to = Add an OSD to { $name }
+add-osds = Add OSDs
+remedy-room = { $add }, or keep the { $storage } below { $percent } %.
+remedy-size = { $lacking ->
+    [0] Keep
+    [one] Add a host, and then keep
+   *[other] Add { $lacking } hosts, and then keep
+} three copies, if there is room for them:
+remedy-min-size = Set min_size to { $min }:
+remedy-coding = Move the data to a pool with two or more coding chunks (m), on at least { $hosts } hosts.
+remedy-spread = { $lacking ->
+    [0] Use
+    [one] Add a host, and then use
+   *[other] Add { $lacking } hosts, and then use
+} a CRUSH rule that puts each { $coded ->
+    [true] chunk
+   *[false] copy
+} on another host. Ceph then moves data.
+remedy-service = { $kind ->
+    [monitors] Run three or five monitors, each on another machine.
+    [consul] Run three or five servers of Consul, each on another machine.
+    [iscsi] Give each disk paths on two nodes. PetaSAN's Path Assignment moves a path.
+    [metadata-servers] Run a standby metadata server on another machine.
+    [gateways] Run a second one on another machine.
+   *[managers] Run a second manager on another machine.
+}
+remedy-worn = Plan to replace it. SSDs of one batch wear out at about the same time.

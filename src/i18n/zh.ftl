@@ -16,6 +16,7 @@ span-at-least = { $time }，历时至少 { $length }
 again-since = { $what }，自 { $time } 起恢复
 list-separator = 、
 list-and = { $list }、{ $last }
+list-or = { $list } 或 { $last }
 list-and-more = { $list } 及另外 { $number } 个
 clauses = { $first }，{ $then }
 sentences = { $first }。{ $then }
@@ -382,6 +383,7 @@ data-unfound = { $number } 个对象无法找到，在线的 OSD 上没有其最
 data-unrepaired = { $number } 个损坏的放置组修复失败；可能没有完好的副本
 data-place-unknown = 缺少{ $copies }；尚不清楚 Ceph 是否有位置恢复它们
 data-may-lack-room = 缺少{ $copies }；Ceph 可能没有空间来恢复
+data-will-not-fit = 缺少{ $copies }，且{ $place }
 data-overdue = 缺少{ $copies }，且 { $length }后仍未开始恢复
 data-partly-restoring = 缺少{ $copies }；Ceph 正在恢复其中一部分
 data-not-restored = 缺少{ $copies }{ $outlook ->
@@ -559,6 +561,7 @@ step-restart-none = 不要重启其他有 Monitor 的节点：再有一个 Monit
 step-unset = 有人设置了 { $flag }，因此 Ceph 不会恢复副本。如果不再需要：ceph osd unset { $flag }
 step-unset-own-noout = 如果维护已结束：ceph osd unset-group noout { $name }
 step-make-room = 删除数据或添加 OSD。
+step-add-room = { $add }，或删除数据，以便容纳缺少的副本。
 step-balance = 让数据更均匀地分布到各 OSD：ceph balancer on
 step-balancer-is-on = balancer 已开启，但各 OSD 的用量不均。查看是什么阻碍了它：ceph balancer status
 step-balance-if-off = 如果 balancer 未开启，让它更均匀地分布数据：ceph balancer on
@@ -830,3 +833,96 @@ test-sentence = 这是一封测试邮件。有人于 { $time } 在 { $node } 上
 test-checks = 此地址接收以下告警：{ $checks }。
 test-nothing = 此地址不会收到告警，因为它不在收件人之列。查看收件人：petanotify config show
 test-mail = 测试邮件
+
+## 风险：再发生一次故障会怎样。
+
+risks-title = { $number } 项新风险
+risks-intro = 这不是故障，而是一旦发生故障会带来的后果。
+heading-risks = 风险
+risks-as-of = 风险（截至 { $time }）
+heading-accept = 如果可以接受
+risks-accept = 接受该风险，状态和周报将不再列出：
+risks-once = 此事不会再发邮件。重新检查：petanotify risks
+risks-footer = 风险检查，由 { $node } 生成
+risk-topic-room = 恢复所需空间
+risk-topic-worn = SSD 磨损
+risk-topic-service = { $kind ->
+    [monitors] Monitor
+    [consul] Consul
+   *[managers] Manager
+}
+risk-pools = { $number ->
+    [1] 存储池 { $names }
+   *[other] { $number } 个存储池 { $names }
+}
+risk-any-host = 任意一台主机
+risk-one-of = { $number } 台主机（{ $list }……）之一
+risk-if = 如果 { $who } 发生故障，{ $effect }。
+risk-pool-stops = { $what } 的客户端将停止：{ $why }
+risk-pool-lost = { $what } 的数据将无法访问，磁盘损坏则数据丢失：{ $why }
+risk-needs-all = { $number ->
+    [1] 它
+   *[other] 每个存储池
+}{ $coded ->
+    [true] 有 { $size } 个分片且缺一不可
+   *[false] { $size ->
+        [1] 只有一个副本
+       *[other] 有 { $size } 个副本且缺一不可
+    }
+}
+risk-shared-host = { $size } 个{ $coded ->
+    [true] 分片
+   *[false] 副本
+}中有 { $shared } 个在同一台主机上，而 min_size 为 { $min }
+risk-no-spare = 发生 { $failures } 次故障后，{ $what } 中的新数据将没有多余的{ $coded ->
+    [true] 分片
+   *[false] 副本
+}：{ $number ->
+    [1] 其
+   *[other] 它们的
+} min_size 为 { $min }。
+risk-service = { $kind ->
+    [monitors] 所有客户端都将停止：{ $all } 个 Monitor 只剩 { $left } 个，而 Ceph 需要半数以上
+    [consul] Consul 将停止：{ $all } 台服务器只剩 { $left } 台，而它需要半数以上
+    [iscsi] { $what } 的客户端将停止，直到路径迁移完成：其他节点都没有路径
+    [metadata-servers] { $what } 的客户端将停止：没有备用进程可以接管
+    [gateways] 将不再有 { $what }
+   *[managers] 将不再有 Manager：客户端不受影响，但 Ceph 不再报告数据的状态
+}
+risk-room = 如果 { $who } 发生故障，{ $place }。{ $others ->
+    [0] { "" }
+   *[other] 另有 { $others } { $host ->
+        [true] 台主机
+       *[false] 个 OSD
+    }也是如此。
+}
+short-of-host = 副本在 { $name } 上放不下，其使用率将达到 { $percent } %
+short-of-host-class = 副本在 { $name } 的 { $class } OSD 上放不下，其使用率将达到 { $percent } %
+short-of-all = 副本在其余 OSD 上放不下，其使用率将达到 { $percent } %
+short-of-class = 副本在其余 { $class } OSD 上放不下，其使用率将达到 { $percent } %
+risk-worn = SSD { $place } 已用掉额定寿命的 { $percent } %：{ $disk }。
+add-osd-to = 在 { $name } 上添加一个 OSD
+add-osds = 添加 OSD
+remedy-room = { $add }，或将{ $storage }使用率保持在 { $percent } % 以下。
+remedy-size = { $lacking ->
+    [0] 如果
+   *[other] 先添加 { $lacking } 台主机；如果
+}空间足够，请保存三个副本：
+remedy-min-size = 将 min_size 设为 { $min }：
+remedy-coding = 将数据迁移到至少有两个校验分片（m）、分布在至少 { $hosts } 台主机上的存储池。
+remedy-spread = { $lacking ->
+    [0] 请
+   *[other] 先添加 { $lacking } 台主机，再
+}使用把每个{ $coded ->
+    [true] 分片
+   *[false] 副本
+}放在不同主机上的 CRUSH 规则。Ceph 随后会迁移数据。
+remedy-service = { $kind ->
+    [monitors] 运行三个或五个 Monitor，每个在不同的机器上。
+    [consul] 运行三台或五台 Consul 服务器，每台在不同的机器上。
+    [iscsi] 让每个磁盘在两个节点上都有路径。可用 PetaSAN 的 Path Assignment 迁移路径。
+    [metadata-servers] 在另一台机器上运行一个备用元数据服务器。
+    [gateways] 在另一台机器上再运行一个。
+   *[managers] 在另一台机器上运行第二个 Manager。
+}
+remedy-worn = 请计划更换。同一批次的 SSD 会差不多同时耗尽寿命。

@@ -6,23 +6,21 @@ mod space;
 use std::time::Duration;
 
 use jiff::Timestamp;
-use lettre::Address;
 
+use super::bulletin::Bulletin;
 use super::render::blocks::{Block, Content};
-use super::render::html::Banner;
-use super::render::html::look::Tone;
-use super::render::mime::{Body, Headers};
-use super::render::webhook_message::{WebhookMessage, to_plain_texts};
+
 use super::wording::maintenance::{describe_maintenance, describe_silence};
 use super::wording::phrases;
+use super::wording::risks::RiskGroup;
 use super::wording::summary::{describe_causes, describe_effect};
-use super::wording::titles::{fit_subject, format_subject, message_id_domain};
-use super::{MailSource, SenderSettings, footer, render_content};
-use crate::config::Severity;
+use super::wording::titles::{fit_subject, message_id_domain};
+use super::{MailSource, SenderSettings, footer};
+
 use crate::history::History;
 use crate::history::entry::Entry;
 use crate::i18n::Catalog;
-use crate::monitor::harm::Urgency;
+
 use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::problem::{Problem, Suppression};
 use crate::monitor::{Topic, age};
@@ -59,12 +57,25 @@ pub(crate) struct WeeklyReport<'a> {
     pub source: MailSource<'a>,
     pub history: &'a History,
     pub ways: Vec<RouteStatus>,
+    /// Set unless `notify.risks` is off.
+    pub names_risks: bool,
     pub sender: &'a SenderSettings,
     /// When the schedule wanted the report. `None` if somebody has asked for it.
     pub due: Option<Timestamp>,
 }
 
-impl WeeklyReport<'_> {
+impl<'a> WeeklyReport<'a> {
+    pub(crate) fn to_bulletin(&self) -> Bulletin<'a> {
+        Bulletin {
+            cluster: self.source.name,
+            title: self.title(),
+            content: self.content(),
+            ids: ["mail", "thread"].map(|of| self.id(of)),
+            sender: self.sender,
+            now: self.source.now,
+        }
+    }
+
     fn catalog(&self) -> &Catalog {
         &self.sender.catalog
     }
@@ -103,66 +114,12 @@ impl WeeklyReport<'_> {
         fit_subject(self.source.name, titles)
     }
 
-    pub(crate) fn subject(&self) -> String {
-        let (cluster, headline) = self.title();
-        format_subject(&cluster, &headline)
-    }
-
-    /// Returns the plain text, and the HTML part unless that is turned off.
-    pub(crate) fn render(&self) -> (String, Option<String>) {
-        let banner = Banner {
-            subject: &self.subject(),
-            cluster: &sanitize_name(self.source.name),
-            headline: &self.title().1,
-            tone: Tone::Neutral,
-        };
-        render_content(&banner, &self.content(), self.sender)
-    }
-
-    /// Every node and every attempt gives a report the same id, so that mailboxes drop a second
-    /// copy.
     fn id(&self, of: &str) -> String {
         let name = self.source.name;
         let day = self.due.unwrap_or(self.source.now).strftime("%Y%m%d");
         let digest = fnv1a(format!("{name}/{}/{of}", self.history.report.number).as_bytes());
         let domain = message_id_domain(name);
         format!("<report-{day}.{digest:016x}@petanotify.{domain}>")
-    }
-
-    pub(crate) fn compose(&self, to: &Address) -> anyhow::Result<Vec<u8>> {
-        let headers = Headers {
-            from: &self.sender.from,
-            to,
-            subject: &self.subject(),
-            date: self.source.now,
-            id: &self.id("mail"),
-            thread: &self.id("thread"),
-            first: None,
-            delay: None,
-            is_urgent: false,
-        };
-        let (plain, html) = self.render();
-        headers.format_message(&Body::new(plain, html))
-    }
-
-    pub(crate) fn webhook_message(&self) -> WebhookMessage {
-        let [text, flowing_text] = to_plain_texts(self.content(), self.catalog());
-        WebhookMessage {
-            cluster: sanitize_name(self.source.name),
-            check: None,
-            incident: String::new(),
-            kind: None,
-            severity: Severity::Warning,
-            subject: self.subject(),
-            text,
-            flowing_text,
-            id: self.id("mail"),
-            urgency: Urgency::No,
-            is_alarm: false,
-            is_report: true,
-            pages: Vec::new(),
-            events: Vec::new(),
-        }
     }
 
     fn content(&self) -> Content {
@@ -175,6 +132,7 @@ impl WeeklyReport<'_> {
                 self.describe_incidents(),
             ),
             (tr!(catalog, "report-heading-open"), self.describe_open()),
+            self.describe_risks(),
             (
                 tr!(catalog, "report-heading-unmailed"),
                 self.describe_unmailed(),
@@ -314,6 +272,21 @@ impl WeeklyReport<'_> {
         );
         lines.extend(describe_maintenance(catalog, cluster, zone));
         self.cut(lines, "petanotify status")
+    }
+
+    /// Returns a heading and its lines.
+    fn describe_risks(&self) -> (String, Vec<String>) {
+        let (catalog, log, now) = (self.catalog(), &self.history.risks, self.source.now);
+        let time = format_clock_time(log.looked().unwrap_or(now), now, &self.sender.zone);
+        let groups = RiskGroup::all(&log.open());
+        let lines = groups
+            .iter()
+            .filter(|_| self.names_risks)
+            .map(|it| it.describe(catalog));
+        (
+            tr!(catalog, "risks-as-of", time),
+            self.cut(lines.collect(), "petanotify risks"),
+        )
     }
 
     fn describe_unmailed(&self) -> Vec<String> {

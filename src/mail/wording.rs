@@ -9,6 +9,7 @@ pub(crate) mod lines;
 pub(crate) mod maintenance;
 pub(crate) mod osd_causes;
 pub(crate) mod phrases;
+pub(crate) mod risks;
 pub(crate) mod selector;
 pub mod summary;
 pub(crate) mod times;

@@ -19,6 +19,7 @@ use super::memory::shrinkage::Shrinkage;
 use super::memory::smart::SmartCursor;
 use super::memory::spells::Spells;
 use super::memory::topology::Topology;
+use super::memory::wear::WornDisks;
 use super::problems::entity::{Entity, Name, any_of};
 use super::problems::incident::{TopicState, stored};
 use super::problems::problem::{Problem, ProblemDetail, SAME_FAILURE_WINDOW, Suppression};
@@ -166,6 +167,11 @@ pub struct Cluster {
         deserialize_with = "deserialize_or_default"
     )]
     pub smart: SmartCursor,
+    #[serde(
+        skip_serializing_if = "is_default",
+        deserialize_with = "deserialize_or_default"
+    )]
+    pub worn_disks: WornDisks,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

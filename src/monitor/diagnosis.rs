@@ -7,7 +7,7 @@ pub(crate) mod pg_states;
 pub(crate) mod placement;
 pub mod questions;
 pub(crate) mod repair;
-mod room;
+pub(crate) mod room;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,8 +20,9 @@ use self::margins::PoolMargins;
 use self::pg_states::UNREPORTED;
 use self::placement::Placement;
 use self::questions::{FirstAnswers, Inquiry, InquirySchedule};
+use self::room::{Room, Shortage};
 use super::problems::finding::MAX_DETAILS;
-use crate::facts::{Deployment, Evidence, OsdId, OsdTree};
+use crate::facts::{CrushMap, Deployment, Evidence, OsdId, OsdMap, OsdTree};
 use crate::stored::is_default;
 
 /// Ceph refuses writes once one OSD is this full, unless `ceph osd set-full-ratio` has changed
@@ -57,6 +58,9 @@ pub struct Diagnosis {
     /// Set if the missing copies would probably fill the OSDs that are left.
     #[serde(skip_serializing_if = "is_default")]
     pub may_lack_room: bool,
+    /// Set if the figures of the OSDs show that they would.
+    #[serde(skip_serializing_if = "is_default")]
+    pub shortage: Option<Shortage>,
     #[serde(skip_serializing_if = "is_default")]
     pub pools: PoolMargins,
     /// Identifies the figures with which the maps were last asked for.
@@ -144,8 +148,8 @@ impl Diagnosis {
             .and_then(|(osds, crush)| placement::outlook(osds, crush))
             .or(self.placement.take())
             .or_else(|| placement::guess(tree?, map));
-        if let Some((osds, crush)) = maps {
-            self.may_lack_room = room::may_lack_room(osds, crush, answers);
+        if let Some(maps) = maps {
+            self.read_room(maps, evidence, answers);
         }
         let is_blind = health.is_some_and(|it| it.is_stale || pg_states::any(it, &[&UNREPORTED]));
         if let (Some(groups), Some(map), Some(tree)) = (&evidence.groups, map, tree) {
@@ -153,6 +157,35 @@ impl Diagnosis {
             self.pools = margins::of_groups(groups, (map, crush_map), tree, empty, restored);
         } else if let Some((osds, crush)) = maps.filter(|_| is_blind) {
             self.pools = margins::of_maps(osds, crush, restored);
+        }
+    }
+
+    fn read_room(
+        &mut self,
+        maps: (&OsdMap, &CrushMap),
+        evidence: &Evidence,
+        answers: FirstAnswers<'_>,
+    ) {
+        let osds_in = || maps.0.osds.iter().filter(|(_, it)| it.is_in);
+        let awaited = osds_in().filter(|(_, it)| !it.is_up);
+        let awaited: BTreeSet<OsdId> = awaited.map(|(id, _)| *id).collect();
+        let no_figures = BTreeMap::new();
+        let pool_bytes = answers.space.map_or(&no_figures, |it| &it.pool_bytes);
+        let shortage = |space: &_| {
+            let all = Room::new(maps, space, pool_bytes).without(&awaited);
+            all.into_iter().max_by_key(|it| it.percent)
+        };
+        // A manager that has started since an OSD failed has no figures of it.
+        let exact = evidence.osd_space.as_ref();
+        match exact.filter(|it| osds_in().all(|(id, _)| it.contains_key(id))) {
+            Some(space) => {
+                self.shortage = shortage(space);
+                self.may_lack_room = self.shortage.is_some();
+            }
+            None => {
+                let estimate = room::estimate_space(maps, answers);
+                self.may_lack_room = self.shortage.is_some() || shortage(&estimate).is_some();
+            }
         }
     }
 

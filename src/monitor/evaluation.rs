@@ -12,6 +12,7 @@ use super::diagnosis::questions::{FirstAnswers, Inquiry};
 use super::memory::impact::DataRedundancy;
 use super::memory::smart::SmartCursor;
 use super::memory::topology::OsdLiveness;
+use super::memory::wear;
 use super::problems::entity::Name;
 use super::{Category, age};
 use crate::config::CheckName;
@@ -113,6 +114,9 @@ impl Cluster {
         );
         if let Some(cursor) = observed.smart {
             self.smart = cursor;
+        }
+        if let Some(disks) = &observed.disks {
+            wear::observe(&mut self.worn_disks, disks);
         }
         self.silences.retain(|silence| !silence.has_expired(now));
         let is_asked = observed.capacity.is_some() || observed.health.is_some();

@@ -68,6 +68,7 @@ impl Inquiry {
         let awaits_report = |osd: &Subject<'_>| osd.cause.is_none_or(OsdCause::awaits_report);
         let is_report_expected = down.0.iter().any(|it| it.is_recent && awaits_report(it));
         let is_any_down = !down.0.is_empty();
+        let is_any_awaited = (answers.tree).is_some_and(|it| it.down.values().any(|osd| !osd.out));
         let groups = has_manager && is_data_affected;
         let figures = answers.health.map(hash_figures);
         let is_small =
@@ -80,6 +81,7 @@ impl Inquiry {
             osd_map: needs_maps && (is_any_down || is_filling || groups),
             crush_map: needs_maps && is_any_down,
             groups: needs_maps && groups,
+            osd_space: needs_maps && groups && is_any_awaited,
             crashes: has_manager && is_report_expected,
             ..Questions::default()
         };

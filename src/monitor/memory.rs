@@ -11,3 +11,4 @@ pub(crate) mod shrinkage;
 pub(crate) mod smart;
 pub(crate) mod spells;
 pub(crate) mod topology;
+pub(crate) mod wear;

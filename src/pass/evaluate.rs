@@ -6,6 +6,7 @@ use super::import::CacheUse;
 use super::log_lines::{log_fields, log_findings, log_former_recipients, mail_subject};
 use super::observe::PassInput;
 use super::probe::unreachable_contacts;
+use super::risks;
 use super::routing::Routing;
 use crate::config::Severity;
 use crate::mail::wording::summary::describe_causes;
@@ -80,6 +81,9 @@ pub(crate) fn evaluate(
     catch_up_history(context, state);
     state.cluster.evaluate(observed, rules, context.now);
     record_in_history(context, state);
+    if let Some(survey) = seen.survey {
+        risks::record_look(context, state, survey.as_deref());
+    }
     PassEvaluation {
         plan: routing.plan_mails(context, state),
         alerts: new_alerts(context, state),

@@ -49,7 +49,7 @@ fn send_own_all_clears(
     let seen = observe(
         context,
         ask_ceph(context, state),
-        &state.cluster,
+        state,
         Mode::DryRun,
         begin,
     );

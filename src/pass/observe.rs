@@ -7,21 +7,25 @@ use std::sync::Arc;
 use std::thread::{self, JoinHandle, ScopedJoinHandle};
 use std::time::{Duration, Instant};
 
+use super::errands::{self, Errand, Found};
 use super::import;
 use super::settle::settle;
 use super::time_budget::second_round_budget;
-use crate::clients::ceph::{self, Answers, Session, Wanted, disks, evidence, quotas};
+use crate::clients::ceph::{self, Answers, Session, Wanted, evidence, quotas};
 use crate::clients::consul::{self, Agent, Members, NodeKeys, iscsi, replication};
+use crate::clients::process::join_or_panic;
 use crate::config::petasan::{self, FreshImport};
 use crate::facts::kv::KvEntry;
-use crate::facts::{CheckError, Disks, Evidence, FailedReplication, Iscsi, Membership, Quota};
+use crate::facts::{
+    CheckError, Evidence, FailedReplication, Iscsi, Membership, Part, Quota, Survey,
+};
 use crate::monitor::checks::health::replication::REPLICATION;
-use crate::monitor::checks::health::smart::SMART;
+
 use crate::monitor::checks::hold::STARTUP_GRACE;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::diagnosis::questions::{FirstAnswers, Inquiry};
 use crate::monitor::evaluation::{Observations, answered};
-use crate::monitor::memory::smart::{SmartCursor, slots_since};
+
 use crate::runtime::context::Context;
 use crate::state::State;
 
@@ -33,10 +37,11 @@ pub(crate) struct PassInput {
     pub has_library_hung: bool,
     /// PetaSAN's mail settings, or why they can't be read. `None` if petanotify does not need them.
     pub import: Option<Result<FreshImport, String>>,
+    /// Set if this pass has looked for risks; `Some(None)` if it got no answers.
+    pub survey: Option<Option<Box<Survey>>>,
 }
 
-/// Whether a pass may change anything. A dry run asks no disk for its health, and deletes nothing
-/// from Consul.
+/// Whether a pass may change anything. A dry run runs no errand, and deletes nothing from Consul.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Mode {
     Real,
@@ -83,18 +88,19 @@ pub(crate) fn ask_ceph(context: &Context, state: &State) -> PendingAnswers {
 }
 
 /// Asks Consul, and waits for all answers, including Ceph's. If a question fails, the error takes
-/// the place of the answer. `before` contains the results of the last pass, and `begin` is when
+/// the place of the answer. `state` contains the results of the last pass, and `begin` is when
 /// this one began.
 pub(crate) fn observe(
     context: &Context,
     ceph: PendingAnswers,
-    before: &Cluster,
+    state: &State,
     mode: Mode,
     begin: Instant,
 ) -> PassInput {
     if io::stderr().is_terminal() {
         context.log.hint("asking Ceph and Consul ...");
     }
+    let before = &state.cluster;
     let saved = (mode == Mode::Real).then_some(before);
     let mut seen = ask_consul(context, saved);
     let mut answers = ceph.answers.join().unwrap_or_else(|_| {
@@ -108,10 +114,10 @@ pub(crate) fn observe(
     let has_manager = matches!(&answers.status, Some(Ok(status)) if status.usage.mgr_available);
     let observed = &mut seen.observed;
     thread::scope(|scope| {
-        let disks = saved.filter(|saved| are_disks_due(context, saved));
+        let due = saved.map(|_| Errand::due(context, state, answered(&answers.health)));
         let time = if has_manager { left } else { Duration::ZERO };
-        let disks =
-            disks.map(|cluster| scope.spawn(move || ask_disks(context, session, cluster, time)));
+        let errands = (due.filter(|it| !it.is_empty()))
+            .map(|it| scope.spawn(move || errands::run_all(&it, context, session, state, time)));
         let pools = pools_with_quota(&answers);
         let quotas = (!pools.is_empty())
             .then(|| scope.spawn(move || ask_quotas(context, session, pools, time)));
@@ -121,13 +127,28 @@ pub(crate) fn observe(
         // While the pass waited, Consul may have missed the node of the OSDs that are down.
         if settle(context, session, before, membership, &mut answers, deadline)
             && membership.is_some()
-            && let Ok(nodes) = ask_nodes(context)
+            && let Ok(nodes) = context.consul().and_then(|it| ask_nodes(&it, context))
         {
             observed.nodes = Some(Ok(nodes));
         }
         (observed.inquiry, observed.evidence) = inquire(context, session, before, &answers, begin);
-        if let Some(Ok((cursor, disks))) = disks.map(ScopedJoinHandle::join) {
-            (observed.smart, observed.disks) = (Some(cursor), disks);
+        for found in errands.and_then(|it| it.join().ok()).unwrap_or_default() {
+            match found {
+                Found::Disks(cursor, disks) => {
+                    (observed.smart, observed.disks) = (Some(cursor), disks)
+                }
+                Found::Risks(mut survey) => {
+                    if let Some(survey) = &mut survey {
+                        add_consul(
+                            survey,
+                            observed.nodes.clone(),
+                            observed.iscsi.clone(),
+                            context,
+                        );
+                    }
+                    seen.survey = Some(survey);
+                }
+            }
         }
         if let Some(Ok(exact)) = quotas.map(ScopedJoinHandle::join)
             && let Some(Ok(space)) = &mut answers.space
@@ -196,40 +217,63 @@ fn check_error(error: anyhow::Error) -> CheckError {
     format!("{error:#}").into()
 }
 
-fn are_disks_due(context: &Context, saved: &Cluster) -> bool {
-    let rules = context.settings.checks.health.as_ref();
-    rules.is_some_and(|rules| !rules.scope.ignore.contains(SMART))
-        && (saved.smart.has_work() || slots_since(saved.last_evaluated, context.now) > 0)
-}
-
-/// Asks the disks that are due for their health, if there is `time`. Only logs errors, because the
-/// Ceph key may lack the necessary right, `mgr 'allow r'`.
-fn ask_disks(
-    context: &Context,
-    session: &Session,
-    saved: &Cluster,
-    time: Duration,
-) -> (SmartCursor, Option<Disks>) {
-    let mut cursor = saved.smart.clone();
-    let slots = slots_since(saved.last_evaluated, context.now);
-    let limit = disks::TIME_LIMIT
-        .min(context.settings.ceph.timeout)
-        .min(time);
-    if !limit.is_zero() {
-        match disks::ask(session, &mut cursor, slots, limit, &context.log) {
-            Ok(disks) => return (cursor, Some(disks)),
-            Err(error) => context.log.info(format_args!("{error:#}")),
-        }
-    }
-    cursor.postpone();
-    (cursor, None)
-}
-
-fn ask_nodes(context: &Context) -> anyhow::Result<Membership> {
-    let agent = context.consul()?;
+fn ask_nodes(agent: &Agent, context: &Context) -> anyhow::Result<Membership> {
     let log = &context.log;
     let keys = agent.nodes(&context.settings.consul.nodes_prefix, log)?;
-    Ok(membership(&agent, &agent.members(log)?, &keys, context))
+    Ok(membership(agent, &agent.members(log)?, &keys, context))
+}
+
+/// Asks Ceph and Consul how the cluster is built, outside a pass. `limit` is for Ceph.
+pub(crate) fn survey_now(
+    context: &Context,
+    session: &Session,
+    limit: Duration,
+) -> anyhow::Result<Survey> {
+    let settings = &context.settings;
+    // The agent of the context has one time limit for the whole command.
+    let ask = || {
+        let mut consul = settings.consul.clone();
+        consul.timeout = consul.timeout.min(limit);
+        let agent = Agent::new(&consul)?;
+        let nodes = ask_nodes(&agent, context)?;
+        let disks = has_petasan_keys(context).then(|| ask_iscsi(&agent, None, context));
+        anyhow::Ok((nodes, disks.flatten(), agent.voters(&context.log)))
+    };
+    thread::scope(|scope| {
+        let has_consul = settings.checks.nodes.is_some() || settings.needs_import();
+        let of_consul = has_consul.then(|| scope.spawn(ask));
+        let mut survey = ceph::survey::ask(session, limit)?;
+        match of_consul.map(join_or_panic) {
+            Some(Ok((nodes, disks, voters))) => {
+                add_consul(&mut survey, Some(Ok(nodes)), disks, context);
+                survey.consul_voters = voters;
+            }
+            Some(Err(error)) => {
+                add_consul(&mut survey, Some(Err(check_error(error))), None, context)
+            }
+            None => {}
+        }
+        Ok(survey)
+    })
+}
+
+fn add_consul(
+    survey: &mut Survey,
+    nodes: Option<Result<Membership, CheckError>>,
+    disks: Option<Result<Iscsi, CheckError>>,
+    context: &Context,
+) {
+    let Some(nodes) = nodes else { return };
+    let mut note = |part, error: CheckError| _ = survey.errors.insert(part, error.into());
+    let membership = nodes.map_err(|it| note(Part::Consul, it)).ok();
+    let unanswered = || Err(format!("Consul has not listed {}", iscsi::DISKS).into());
+    let disks = has_petasan_keys(context).then(|| disks.unwrap_or_else(unanswered));
+    let iscsi = disks.and_then(|it| it.map_err(|error| note(Part::Iscsi, error)).ok());
+    (survey.membership, survey.iscsi) = (membership, iscsi);
+}
+
+fn has_petasan_keys(context: &Context) -> bool {
+    context.settings.consul.nodes_prefix.starts_with("PetaSAN/")
 }
 
 fn ask_consul(context: &Context, saved: Option<&Cluster>) -> PassInput {
@@ -267,7 +311,7 @@ fn ask_consul(context: &Context, saved: Option<&Cluster>) -> PassInput {
              and may be stale; look with: consul operator raft list-peers -stale",
         );
     }
-    if settings.consul.nodes_prefix.starts_with("PetaSAN/") {
+    if has_petasan_keys(context) {
         if let Some(Ok(_)) = &seen.observed.nodes {
             seen.observed.iscsi = ask_iscsi(&agent, saved, context);
         }

@@ -19,6 +19,7 @@ use crate::mail::wording::down::{Mark, Marked, OsdNotes};
 use crate::mail::wording::lines::LineWriter;
 use crate::mail::wording::maintenance::{describe_maintenance, describe_silence};
 use crate::mail::wording::osd_causes::describe_crash_errors;
+use crate::mail::wording::risks::RiskGroup;
 use crate::mail::wording::summary::{headline, summarize_topic};
 use crate::monitor::cluster::{CheckResult, CheckState};
 use crate::monitor::codes::RECENT_CRASH;
@@ -55,6 +56,9 @@ const LABEL_COLUMNS: usize = 12;
 
 const MAX_LINES: usize = 5;
 
+/// Risks must not push what is wrong now off the screen.
+const MAX_RISKS: usize = 3;
+
 /// The maximum number of entries in a list, for example of silences.
 const MAX_LISTED: usize = 10;
 
@@ -70,6 +74,8 @@ pub struct ScreenView {
     pub ignores_flapping: bool,
     /// Why this node does not share the state with other nodes, although it should.
     pub unshared: Option<String>,
+    /// Set unless `notify.risks` is off.
+    pub shows_risks: bool,
 }
 
 /// Draws the screen. If the terminal has at least 40 columns, no line is wider than the terminal.
@@ -109,6 +115,7 @@ pub fn render_status(
     for text in describe_maintenance(catalog, &state.cluster, &view.zone) {
         screen.write_line("in Ceph", Style::yellow, &text);
     }
+    screen.write_risks();
     screen.write_last_pass();
     if let Some(reason) = &view.unshared {
         let text =
@@ -190,6 +197,33 @@ impl<'a> Screen<'a> {
         for (label, answer) in urgent.into_iter().chain(answers.impact_lines()) {
             self.write_line(&label.to_lowercase(), unstyled, &answer);
         }
+    }
+
+    fn write_risks(&mut self) {
+        let log = &self.state.history.risks;
+        let open = log.open();
+        let Some(looked) = log
+            .looked()
+            .filter(|_| self.view.shows_risks && !open.is_empty())
+        else {
+            return;
+        };
+        let mut label = "risks";
+        let groups = RiskGroup::all(&open);
+        for group in groups.iter().take(MAX_RISKS) {
+            self.write_line(label, unstyled, &group.describe(self.catalog));
+            label = "";
+        }
+        let rest = match groups.iter().skip(MAX_RISKS).map(|it| it.risks.len()).sum() {
+            0_usize => String::new(),
+            more => format!("and {more} more, "),
+        };
+        let time = format_clock_time(looked, self.view.now, &self.view.zone);
+        self.write_line(
+            "",
+            Style::dim,
+            &format!("{rest}as of {time}; remedies: petanotify risks"),
+        );
     }
 
     fn write_headline(&mut self) {

@@ -86,6 +86,8 @@ impl ServiceNeed {
                 Check(_)
                 | Ack(_)
                 | Report(_)
+                | cli::Command::Risks(_)
+                | cli::Command::OkToStop(_)
                 | cli::Command::Queue(Queue::Show(_) | Queue::Flush(_) | Queue::Drop(_))
                 | cli::Command::Silence(Silence::Add(_) | Silence::End(_))
                 | cli::Command::Config(Config::Show(_)),
@@ -228,7 +230,12 @@ pub(crate) fn choose_runner(cli: &Cli, environment: &Environment) -> Runner {
     if need == ServiceNeed::Secrets && !service.has_secrets_that_root_lacks() {
         return own("root has all of its secrets");
     }
-    Runner::Unit(service)
+    match &cli.command {
+        Some(cli::Command::OkToStop(options)) => {
+            Runner::Unit(service.waiting_for(options.wait.unwrap_or_default()))
+        }
+        _ => Runner::Unit(service),
+    }
 }
 
 /// Returns the last errors of a unit's processes from the journal.

@@ -240,6 +240,7 @@ impl StateStore {
     pub(crate) fn replay_saved_changes(&self, state: &mut State) {
         if let Some(newer) = self.read_if_newer(state) {
             state.replay_changes(&newer.changes);
+            state.history.risks.join(newer.history.risks);
             state.serial = newer.serial;
             // If a command could not share its change with the other nodes, this process must share
             // it.

@@ -11,7 +11,7 @@ import signal
 import time
 
 from tests.system.parts.ceph import Ceph
-from tests.system.parts.petanotify import MailedToFiles
+from tests.system.parts.petanotify import NO_RISKS, MailedToFiles
 from tests.system.parts.processes import end_orderly_on_signals, private_folder
 
 TRIALS = int(os.environ.get("TRIALS", "10"))
@@ -41,7 +41,7 @@ def main():
         with ceph:
             ceph.create_pool("vms", 32)
             ceph.write("vms", 10)
-            petanotify = MailedToFiles(folder / "petanotify", ceph)
+            petanotify = MailedToFiles(folder / "petanotify", ceph, notify=NO_RISKS)
             for number in range(TRIALS):
                 trial(ceph, petanotify, number % len(ceph.osds))
 

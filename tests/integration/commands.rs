@@ -8,5 +8,6 @@ mod demo;
 mod during_pass;
 mod help_and_completions;
 mod queue_and_test_mail;
+pub(crate) mod risks;
 mod terminal;
 mod week;

@@ -9,6 +9,7 @@ use mailparse::MailHeaderMap as _;
 use petanotify::cli::Cli;
 use petanotify::config::keys::{self, KEYS, SECTIONS};
 
+use crate::commands::risks::sound_cluster;
 use crate::support::cli_definition::{CommandDefinition, commands, mentions, shell_words};
 use crate::support::cluster::Cluster;
 use crate::support::relay::{Fault, Stage};
@@ -146,7 +147,8 @@ fn manual_has_every_command_with_its_options_and_no_other() {
         for option in &command.global_options {
             assert!(mentions(&options, option), "Options: no {option}");
         }
-        if name.is_empty() || !command.subcommands.is_empty() {
+        let is_only_a_group = !command.subcommands.is_empty() && !described.contains_key(&name);
+        if name.is_empty() || is_only_a_group {
             assert_eq!(command.options, BTreeSet::new(), "{name}");
             continue;
         }
@@ -374,6 +376,10 @@ fn every_command_of_the_readme_works() {
     for command in readme_commands() {
         let words = shell_words(&command);
         match words[0] {
+            "petanotify" if ["risks", "ok-to-stop"].contains(&words[1]) => {
+                let cluster = sound_cluster();
+                assert_ne!(cluster.run(&words[1..]).exits(0).stdout, "", "{command}");
+            }
             "petanotify" => {
                 let cluster = one_mail_waits();
                 let id = cluster.queue()[0]["id"].as_str().unwrap().to_owned();

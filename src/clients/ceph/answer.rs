@@ -171,6 +171,9 @@ pub fn parse_df(printed: &[u8]) -> anyhow::Result<SpaceUsage> {
         Some((name.to_owned(), stats["percent_used"].as_f64()? * 100.0))
     });
     let empty = pools.clone().filter(|(_, stats)| stats["objects"] == 0);
+    let sizes = pools
+        .clone()
+        .filter_map(|(name, stats)| Some((name.to_owned(), stats["bytes_used"].as_u64()?)));
     let quotas = pools.filter_map(|(name, stats)| {
         let (bytes, objects) = (["stored", "quota_bytes"], ["objects", "quota_objects"]);
         Some((name.to_owned(), nearest_quota(stats, bytes, objects)?))
@@ -179,6 +182,7 @@ pub fn parse_df(printed: &[u8]) -> anyhow::Result<SpaceUsage> {
         classes: classes.collect(),
         pools: percents.collect(),
         quotas: quotas.collect(),
+        pool_bytes: sizes.collect(),
         empty_pools: empty.map(|(name, _)| name.to_owned()).collect(),
     })
 }

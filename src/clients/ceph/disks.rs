@@ -37,10 +37,15 @@ pub(crate) fn ask(
         .ask(&Question::to_manager("device ls"), limit)?
         .parse(answer::parse_device_list)?;
     cursor.begin_slots(slots, known.len());
-    let failing = ask_due(cursor, &known, log, |questions| {
+    let reports = ask_due(cursor, &known, log, |questions| {
         let left = deadline.saturating_duration_since(Instant::now());
         (left > limit / 4).then(|| session.ask_all(questions, left))
     });
+    let failing = reports.iter().map(|(id, it)| (id.clone(), it.is_failing));
+    let failing: BTreeMap<String, bool> = failing.collect();
+    let wear = reports
+        .into_iter()
+        .filter_map(|(id, it)| Some((id, it.wear?)));
     let suspects = known
         .iter_mut()
         .filter(|(id, _)| failing.get(*id) == Some(&true));
@@ -48,7 +53,11 @@ pub(crate) fn ask(
         let left = deadline.saturating_duration_since(Instant::now());
         place.bytes = ask_size(session, id, place, left);
     }
-    Ok(Disks { known, failing })
+    Ok(Disks {
+        known,
+        failing,
+        wear: wear.collect(),
+    })
 }
 
 fn ask_size(session: &Session, id: &str, place: &DiskLocation, limit: Duration) -> Option<u64> {
@@ -59,15 +68,15 @@ fn ask_size(session: &Session, id: &str, place: &DiskLocation, limit: Duration) 
 }
 
 /// Asks one batch after the other until `ask_all` returns `None`, because the time is up. Returns
-/// whether each disk that answered considers itself defective.
+/// the report of each disk that answered.
 fn ask_due(
     cursor: &mut SmartCursor,
     known: &BTreeMap<String, DiskLocation>,
     log: &Log,
     mut ask_all: impl FnMut(&[Question]) -> Option<Vec<Result<Reply, Error>>>,
-) -> BTreeMap<String, bool> {
+) -> BTreeMap<String, Report> {
     let names: BTreeSet<&str> = known.keys().map(String::as_str).collect();
-    let mut failing = BTreeMap::new();
+    let mut reports = BTreeMap::new();
     for number in 0.. {
         let batch = cursor.next_batch(&names);
         if batch.is_empty() {
@@ -80,7 +89,7 @@ fn ask_due(
         };
         let mut late = Vec::new();
         for (disk, reply) in batch.iter().zip(&replies) {
-            failing.extend(is_failing(disk, reply, log).map(|it| (disk.clone(), it)));
+            reports.extend(read_report(disk, reply, log).map(|it| (disk.clone(), it)));
             if matches!(reply, Err(error) if error.kind == ErrorKind::TimedOut) {
                 late.push(disk.clone());
             }
@@ -94,7 +103,7 @@ fn ask_due(
             break;
         }
     }
-    failing
+    reports
 }
 
 fn smart_query(place: &DiskLocation) -> Question {
@@ -102,8 +111,30 @@ fn smart_query(place: &DiskLocation) -> Question {
     Question::to_manager("device query-daemon-health-metrics").with("who", osd)
 }
 
+struct Report {
+    /// Set if the disk considers itself defective.
+    is_failing: bool,
+    wear: Option<u32>,
+}
+
+/// Returns how much of its rated life an SSD has used, in percent. The attributes of vendors are
+/// left out, because they count up on some models and down on others.
+fn wear(report: &Value) -> Option<u32> {
+    fn entry<'a>(list: &'a Value, field: &str, value: u64) -> Option<&'a Value> {
+        list.as_array()?.iter().find(|it| it[field] == value)
+    }
+    // "Percentage Used Endurance Indicator" in the page "Solid State Device Statistics" (ACS-3).
+    let of_sata = || {
+        let page = entry(&report["ata_device_statistics"]["pages"], "number", 7)?;
+        entry(&page["table"], "offset", 8)?["value"].as_u64()
+    };
+    let of_nvme = report["nvme_smart_health_information_log"]["percentage_used"].as_u64();
+    let of_sas = report["scsi_percentage_used_endurance_indicator"].as_u64();
+    of_nvme.or(of_sas).or_else(of_sata)?.try_into().ok()
+}
+
 /// Returns `None` if the disk does not report its health.
-fn is_failing(disk: &str, reply: &Result<Reply, Error>, log: &Log) -> Option<bool> {
+fn read_report(disk: &str, reply: &Result<Reply, Error>, log: &Log) -> Option<Report> {
     let report = parse(reply, answer::parse_json::<Value>)
         .inspect_err(|error| log.info(format_args!("SMART of {disk}: {error:#}")))
         .ok()?;
@@ -111,7 +142,10 @@ fn is_failing(disk: &str, reply: &Result<Reply, Error>, log: &Log) -> Option<boo
     if has_passed.is_none() {
         log.info(format_args!("SMART of {disk}: {}", report[disk]["error"]));
     }
-    has_passed.map(|has_passed| !has_passed)
+    Some(Report {
+        is_failing: !has_passed?,
+        wear: wear(&report[disk]),
+    })
 }
 
 #[cfg(test)]

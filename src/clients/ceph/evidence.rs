@@ -48,7 +48,7 @@ fn ask_at_once(session: &Session, wanted: &Questions, limit: Duration, log: &Log
         .with("num", LOG_LINES)
         .with("level", "info")
         .with("channel", "cluster");
-    let pg_dump = Question::to_manager("pg dump").with("dumpcontents", ["pgs_brief"]);
+
     thread::scope(|scope| {
         let asker = Asker {
             scope,
@@ -68,7 +68,12 @@ fn ask_at_once(session: &Session, wanted: &Questions, limit: Duration, log: &Log
             Question::to_monitors("osd crush dump"),
             answer::parse_crush_map,
         );
-        let groups = asker.start(wanted.groups, pg_dump, answer::parse_groups);
+        let groups = asker.start(wanted.groups, groups_question(), answer::parse_groups);
+        let osd_space = asker.start(
+            wanted.osd_space,
+            Question::to_manager("osd df"),
+            osds::parse_space,
+        );
         let crashes = asker.start(
             wanted.crashes,
             Question::to_manager("crash ls-new"),
@@ -121,8 +126,13 @@ fn ask_at_once(session: &Session, wanted: &Questions, limit: Duration, log: &Log
                 .collect(),
             disks: disks.finish(),
             groups: groups.finish().flatten(),
+            osd_space: osd_space.finish(),
         }
     })
+}
+
+pub(super) fn groups_question() -> Question {
+    Question::to_manager("pg dump").with("dumpcontents", ["pgs_brief"])
 }
 
 pub(super) fn metadata_question(osd: OsdId) -> Question {

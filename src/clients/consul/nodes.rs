@@ -120,6 +120,14 @@ pub fn membership(prefix: &str, keys: &NodeKeys, members: &Members) -> Membershi
             }
         }
     }
+    let nodes: BTreeSet<String> = membership.nodes.keys().map(|it| machine_name(it)).collect();
+    let servers = members.servers.iter();
+    membership.servers = servers
+        .map(|name| (name.clone(), members.presence_of(name)))
+        .filter(|(name, presence)| {
+            *presence != Presence::Down(Absence::Left) || nodes.contains(&machine_name(name))
+        })
+        .collect();
     membership
 }
 

@@ -367,6 +367,7 @@ impl Play {
             hosts.entry(host).or_default().push(id.0);
         }
         let bucket = |name: &str, kind: &str, items| Bucket {
+            weightless: Vec::new(),
             name: name.to_owned(),
             kind: kind.to_owned(),
             items,
@@ -503,6 +504,7 @@ impl Play {
             hosts,
         };
         let members = Membership {
+            servers: BTreeMap::new(),
             nodes: self.nodes.clone(),
             unreadable: BTreeMap::new(),
             leaderless: self

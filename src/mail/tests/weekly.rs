@@ -64,6 +64,7 @@ fn report_matches_the_golden_files() {
     for language in Language::ALL {
         let play = week(language);
         let report = WeeklyReport {
+            names_risks: true,
             source: MailSource {
                 name: "prod",
                 cluster: &play.state.cluster,
@@ -83,6 +84,7 @@ fn report_matches_the_golden_files() {
             },
             due: Some(play.now),
         };
+        let report = report.to_bulletin();
         let (text, html) = report.render();
         let name = format!("weekly-report-{}", language.as_str());
         files.push((

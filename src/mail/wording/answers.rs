@@ -265,6 +265,10 @@ fn describe_repair(catalog: &Catalog, repair: &Repair, copies: &str) -> String {
         Repair::PlaceUnknown => tr!(catalog, "data-place-unknown", copies),
         Repair::InDoubt(doubt) => describe_obstacle(catalog, doubt, copies),
         Repair::MayLackRoom => tr!(catalog, "data-may-lack-room", copies),
+        Repair::WillNotFit(shortage) => {
+            let place = super::risks::describe_shortage(catalog, shortage);
+            tr!(catalog, "data-will-not-fit", copies, place)
+        }
         Repair::Overdue(time) => {
             tr!(
                 catalog,

@@ -9,6 +9,7 @@ use serde::Serialize;
 use crate::facts::{Flag, GatewayKind};
 use crate::monitor::diagnosis::margins::{PoolList, PoolMargin};
 use crate::monitor::diagnosis::placement::Placement;
+use crate::monitor::diagnosis::room::Shortage;
 use crate::monitor::effect::Restriction;
 use crate::monitor::harm::{Harm, Urgency};
 use crate::monitor::problems::entity::{Entity, Name};
@@ -113,6 +114,7 @@ pub(crate) enum Repair {
     PlaceUnknown,
     InDoubt(Placement),
     MayLackRoom,
+    WillNotFit(Shortage),
     /// An OSD has been down for this long, and Ceph has not marked it out.
     Overdue(Duration),
     NoRoom,
@@ -263,6 +265,7 @@ impl Repair {
             | Self::PlaceUnknown
             | Self::InDoubt(_)
             | Self::MayLackRoom
+            | Self::WillNotFit(_)
             | Self::Overdue(_)
             | Self::NoRoom
             | Self::Stuck { .. } => false,
@@ -270,6 +273,9 @@ impl Repair {
     }
 
     fn is_stuck(&self) -> bool {
-        matches!(self, Self::Overdue(_) | Self::NoRoom | Self::Stuck { .. })
+        matches!(
+            self,
+            Self::WillNotFit(_) | Self::Overdue(_) | Self::NoRoom | Self::Stuck { .. }
+        )
     }
 }

@@ -77,10 +77,10 @@ pub struct PoolMargin {
 }
 
 impl PoolMargin {
-    fn new(pool: &Pool, tally: &Tally) -> Self {
+    pub(crate) fn new(pool: &Pool, left: usize) -> Self {
         PoolMargin {
             pool: pool.name.as_str().into(),
-            left: tally.left,
+            left,
             size: pool.size,
             min_size: pool.min_size,
             data_chunks: pool.data_chunks,
@@ -170,7 +170,7 @@ fn worst_margin<'a>(
     let has_figures = |pool: &Pool| !pool.is_erasure_coded || pool.data_chunks.is_some();
     let worst = (degraded.clone())
         .filter(|(pool, _)| has_figures(pool))
-        .map(|(pool, tally)| PoolMargin::new(pool, tally))
+        .map(|(pool, tally)| PoolMargin::new(pool, tally.left))
         .min_by_key(|it| (it.spare_for_data(), it.spare_for_clients()))?;
     let is_exact =
         { degraded }.all(|(pool, _)| has_figures(pool) && !pool.is_count_unsafe) && { pools }
@@ -227,7 +227,7 @@ pub(super) fn of_groups(
         .filter(|(pool, tally)| {
             tally.unknown == 0 && (!pool.is_erasure_coded || pool.data_chunks.is_some())
         })
-        .map(|(pool, tally)| PoolMargin::new(pool, tally))
+        .map(|(pool, tally)| PoolMargin::new(pool, tally.left))
         .find(|it| it.spare_for_clients().is_none() && it.spare_for_data().is_some());
     PoolMargins {
         worst,

@@ -32,8 +32,22 @@ pub(crate) const IN_TRANSITION: [&str; 2] = ["peering", "activating"];
 /// No list matches groups that Ceph is about to merge, because they stop again and again for some
 /// milliseconds.
 pub(super) fn matches(state: &str, lists: &[&[&str]]) -> bool {
-    let has_one = |list: &&[&str]| state.split('+').any(|word| list.contains(&word));
-    !state.contains("premerge") && lists.iter().all(has_one)
+    !state.contains("premerge") && lists.iter().all(|words| has_any(state, words))
+}
+
+/// Returns whether a group serves its clients, and has all its copies where they belong.
+pub(crate) fn is_clean(state: &str) -> bool {
+    is_whole(state) && has_any(state, &["clean"])
+}
+
+/// Returns whether a group serves its clients with all its copies, even if Ceph is moving them.
+pub(crate) fn is_whole(state: &str) -> bool {
+    let doubts = [&INCOMPLETE[..], &RECOVERING, &PAUSED, &IN_TRANSITION];
+    has_any(state, &["active"]) && !doubts.iter().any(|it| has_any(state, it))
+}
+
+pub(crate) fn has_any(state: &str, words: &[&str]) -> bool {
+    state.split('+').any(|word| words.contains(&word))
 }
 
 /// Counts the placement groups whose state [`matches()`].

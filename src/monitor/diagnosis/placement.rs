@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::facts::{Choice, CrushMap, OsdId, OsdMap, OsdTree, Pool};
+use crate::facts::{Choice, CrushMap, OsdId, OsdMap, OsdTree, Pool, Selection};
 use crate::monitor::effect::Outlook;
 use crate::monitor::problems::entity::Name;
 
@@ -89,7 +89,7 @@ pub(super) fn outlook(map: &OsdMap, crush: &CrushMap) -> Option<Placement> {
 }
 
 /// Returns the OSDs on which a rule may place data.
-pub(super) fn osds_of_rule(map: &OsdMap, crush: &CrushMap, rule: i64) -> Option<BTreeSet<OsdId>> {
+pub(crate) fn osds_of_rule(map: &OsdMap, crush: &CrushMap, rule: i64) -> Option<BTreeSet<OsdId>> {
     let maps = Maps { osds: map, crush };
     let selections = crush.rules.get(&rule)?.iter();
     Some(selections.flat_map(|it| maps.osds_below(it.root)).collect())
@@ -116,16 +116,10 @@ pub(super) fn domains(
     rule: i64,
     is_restored: impl Fn(OsdId) -> bool,
 ) -> Vec<DomainOsds> {
-    let maps = Maps { osds: map, crush };
-    let selections = crush.rules.get(&rule).into_iter().flatten();
-    let domains = selections.flat_map(|it| {
-        let mut kinds = it.choices.iter().map(|choice| choice.kind.as_str());
-        maps.items_below(it.root, kinds.next_back().unwrap_or(OSD))
-    });
-    let count = |domain: i64| {
+    let count = |(_, members): (String, Vec<OsdId>)| {
         let mut found = DomainOsds::default();
-        let osds = maps
-            .osds_below(domain)
+        let osds = members
+            .into_iter()
             .filter_map(|id| Some((id, map.osds.get(&id)?)));
         for (_, osd) in osds.filter(|(id, it)| it.is_in || (!it.is_up && !is_restored(*id))) {
             found.up += usize::from(osd.is_up);
@@ -133,7 +127,69 @@ pub(super) fn domains(
         }
         found
     };
-    domains.map(count).collect()
+    osds_by_domain(map, crush, rule)
+        .into_iter()
+        .map(count)
+        .collect()
+}
+
+/// Returns the name and the OSDs of each failure domain of a rule.
+pub(crate) fn osds_by_domain(
+    map: &OsdMap,
+    crush: &CrushMap,
+    rule: i64,
+) -> Vec<(String, Vec<OsdId>)> {
+    let maps = Maps { osds: map, crush };
+    let selections = crush.rules.get(&rule).into_iter().flatten();
+    let domains = selections.flat_map(|it| maps.items_below(it.root, failure_domain(it)));
+    let name = |id: i64| match crush.buckets.get(&id) {
+        Some(bucket) => split_class(&bucket.name).0.to_owned(),
+        None => OsdId(id).to_string(),
+    };
+    domains
+        .map(|id| (name(id), maps.osds_below(id).collect()))
+        .collect()
+}
+
+fn failure_domain(selection: &Selection) -> &str {
+    selection.choices.last().map_or(OSD, |it| &it.kind)
+}
+
+/// Returns whether a rule chooses OSDs wherever they are, so that one host may get several copies.
+pub(crate) fn is_by_osd(crush: &CrushMap, rule: i64) -> bool {
+    let steps = crush.rules.get(&rule).map(Vec::as_slice);
+    matches!(steps, Some([only]) if only.choices.len() == 1 && failure_domain(only) == OSD)
+}
+
+/// Returns the name of the bucket at which a rule begins, such as `default~ssd`.
+pub(crate) fn root_of(crush: &CrushMap, rule: i64) -> Option<&str> {
+    let root = crush.rules.get(&rule)?.first()?.root;
+    Some(&crush.buckets.get(&root)?.name)
+}
+
+/// Splits the name of a bucket in the tree of one device class, such as `node1~ssd`.
+pub(crate) fn split_class(bucket: &str) -> (&str, Option<&str>) {
+    bucket
+        .split_once('~')
+        .map_or((bucket, None), |(name, class)| (name, Some(class)))
+}
+
+/// Returns how many copies of a pool its rule could place if all OSDs were up and in.
+pub(crate) fn places_at_best(map: &OsdMap, crush: &CrushMap, pool: &Pool) -> Option<usize> {
+    let mut healed = map.clone();
+    for osd in healed.osds.values_mut() {
+        (osd.is_up, osd.is_in) = (true, true);
+    }
+    let maps = Maps {
+        osds: &healed,
+        crush,
+    };
+    let selections = crush.rules.get(&pool.crush_rule)?.iter();
+    Some(
+        selections
+            .map(|it| maps.places(it.root, &it.choices, pool))
+            .sum(),
+    )
 }
 
 /// The type of the leaves of the CRUSH tree.
@@ -215,7 +271,7 @@ impl Maps<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::facts::{Bucket, MappedOsd, Selection};
+    use crate::facts::{Bucket, MappedOsd};
 
     /// Returns two racks with `hosts` hosts in all. Host `h0` has osd.0 and osd.1, and so on.
     fn maps(hosts: i64, size: usize, steps: &[(i64, &str)], down: &[i64]) -> (OsdMap, CrushMap) {
@@ -223,6 +279,7 @@ mod tests {
             name: name.to_owned(),
             kind: kind.to_owned(),
             items,
+            weightless: Vec::new(),
         };
         let rack = |rest| {
             (0..hosts)

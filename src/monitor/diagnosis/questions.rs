@@ -39,6 +39,7 @@ pub struct Questions {
     pub osd_map: bool,
     pub crush_map: bool,
     pub groups: bool,
+    pub osd_space: bool,
     pub log: bool,
     pub crashes: bool,
     pub disks: bool,

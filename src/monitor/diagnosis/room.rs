@@ -1,67 +1,262 @@
-//! Estimates whether the OSDs that are left have room for the copies of those that are down.
+//! Works out whether the OSDs that are left have room for the copies of others.
 //!
-//! It takes all OSDs as equally large and equally full, so it can raise a doubt but prove nothing.
+//! It assumes that the copies spread evenly, which they never quite do. So it can tell that they
+//! will not fit, but not that they will.
 
-use super::placement::{self, DomainOsds};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::ops::AddAssign;
+
+use serde::{Deserialize, Serialize};
+
+use super::placement;
 use super::questions::FirstAnswers;
-use crate::facts::{CrushMap, OsdMap};
-use crate::monitor::problems::usage::used_percent;
+use crate::facts::{CrushMap, OsdId, OsdMap, Selection, Space};
+use crate::monitor::problems::entity::Name;
 
 /// Ceph moves no copy to an OSD that is this full, unless `ceph osd set-backfillfull-ratio` has
 /// changed that.
 const DEFAULT_BACKFILL_FULL_PERCENT: f64 = 90.0;
 
-pub(super) fn may_lack_room(map: &OsdMap, crush: &CrushMap, answers: FirstAnswers<'_>) -> bool {
-    let limit = map
-        .backfill_full_percent
-        .unwrap_or(DEFAULT_BACKFILL_FULL_PERCENT);
-    let awaited = map.osds.iter().filter(|(_, it)| it.is_in && !it.is_up);
-    let bytes = awaited.filter_map(|(id, _)| {
+/// Where copies will not fit.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Shortage {
+    /// Where the CRUSH rule begins, such as `default` or `default~ssd`.
+    pub root: Name,
+    /// The host or other failure domain; `None` if all OSDs below `root` together lack room.
+    pub domain: Option<Name>,
+    /// How full they would be.
+    pub percent: u32,
+    /// The usage of the OSDs below `root` up to which the copies may fit.
+    pub safe_percent: u32,
+}
+
+#[derive(Debug, Clone, Copy, Default)]
+struct Bytes {
+    osds: usize,
+    used: f64,
+    total: f64,
+    /// The part of `used` that belongs to the pools of one [`Spread`].
+    own: f64,
+}
+
+impl AddAssign for Bytes {
+    fn add_assign(&mut self, other: Bytes) {
+        self.osds += other.osds;
+        self.used += other.used;
+        self.total += other.total;
+        self.own += other.own;
+    }
+}
+
+/// The pools that have the same rule and size, and the OSDs that they are spread over.
+struct Spread {
+    root: String,
+    size: usize,
+    /// Each OSD with the place of its domain in `domains`.
+    osds: HashMap<OsdId, (usize, Bytes)>,
+    domains: Vec<(String, Bytes)>,
+    whole: Bytes,
+}
+
+/// The OSDs that take over copies.
+struct Target {
+    before: Bytes,
+    lost: Bytes,
+    arriving: f64,
+    /// The usage of all OSDs below the root, from 0 to 1.
+    root_usage: f64,
+}
+
+pub(crate) struct Room {
+    limit: f64,
+    spreads: Vec<Spread>,
+}
+
+impl Room {
+    /// An OSD that `space` lacks counts as absent.
+    pub(crate) fn new(
+        (map, crush): (&OsdMap, &CrushMap),
+        space: &BTreeMap<OsdId, Space>,
+        pool_bytes: &BTreeMap<String, u64>,
+    ) -> Self {
+        let (mut spreads, densities): (Vec<Spread>, Vec<f64>) =
+            kinds_of_pools(map, crush, pool_bytes)
+                .into_iter()
+                .map(|(rule, size, bytes)| {
+                    let spread = Spread::new((map, crush), rule, size, space);
+                    let total: f64 = spread.osds.values().map(|(_, it)| it.total).sum();
+                    (spread, bytes / total.max(1.0))
+                })
+                .unzip();
+        // Ceph does not tell which pool the bytes on an OSD belong to.
+        let mut sums: HashMap<OsdId, f64> = HashMap::new();
+        for (spread, density) in spreads.iter().zip(&densities) {
+            for id in spread.osds.keys() {
+                *sums.entry(*id).or_default() += density;
+            }
+        }
+        for (spread, density) in spreads.iter_mut().zip(densities) {
+            for (id, (domain, bytes)) in &mut spread.osds {
+                bytes.own = bytes.used * density / sums[id];
+                spread.domains[*domain].1 += *bytes;
+                spread.whole += *bytes;
+            }
+        }
+        let limit = map.backfill_full_percent;
+        let limit = limit.unwrap_or(DEFAULT_BACKFILL_FULL_PERCENT);
+        Room { limit, spreads }
+    }
+
+    /// Returns the worst shortage below each root.
+    pub(crate) fn without(&self, lost: &BTreeSet<OsdId>) -> Vec<Shortage> {
+        let mut targets: BTreeMap<(&str, Option<&str>), Target> = BTreeMap::new();
+        for spread in &self.spreads {
+            for (domain, target) in spread.targets(lost) {
+                let arriving = target.arriving;
+                targets
+                    .entry((&spread.root, domain))
+                    .and_modify(|it| it.arriving += arriving)
+                    .or_insert(target);
+            }
+        }
+        let mut found: Vec<Shortage> = (targets.iter())
+            .filter_map(|((root, domain), target)| {
+                let used = target.before.used - target.lost.used + target.arriving;
+                let percent = 100.0 * used / (target.before.total - target.lost.total);
+                (target.arriving > 0.0 && percent >= self.limit).then(|| Shortage {
+                    root: (*root).into(),
+                    domain: domain.map(Name::from),
+                    percent: whole_percent(percent),
+                    safe_percent: whole_percent(100.0 * target.root_usage * self.limit / percent),
+                })
+            })
+            .collect();
+        // If all OSDs lack room, it would mislead to name one host.
+        found.sort_by_key(|it| (it.root.clone(), it.domain.is_some(), u32::MAX - it.percent));
+        found.dedup_by(|a, b| a.root == b.root);
+        found
+    }
+}
+
+/// Rounds down, but not 44.9999.
+#[expect(clippy::cast_possible_truncation, reason = "the cast saturates")]
+fn whole_percent(percent: f64) -> u32 {
+    (percent + 0.001) as u32
+}
+
+/// Returns a rule, a size and the bytes of all pools whose copies are placed alike.
+fn kinds_of_pools(
+    map: &OsdMap,
+    crush: &CrushMap,
+    pool_bytes: &BTreeMap<String, u64>,
+) -> Vec<(i64, usize, f64)> {
+    let steps = |rule: i64| -> Option<&Vec<Selection>> { crush.rules.get(&rule) };
+    let mut kinds: Vec<(i64, usize, f64)> = Vec::new();
+    for pool in map.pools.values().filter(|it| !it.is_own()) {
+        // Without figures, all pools count the same.
+        let bytes = pool_bytes.get(&pool.name).map_or(1, |it| (*it).max(1)) as f64;
+        let mut known = kinds.iter_mut();
+        match known.find(|it| it.1 == pool.size && steps(it.0) == steps(pool.crush_rule)) {
+            Some(kind) => kind.2 += bytes,
+            None => kinds.push((pool.crush_rule, pool.size, bytes)),
+        }
+    }
+    kinds
+}
+
+impl Spread {
+    /// Leaves the sums of bytes at zero.
+    fn new(
+        (map, crush): (&OsdMap, &CrushMap),
+        rule: i64,
+        size: usize,
+        space: &BTreeMap<OsdId, Space>,
+    ) -> Self {
+        let (mut osds, mut domains) = (HashMap::new(), Vec::new());
+        for (name, members) in placement::osds_by_domain(map, crush, rule) {
+            let count = osds.len();
+            for id in members {
+                let is_in = map.osds.get(&id).is_some_and(|it| it.is_in);
+                if let Some(of_osd) = space.get(&id).filter(|_| is_in) {
+                    let bytes = Bytes {
+                        osds: 1,
+                        used: of_osd.used as f64,
+                        total: of_osd.total as f64,
+                        own: 0.0,
+                    };
+                    osds.entry(id).or_insert((domains.len(), bytes));
+                }
+            }
+            if osds.len() > count {
+                domains.push((name, Bytes::default()));
+            }
+        }
+        Spread {
+            root: placement::root_of(crush, rule)
+                .unwrap_or_default()
+                .to_owned(),
+            size,
+            osds,
+            domains,
+            whole: Bytes::default(),
+        }
+    }
+
+    /// Returns where the copies of the `lost` OSDs go. `None` stands for all domains.
+    fn targets(&self, lost: &BTreeSet<OsdId>) -> Vec<(Option<&str>, Target)> {
+        let mut hits: BTreeMap<usize, Bytes> = BTreeMap::new();
+        let mut all_lost = Bytes::default();
+        for (domain, bytes) in lost.iter().filter_map(|id| self.osds.get(id)) {
+            *hits.entry(*domain).or_default() += *bytes;
+            all_lost += *bytes;
+        }
+        let lost_in = |domain: usize| hits.get(&domain).copied().unwrap_or_default();
+        let is_alive = |domain: usize| lost_in(domain).osds < self.domains[domain].1.osds;
+        let dead = hits.keys().filter(|it| !is_alive(**it)).count();
+        let living = self.domains.len() - dead;
+        let target = |before, gone, arriving| Target {
+            before,
+            lost: gone,
+            arriving,
+            root_usage: self.whole.used / self.whole.total,
+        };
+        let mut targets = Vec::new();
+        let has_new_place = dead > 0 && living >= self.size;
+        if living > self.size || has_new_place {
+            targets.push((None, target(self.whole, all_lost, all_lost.own)));
+        }
+        // With a copy in every domain, each must hold all the data once, however small it is.
+        if living <= self.size {
+            for domain in (0..self.domains.len()).filter(|it| is_alive(*it)) {
+                let (name, before) = &self.domains[domain];
+                let gone = lost_in(domain);
+                let needed = if has_new_place {
+                    self.whole.own / self.size as f64
+                } else {
+                    before.own
+                };
+                let arriving = needed - before.own + gone.own;
+                targets.push((Some(name.as_str()), target(*before, gone, arriving)));
+            }
+        }
+        targets
+    }
+}
+
+/// Returns figures as if all OSDs were equally large, and as full as their device class. They can
+/// raise a doubt, but prove nothing.
+pub(super) fn estimate_space(
+    (map, crush): (&OsdMap, &CrushMap),
+    answers: FirstAnswers<'_>,
+) -> BTreeMap<OsdId, Space> {
+    const TOTAL: u64 = 1_000_000;
+    let estimates = map.osds.keys().filter_map(|id| {
         let of_class = answers.space.zip(crush.classes.get(id));
         let of_class = of_class.and_then(|(space, class)| space.classes.get(class).copied());
-        of_class.or(answers.usage.map(|it| (it.used_bytes, it.total_bytes)))
+        let (used, total) = of_class.or(answers.usage.map(|it| (it.used_bytes, it.total_bytes)))?;
+        let used = (u128::from(used) * u128::from(TOTAL)).checked_div(total.into())?;
+        let used = used.try_into().ok()?;
+        Some((*id, Space { used, total: TOTAL }))
     });
-    let used = bytes.map(|(used, total)| used_percent(used, total));
-    let used = used.fold(0.0, f64::max);
-    let mut layouts: Vec<_> = map
-        .pools
-        .values()
-        .map(|it| (it.crush_rule, it.size))
-        .collect();
-    layouts.sort_unstable();
-    layouts.dedup();
-    layouts.into_iter().any(|(rule, size)| {
-        let growth = growth(&placement::domains(map, crush, rule, |_| true), size);
-        growth > 1.0 && used * growth >= limit
-    })
-}
-
-/// Returns by which factor the OSDs grow that take the most copies.
-fn growth(domains: &[DomainOsds], size: usize) -> f64 {
-    let factor = |up: usize, awaited: usize| (up + awaited) as f64 / up.max(1) as f64;
-    let living = domains.iter().filter(|it| it.up > 0);
-    // With a copy in every domain, the copies of an OSD can only go to its neighbours.
-    if living.clone().count() <= size {
-        return living
-            .map(|it| factor(it.up, it.awaited))
-            .fold(1.0, f64::max);
-    }
-    let sum = |of: fn(&DomainOsds) -> usize| domains.iter().map(of).sum();
-    factor(sum(|it| it.up), sum(|it| it.awaited))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn copies_stay_in_their_domain_unless_another_is_free() {
-        let hosts = |each: &[(usize, usize)]| -> Vec<DomainOsds> {
-            let domain = |&(up, awaited): &(usize, usize)| DomainOsds { up, awaited };
-            each.iter().map(domain).collect()
-        };
-        assert_eq!(growth(&hosts(&[(1, 1), (2, 0), (2, 0)]), 3), 2.0);
-        assert_eq!(growth(&hosts(&[(1, 1), (2, 0), (1, 0), (1, 0)]), 3), 1.2);
-        assert_eq!(growth(&hosts(&[(2, 0), (2, 0), (2, 0)]), 3), 1.0);
-    }
+    estimates.collect()
 }

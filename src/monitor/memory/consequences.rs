@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::monitor::diagnosis::margins::PoolMargins;
 use crate::monitor::diagnosis::placement::Placement;
+use crate::monitor::diagnosis::room::Shortage;
 use crate::monitor::effect::{Outlook, Restriction};
 use crate::stored::is_default;
 
@@ -35,6 +36,9 @@ pub(crate) struct Consequences {
     /// Set if the OSDs that are left may be too full for the missing copies.
     #[serde(skip_serializing_if = "is_default")]
     pub may_lack_room: bool,
+    /// Set if they are.
+    #[serde(skip_serializing_if = "is_default")]
+    pub shortage: Option<Shortage>,
     #[serde(skip_serializing_if = "is_default")]
     pub pools: PoolMargins,
     /// Set if only a pool of Ceph itself is blocked, which no client uses.

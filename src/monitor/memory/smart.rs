@@ -40,6 +40,14 @@ pub(crate) fn slots_since(last_pass: Option<Timestamp>, now: Timestamp) -> usize
 }
 
 impl SmartCursor {
+    /// Returns a cursor for which the first `due` disks are due.
+    pub(crate) fn with_due(due: usize) -> Self {
+        SmartCursor {
+            due,
+            ..SmartCursor::default()
+        }
+    }
+
     pub(crate) fn has_work(&self) -> bool {
         !self.is_postponed && (self.due > 0 || !self.interrupted.is_empty())
     }

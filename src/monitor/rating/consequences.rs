@@ -60,6 +60,7 @@ impl Consequences {
                 .iter()
                 .filter_map(|(code, it)| codes::find(code, it));
             found.may_lack_room = diagnosis.may_lack_room || known.any(|row| row.lacks_room);
+            found.shortage.clone_from(&diagnosis.shortage);
         }
         found
     }

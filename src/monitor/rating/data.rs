@@ -69,11 +69,12 @@ fn awaited_repair(cluster: &Cluster) -> Repair {
     let first = awaited.map(|(_, it)| it.last_onset()).min();
     let waited = first.zip(cluster.last_evaluated);
     let waited = waited.map_or(Duration::ZERO, |(since, now)| age(since, now));
-    match &found.placement {
-        Some(doubt) if doubt.outlook != Outlook::Restores => Repair::InDoubt(doubt.clone()),
+    match (&found.placement, &found.shortage) {
+        (Some(doubt), _) if doubt.outlook != Outlook::Restores => Repair::InDoubt(doubt.clone()),
+        (_, Some(shortage)) => Repair::WillNotFit(shortage.clone()),
         _ if waited >= OUT_OVERDUE => Repair::Overdue(waited),
         _ if found.may_lack_room => Repair::MayLackRoom,
-        None => Repair::PlaceUnknown,
-        Some(_) => Repair::Awaited,
+        (None, _) => Repair::PlaceUnknown,
+        (Some(_), _) => Repair::Awaited,
     }
 }

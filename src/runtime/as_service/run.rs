@@ -15,7 +15,7 @@ use anyhow::anyhow;
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::flag;
 
-use super::unit::{LONGEST, ServiceUnit, Streams};
+use super::unit::{ServiceUnit, Streams};
 use super::{LIMITS, Privileges, journal_errors};
 use crate::clients::process::{ProcessOutput, RunLimits, Termination, join_or_panic, run};
 use crate::config::environment::Environment;
@@ -84,7 +84,7 @@ pub(crate) fn run_in_unit(
         let stdout = scope.spawn(move || read_pipe(stdout_reader, output));
         let status = scope.spawn(move || io::read_to_string(status_reader));
         scope.spawn(move || io::copy(&mut stderr_reader, &mut io::stderr()));
-        let (started, signal) = start_unit(&name);
+        let (started, signal) = start_unit(&name, service.time_limit);
         // The readers reach the end only when no process has the pipes open for writing.
         drop((stdout_writer, stderr_writer, status_writer));
         (
@@ -99,7 +99,7 @@ pub(crate) fn run_in_unit(
         (Some(("exited", number)), _) => number.parse().unwrap_or(1),
         (Some(_), Some(forwarded)) => forwarded.saturating_add(128),
         (Some((_, fatal)), None) => {
-            let seconds = LONGEST.as_secs();
+            let seconds = service.time_limit.as_secs();
             log.error(format!(
                 "{name} was ended by SIG{fatal}; its time limit is {seconds} s"
             ));
@@ -145,7 +145,7 @@ fn read_pipe(mut pipe: PipeReader, output: Output) -> io::Result<Vec<u8>> {
 
 /// Starts the unit and waits for its end. Forwards the signals that would end this process to the
 /// command, and returns the last one.
-fn start_unit(name: &str) -> (io::Result<ProcessOutput>, Option<u8>) {
+fn start_unit(name: &str, time_limit: Duration) -> (io::Result<ProcessOutput>, Option<u8>) {
     let received = Arc::new(AtomicUsize::new(0));
     let is_over = Arc::new(AtomicBool::new(false));
     for (signal, number) in [(SIGHUP, 1), (SIGINT, 2), (SIGTERM, 15)] {
@@ -154,7 +154,7 @@ fn start_unit(name: &str) -> (io::Result<ProcessOutput>, Option<u8>) {
             .and_then(|_| flag::register_usize(signal, Arc::clone(&received), number));
     }
     let limits = RunLimits {
-        time: LONGEST + Duration::from_secs(120),
+        time: time_limit + Duration::from_secs(120),
         ..LIMITS
     };
     let shell = |script: &str| {

@@ -8,14 +8,17 @@ use super::SERVICE;
 use crate::config::secret::CREDENTIAL_FOLDERS;
 
 /// The time limit for a command. It is long, because `test-mail` may have many recipients.
-pub(super) const LONGEST: Duration = Duration::from_secs(600);
+const LONGEST: Duration = Duration::from_secs(600);
 
 /// The settings of `[Service]` in the unit of the service and its drop-ins, as keys and values.
 ///
 /// Of the commands, only `ExecStartPre=` is among them, because it may provide credentials. Another
 /// command, or a unit that `[Unit]` starts, may send a heartbeat and so report a successful check.
 #[derive(Debug)]
-pub(crate) struct ServiceUnit(Vec<(String, String)>);
+pub(crate) struct ServiceUnit {
+    settings: Vec<(String, String)>,
+    pub(super) time_limit: Duration,
+}
 
 /// The paths that systemd opens for the command.
 pub(super) struct Streams {
@@ -47,12 +50,23 @@ impl ServiceUnit {
                 settings.push((key.trim().to_owned(), value.trim().to_owned()));
             }
         }
-        ServiceUnit(settings)
+        ServiceUnit {
+            settings,
+            time_limit: LONGEST,
+        }
+    }
+
+    /// Gives a command that waits this much more time.
+    pub(super) fn waiting_for(self, wait: Duration) -> ServiceUnit {
+        ServiceUnit {
+            time_limit: self.time_limit + wait,
+            ..self
+        }
     }
 
     /// Returns whether the service gets a credential or a variable that root's own commands lack.
     pub(super) fn has_secrets_that_root_lacks(&self) -> bool {
-        self.0
+        self.settings
             .iter()
             .filter(|(_, value)| !value.is_empty())
             .any(|(key, value)| match (key.as_str(), value.split_once(':')) {
@@ -70,7 +84,11 @@ impl ServiceUnit {
     /// Returns the files with secrets that systemd copies for the service.
     pub(crate) fn secret_files(&self) -> Vec<&Path> {
         let mut files = Vec::new();
-        for (_, value) in self.0.iter().filter(|(key, _)| key == "LoadCredential") {
+        for (_, value) in self
+            .settings
+            .iter()
+            .filter(|(key, _)| key == "LoadCredential")
+        {
             match value.split_once(':') {
                 Some(("ceph.conf", _)) => {}
                 Some((_, path)) => files.push(Path::new(path)),
@@ -92,7 +110,7 @@ impl ServiceUnit {
         streams: &Streams,
     ) -> String {
         let settings: String = self
-            .0
+            .settings
             .iter()
             .map(|(key, value)| format!("{key}={value}\n"))
             .collect();
@@ -120,7 +138,7 @@ impl ServiceUnit {
         let stdin = stdin
             .as_ref()
             .map_or("null".to_owned(), |path| format!("file:{path}"));
-        let longest = LONGEST.as_secs();
+        let longest = self.time_limit.as_secs();
         format!(
             "[Unit]\n\
              Description=petanotify by hand, as {SERVICE}\n\

@@ -40,7 +40,8 @@ const SHIFTED: &str = "
     RepairProgress.fell Entry.began Entry.ended Event.at History.observed History.since
     Hour.struct Entry.last_seen GatewayService.missed Problem.last_seen Spells.clients_back
     Spells.incomplete_since Spells.statements Spells.urgent_ended Spells.urgent_onsets
-    PendingReport.last_failure PendingReport.previous Progress.well_since ReportLog.begun";
+    PendingReport.last_failure PendingReport.previous Progress.well_since ReportLog.begun
+    KnownRisk.ended Look.at RiskLog.failed_look RiskLog.failed_mail";
 
 /// Types that are converted before they are stored, and so do not derive `Serialize`.
 const CONVERTED: [&str; 2] = ["Incident", "TopicState"];
@@ -128,9 +129,14 @@ fn fill(state: &mut State) {
         "progress": {"revision": 1, "digest": 1, "well_since": THEN},
     });
     let pending = json!({"previous": THEN, "reached": [], "last_failure": THEN});
+    let risk = json!({"subject": "a", "danger": {"worn": {"percent": 91, "place": ""}}});
+    let risks = json!({
+        "look": {"revision": 1, "at": THEN, "osd_epoch": 1}, "failed_look": THEN, "failed_mail": THEN,
+        "known": {"worn-ssd:a": {"risk": risk, "found": 1, "ended": THEN}},
+    });
     let history = json!({
         "observed": THEN, "since": THEN, "entries": [entry], "tally": [[THEN, [1, 0, 0, 0]]],
-        "report": {"begun": THEN, "pending": pending},
+        "report": {"begun": THEN, "pending": pending}, "risks": risks,
     });
     state.history = from_value(history).unwrap();
     state.last_pass = Some(LastPass {

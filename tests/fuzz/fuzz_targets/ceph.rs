@@ -47,6 +47,7 @@ fuzz_target!(|printed: &[u8]| {
         disks: answer::parse_device_list(printed).ok().map(|known| Disks {
             failing: known.keys().map(|disk| (disk.clone(), true)).collect(),
             known,
+            ..Disks::default()
         }),
         evidence: Evidence {
             details: evidence::answer::parse_health_detail(printed).ok(),
@@ -62,6 +63,7 @@ fuzz_target!(|printed: &[u8]| {
                 .unwrap_or_default(),
             disks: evidence::osds::parse_disks(printed).ok(),
             groups: evidence::answer::parse_groups(printed).ok().flatten(),
+            osd_space: evidence::osds::parse_space(printed).ok(),
         },
         ..Observations::default()
     };

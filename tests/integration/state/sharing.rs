@@ -72,11 +72,16 @@ fn single_node_makes_few_consul_requests() {
     for arguments in [
         &["status"][..],
         &["queue", "list"],
-        &["silence", "add", "--node", "node2", "--for", "1h"],
+        &["silence", "add", "--osd", "2", "--for", "1h"],
         &["ack"],
     ] {
         assert_eq!(asked(&node, arguments), [""; 0], "{arguments:?}");
     }
+    // It asks whether the node may stop.
+    assert_eq!(
+        asked(&node, &["silence", "add", "--node", "node2", "--for", "1h"]),
+        [&NODES[..3], &["GET /v1/status/peers?"]].concat()
+    );
     node.set("checks.nodes.enabled", "false");
     assert_eq!(asked(&node, &["check"]), [""; 0]);
 }

@@ -352,6 +352,7 @@ fn crush_map(world: &World) -> CrushMap {
     let hosts = (0..world.is_node_dead.len()).map(|node| {
         let osds = (0..).zip(&world.osds).filter(|(_, osd)| osd.node == node);
         Bucket {
+            weightless: Vec::new(),
             name: node_name(node),
             kind: "host".to_owned(),
             items: osds.map(|(id, _)| id).collect(),
@@ -359,6 +360,7 @@ fn crush_map(world: &World) -> CrushMap {
     });
     let mut buckets: BTreeMap<i64, Bucket> = (2..).map(|it| -it).zip(hosts).collect();
     let root = Bucket {
+        weightless: Vec::new(),
         name: "default".to_owned(),
         kind: "root".to_owned(),
         items: buckets.keys().copied().collect(),

@@ -140,6 +140,7 @@ pub(super) fn render_screen(state: &State, now: Timestamp) -> Text {
         is_timer_off: false,
         ignores_flapping: false,
         unshared: None,
+        shows_risks: true,
     };
     let screen = render_status(state, &view, &[], &SENDER.catalog);
     let (_headline, table) = screen.split_once("\n\n").unwrap();

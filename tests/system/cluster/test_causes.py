@@ -15,7 +15,7 @@ from datetime import timedelta
 from tests.system.cluster.common import MINUTE
 from tests.system.cluster.whole_mails import NOT_BLOCKED, WholeMails, has, parts_of, run_tests
 from tests.system.parts.machines import into_private_network
-from tests.system.parts.petanotify import MailedToFiles
+from tests.system.parts.petanotify import NO_RISKS, MailedToFiles
 from tests.system.parts.processes import end_orderly_on_signals, run
 from tests.system.parts.releases import run_on_suites
 
@@ -164,7 +164,7 @@ class WithoutManager(Failures):
 
     @classmethod
     def setUpClass(cls):
-        cls.before = MailedToFiles(cls.folder / cls.__name__, cls.ceph)
+        cls.before = MailedToFiles(cls.folder / cls.__name__, cls.ceph, notify=NO_RISKS)
         cls.before.run("check")
         cls.ceph.kill_mgr()
 

@@ -380,7 +380,7 @@ class CephScenarios(Scenario):
 
     def test_blind(self):
         """blind for longer than blind_after: that is reported, once, and its end as well"""
-        self.petanotify.settings["notify"] = {"blind_after": "2m"}
+        self.petanotify.settings["notify"] |= {"blind_after": "2m"}
         self.check_quiet()
         self.ceph.kill_mon()
         # The ceph command takes a second to start, and longer on a busy machine.
@@ -567,7 +567,7 @@ class ConsulScenarios(Scenario):
 
     def test_leader_lost_for_long(self):
         """Consul has no leader for longer than blind_after: that is reported with the servers gone"""
-        self.petanotify.settings["notify"] = {"blind_after": "3m"}
+        self.petanotify.settings["notify"] |= {"blind_after": "3m"}
         self.check_quiet()
         self.consul.kill_servers("node2", "node3")
         no_leader = [r"(?i)leader"]
@@ -582,7 +582,7 @@ class ConsulScenarios(Scenario):
 
     def test_power_cut(self):
         """all machines lose power, one server comes back alone: its mail names the nodes that did not"""
-        self.petanotify.settings["notify"] = {"blind_after": "3m"}
+        self.petanotify.settings["notify"] |= {"blind_after": "3m"}
         self.check_quiet()
         self.consul.kill_all()
         self.consul.restart("node1")

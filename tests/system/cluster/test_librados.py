@@ -16,7 +16,7 @@ import time
 import unittest
 
 from tests.system.parts.ceph import Ceph
-from tests.system.parts.petanotify import MailedToFiles
+from tests.system.parts.petanotify import NO_RISKS, MailedToFiles
 from tests.system.parts.processes import end_orderly_on_signals, private_folder, run, wait_until
 from tests.system.parts.releases import run_on_suites
 
@@ -26,7 +26,7 @@ ceph = None
 
 class Librados(unittest.TestCase):
     def setUp(self):
-        self.petanotify = MailedToFiles(folder / self._testMethodName, ceph)
+        self.petanotify = MailedToFiles(folder / self._testMethodName, ceph, notify=NO_RISKS)
         self.addCleanup(ceph.heal)
 
     def check(self, status=0):

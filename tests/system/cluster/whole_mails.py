@@ -10,7 +10,7 @@ import unittest
 
 from tests.system.cluster.common import MINUTE, PlainResult
 from tests.system.parts.ceph import Ceph
-from tests.system.parts.petanotify import MailedToFiles, binary
+from tests.system.parts.petanotify import NO_RISKS, MailedToFiles, binary
 from tests.system.parts.processes import private_folder, wait_until
 
 SHOW_MAILS = os.environ.get("PETANOTIFY_SHOW_MAILS") == "1"
@@ -46,7 +46,7 @@ class WholeMails(unittest.TestCase):
     ceph = None
 
     def setUp(self):
-        self.petanotify = MailedToFiles(self.folder / self.id(), self.ceph)
+        self.petanotify = MailedToFiles(self.folder / self.id(), self.ceph, notify=NO_RISKS)
         self.petanotify.settings["checks.health"] = {"hold_passes": 1}
         self.addCleanup(self.mend)
 

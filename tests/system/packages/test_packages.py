@@ -237,7 +237,7 @@ class OnMachine(unittest.TestCase):
     def settings(self, **tables):
         """The tables of a configuration file: the mail server with a login, and ops to write to."""
         settings = cluster().settings("ops")
-        del settings["ceph"]
+        del settings["ceph"], settings["notify"]
         settings["smtp"]["password_file"] = Path(PASSWORD).name
         settings["smtp"]["ca_file"] = "/etc/petanotify/ca.pem"
         return {**settings, **tables}

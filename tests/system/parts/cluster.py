@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from .ceph import Ceph
 from .consul import Consul
 from .mail import Mail
+from .petanotify import NO_RISKS
 
 LOGIN = "storage"
 
@@ -66,6 +67,7 @@ class Cluster:
                 "keyring": str(self.ceph.readonly_keyring),
             },
             "consul": {"address": self.consul.url()},
+            "notify": dict(NO_RISKS),
             "smtp": {
                 "host": self.mail.host,
                 "port": self.mail.starttls_port,

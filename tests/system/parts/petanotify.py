@@ -16,6 +16,9 @@ from . import REPOSITORY
 # A pass ends itself long before; this only keeps a hanging one from hanging the tests.
 RUN_LIMIT_S = 300
 
+# For tests about failures. The one monitor of their cluster is a risk, and would get a mail of its own.
+NO_RISKS = {"risks": False}
+
 
 def binary():
     """The release build in cargo's build folder, or what $PETANOTIFY names."""
@@ -171,7 +174,7 @@ class Petanotify:
 class MailedToFiles(Petanotify):
     """Watches a Ceph alone, and hands its mails to a command that saves them."""
 
-    def __init__(self, folder, ceph):
+    def __init__(self, folder, ceph, **tables):
         settings = {
             "cluster": {"name": "prod"},
             "ceph": {"conf": str(ceph.conf), "name": ceph.readonly_name, "keyring": str(ceph.readonly_keyring)},
@@ -181,7 +184,7 @@ class MailedToFiles(Petanotify):
             "fallback": {"command": ["sh", "-c", f'cat >"{folder}/$(date +%s%N).eml"']},
             "recipient": [{"address": "ops@example.org"}],
         }
-        super().__init__(folder, settings)
+        super().__init__(folder, settings | tables)
 
     def take_mails(self):
         """The subject and plain text of each mail since the last call."""

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
 
 from tests.system.cluster.whole_mails import one_line, parts_of
-from tests.system.parts.petanotify import MailedToFiles, Run
+from tests.system.parts.petanotify import NO_RISKS, MailedToFiles, Run
 from tests.system.truth.oracle import Disturbed, Truth
 
 # They tell of Debian's packages and of a busy machine, and of no event.
@@ -51,7 +51,7 @@ class Pass:
 
 class Watcher(MailedToFiles):
     def __init__(self, folder, ceph):
-        super().__init__(folder, ceph)
+        super().__init__(folder, ceph, notify=NO_RISKS)
         self.settings["checks.health"] = {"ignore": NOISE}
         self.passes = []
         self._last_begun = time.monotonic()

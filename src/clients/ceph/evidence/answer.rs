@@ -56,6 +56,8 @@ pub fn parse_osd_map(printed: &[u8]) -> anyhow::Result<OsdMap> {
         full_ratio: Option<f64>,
         backfillfull_ratio: Option<f64>,
         #[serde(default)]
+        flags: String,
+        #[serde(default)]
         pools: Vec<DumpedPool>,
         #[serde(default)]
         osds: Vec<DumpedOsd>,
@@ -143,6 +145,10 @@ pub fn parse_osd_map(printed: &[u8]) -> anyhow::Result<OsdMap> {
         };
         (OsdId(it.osd), osd)
     });
+    let of_groups = (answer.crush_node_flags.values()).chain(answer.device_class_flags.values());
+    let lists = of_groups.chain(answer.osds.iter().map(|it| &it.state));
+    let mut all_flags = (lists.flatten().map(String::as_str)).chain(answer.flags.split(','));
+    let has_nodown = all_flags.any(|it| it == "nodown");
     let groups = answer.crush_node_flags.into_iter();
     let groups = groups.chain(answer.device_class_flags);
     // Ceph keeps the ratio in single precision, so 0.95 is printed as 0.949999988.
@@ -154,6 +160,7 @@ pub fn parse_osd_map(printed: &[u8]) -> anyhow::Result<OsdMap> {
         backfill_full_percent: percent(answer.backfillfull_ratio),
         pools: pools.collect(),
         osds: osds.collect(),
+        has_nodown,
         noout_groups: groups
             .filter_map(|(name, flags)| has_noout(&flags).then_some(name))
             .collect(),
@@ -220,9 +227,11 @@ pub fn parse_crush_map(printed: &[u8]) -> anyhow::Result<CrushMap> {
     }
     let answer: Answer = parse_json(printed)?;
     let buckets = answer.buckets.into_iter().map(|it| {
-        let items = it.items.iter().filter(|item| item.weight > 0.0);
+        let (items, weightless): (Vec<_>, Vec<_>) =
+            it.items.iter().partition(|item| item.weight > 0.0);
         let bucket = Bucket {
-            items: items.map(|item| item.id).collect(),
+            items: items.iter().map(|item| item.id).collect(),
+            weightless: weightless.iter().map(|item| item.id).collect(),
             name: it.name,
             kind: it.type_name,
         };

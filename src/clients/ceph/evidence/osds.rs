@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::clients::ceph::answer::{Device, SUMMARY_CHARS, parse_json, slot_name};
 use crate::clients::ceph::question::beginning;
-use crate::facts::{Crash, Disk, DiskRole, LoggedStop, OsdId, OsdMetadata, Stop};
+use crate::facts::{Crash, Disk, DiskRole, LoggedStop, OsdId, OsdMetadata, Space, Stop};
 use crate::monitor::codes::RECENT_CRASH;
 use crate::text::truncate;
 
@@ -178,6 +178,26 @@ pub fn parse_latencies(printed: &[u8]) -> anyhow::Result<BTreeMap<OsdId, u64>> {
     let osds = osdstats.osd_perf_infos.into_iter();
     let latencies = osds.map(|it| (it.id, it.perf_stats.commit_latency_ms));
     Ok(latencies.filter(|(_, it)| *it > 0).collect())
+}
+
+/// Parses the output of `ceph osd df`. Leaves out OSDs of which the manager has no figures.
+pub fn parse_space(printed: &[u8]) -> anyhow::Result<BTreeMap<OsdId, Space>> {
+    #[derive(Deserialize)]
+    struct Answer {
+        nodes: Vec<Osd>,
+    }
+    #[derive(Deserialize)]
+    struct Osd {
+        id: OsdId,
+        kb: u64,
+        kb_used: u64,
+    }
+    let Answer { nodes } = parse_json(printed)?;
+    let osds = nodes.into_iter().filter(|it| it.kb > 0).map(|it| {
+        let [used, total] = [it.kb_used, it.kb].map(|kb| kb.saturating_mul(1024));
+        (it.id, Space { used, total })
+    });
+    Ok(osds.collect())
 }
 
 /// Reads lines such as "osd.3 crashed on host node4 at 2026-12-25T18:36:59.409852Z".

@@ -6,6 +6,7 @@ use crate::mail::alert::ContentBuilder;
 use crate::mail::render::blocks::Step;
 use crate::mail::wording::down::Mark;
 use crate::mail::wording::phrases::format_osd_ids;
+use crate::mail::wording::risks::advise_more_osds;
 use crate::monitor::assessment::statement::{Data, Repair};
 use crate::monitor::effect::Outlook;
 use crate::monitor::memory::impact::DataRedundancy;
@@ -24,6 +25,20 @@ impl ContentBuilder<'_> {
                 names.map(|it| tr!(catalog, "step-unset-own-noout", name = shell::word(&it.0))),
             );
         }
+        let shortages = assessment.data().filter_map(|data| match data {
+            Data::Missing {
+                repair: Repair::WillNotFit(shortage),
+                ..
+            } => Some(shortage),
+            _ => None,
+        });
+        steps.extend(shortages.map(|it| {
+            tr!(
+                catalog,
+                "step-add-room",
+                add = advise_more_osds(catalog, it)
+            )
+        }));
         steps.extend(self.step_to_mark_out());
     }
 

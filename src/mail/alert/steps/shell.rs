@@ -4,7 +4,8 @@ use crate::facts::{Deployment, OsdId, Stop};
 use crate::mail::render::blocks::COMMAND_COLUMNS;
 use crate::mail::wording::down::MAX_ROWS;
 use crate::monitor::problems::entity::Name;
-use crate::text::{display_width, sanitize_name, shell_quote};
+use crate::text::display_width;
+pub(super) use crate::text::shell_word as word;
 
 /// A step has at most this many commands: one for each row of the table, and one for all.
 const MAX_COMMANDS: usize = MAX_ROWS + 1;
@@ -19,10 +20,6 @@ pub(super) fn fits(command: &str) -> bool {
 /// Returns the commands only if a mail has room for all of them.
 fn if_they_fit(commands: Vec<String>) -> Option<Vec<String>> {
     (commands.len() <= MAX_COMMANDS && commands.iter().all(|it| fits(it))).then_some(commands)
-}
-
-pub(super) fn word(name: &str) -> String {
-    shell_quote(&sanitize_name(name))
 }
 
 /// After a few failures in half an hour, systemd refuses to start any daemon of Ceph.

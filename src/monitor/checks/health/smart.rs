@@ -13,10 +13,7 @@ pub(super) fn failing_disks(disks: &Disks) -> impl Iterator<Item = (Entity, Prob
         .filter(|(_, is_failing)| **is_failing)
         .map(|(disk, _)| {
             let place = disks.known.get(disk).cloned().unwrap_or_default();
-            let mut summary = place.places.join(", ");
-            if !place.daemons.is_empty() {
-                summary += &format!(" ({})", place.daemons.join(", "));
-            }
+            let summary = place.to_string();
             let found = Disk {
                 id: Some(disk.clone()),
                 slot: place.slot,

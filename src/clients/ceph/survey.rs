@@ -1,0 +1,180 @@
+//! Asks how the cluster is built, and parses the answers of Ceph 14.2 to 20.2.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, anyhow};
+use serde::Deserialize;
+use serde_json::Value;
+
+use super::answer::{parse_df, parse_health, parse_json};
+use super::evidence::answer::{parse_crush_map, parse_groups, parse_osd_map};
+use super::evidence::groups_question;
+use super::evidence::osds::parse_space;
+use super::{Error, Question, Reply, Session, parse};
+use crate::facts::{FileSystems, Part, Rank, Survey};
+
+/// The time limit for all questions in a pass. It is short, because mails wait for the answers.
+pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(12);
+
+/// Asks all questions within `limit`.
+///
+/// # Errors
+/// The monitors did not give the status or the maps. Other errors are in [`Survey::errors`].
+pub(crate) fn ask(session: &Session, limit: Duration) -> anyhow::Result<Survey> {
+    let deadline = Instant::now() + limit;
+    let status = session.ask(&Question::to_monitors("status"), limit);
+    let health = parse(&status, parse_health)?;
+    let to_monitors = [
+        "osd dump",
+        "osd crush dump",
+        "df",
+        "node ls",
+        "quorum_status",
+        "mgr dump",
+        "fs dump",
+    ];
+    let mut questions = Vec::from(to_monitors.map(Question::to_monitors));
+    if !health.is_stale {
+        questions.extend([groups_question(), Question::to_manager("osd df")]);
+    }
+    let left = deadline.saturating_duration_since(Instant::now());
+    let mut replies = Replies {
+        rest: session.ask_all(&questions, left).into_iter(),
+        errors: BTreeMap::new(),
+    };
+    Ok(Survey {
+        health,
+        osd_map: replies.next(parse_osd_map)?,
+        crush_map: replies.next(parse_crush_map)?,
+        pool_bytes: replies.next(parse_df).unwrap_or_default().pool_bytes,
+        places: replies.next_of(Part::Machines, parse_places),
+        monitors: replies.next_of(Part::Monitors, parse_monitors),
+        managers: replies.next_of(Part::Managers, parse_managers),
+        file_systems: replies.next_of(Part::MetadataServers, parse_file_systems),
+        groups: replies.next_of(Part::Placement, |printed| {
+            parse_groups(printed)?.context("the manager has just started, and has no figures yet")
+        }),
+        osd_space: replies.next_of(Part::Room, parse_space),
+        errors: replies.errors,
+        ..Survey::default()
+    })
+}
+
+/// The replies in the order of the questions.
+struct Replies {
+    rest: std::vec::IntoIter<Result<Reply, Error>>,
+    errors: BTreeMap<Part, String>,
+}
+
+impl Replies {
+    fn next<T>(&mut self, parser: impl FnOnce(&[u8]) -> anyhow::Result<T>) -> anyhow::Result<T> {
+        // Only the questions to the manager are ever left out.
+        let reply = self.rest.next();
+        let reply = reply.ok_or_else(|| anyhow!("no manager has current figures"))?;
+        parse(&reply, parser)
+    }
+
+    fn next_of<T>(
+        &mut self,
+        part: Part,
+        parser: impl FnOnce(&[u8]) -> anyhow::Result<T>,
+    ) -> Option<T> {
+        let parsed = self.next(parser);
+        parsed
+            .map_err(|error| self.errors.insert(part, format!("{error:#}")))
+            .ok()
+    }
+}
+
+/// Parses the output of `ceph node ls`. Returns the host name of each daemon.
+pub fn parse_places(printed: &[u8]) -> anyhow::Result<BTreeMap<String, String>> {
+    let kinds: BTreeMap<String, BTreeMap<String, Vec<Value>>> = parse_json(printed)?;
+    let mut places = BTreeMap::new();
+    for (kind, machines) in &kinds {
+        for (machine, ids) in machines.iter().filter(|(name, _)| !name.is_empty()) {
+            for id in ids {
+                // The ids of OSDs are numbers.
+                let id = id.as_str().map_or_else(|| id.to_string(), str::to_owned);
+                places.insert(format!("{kind}.{id}"), machine.clone());
+            }
+        }
+    }
+    Ok(places)
+}
+
+#[derive(Deserialize)]
+struct Named {
+    name: String,
+}
+
+/// Parses the output of `ceph quorum_status`. Returns all monitors.
+pub fn parse_monitors(printed: &[u8]) -> anyhow::Result<BTreeSet<String>> {
+    #[derive(Deserialize)]
+    struct Answer {
+        monmap: Map,
+    }
+    #[derive(Deserialize)]
+    struct Map {
+        mons: Vec<Named>,
+    }
+    let Answer { monmap } = parse_json(printed)?;
+    Ok(monmap.mons.into_iter().map(|it| it.name).collect())
+}
+
+/// Parses the output of `ceph mgr dump`. Returns the managers that run.
+pub fn parse_managers(printed: &[u8]) -> anyhow::Result<BTreeSet<String>> {
+    #[derive(Deserialize)]
+    struct Answer {
+        active_name: String,
+        standbys: Vec<Named>,
+    }
+    let answer: Answer = parse_json(printed)?;
+    let standbys = answer.standbys.into_iter().map(|it| it.name);
+    let all = standbys.chain([answer.active_name]);
+    Ok(all.filter(|name| !name.is_empty()).collect())
+}
+
+/// Parses the output of `ceph fs dump`.
+pub fn parse_file_systems(printed: &[u8]) -> anyhow::Result<FileSystems> {
+    #[derive(Deserialize)]
+    struct Answer {
+        standbys: Vec<Named>,
+        filesystems: Vec<FileSystem>,
+    }
+    #[derive(Deserialize)]
+    struct FileSystem {
+        mdsmap: Map,
+    }
+    #[derive(Deserialize)]
+    struct Map {
+        fs_name: String,
+        /// The ranks that the file system needs.
+        r#in: Vec<i64>,
+        info: BTreeMap<String, Daemon>,
+    }
+    #[derive(Deserialize)]
+    struct Daemon {
+        name: String,
+        rank: i64,
+        state: String,
+    }
+    let answer: Answer = parse_json(printed)?;
+    let mut ranks = Vec::new();
+    for FileSystem { mdsmap } in &answer.filesystems {
+        let follows = |it: &Daemon| it.state == "up:standby-replay";
+        let daemons = mdsmap.info.values();
+        let daemons: BTreeMap<_, _> = daemons.map(|it| ((it.rank, follows(it)), it)).collect();
+        ranks.extend(mdsmap.r#in.iter().map(|rank| {
+            let [daemon, follower] = [false, true].map(|is| daemons.get(&(*rank, is)));
+            Rank {
+                file_system: mdsmap.fs_name.clone(),
+                daemon: daemon.map(|it| it.name.clone()),
+                is_active: daemon.is_some_and(|it| it.state == "up:active"),
+                follower: follower.map(|it| it.name.clone()),
+            }
+        }));
+    }
+    let standbys = answer.standbys.into_iter().map(|it| it.name).collect();
+    Ok(FileSystems { ranks, standbys })
+}

@@ -1,0 +1,213 @@
+//! `petanotify risks`: asks the cluster what the loss of any one host or OSD would do.
+
+use std::thread;
+
+use serde_json::{Value, json};
+
+use crate::cli::{self, RiskAction};
+use crate::clients::ceph::disks;
+use crate::clients::process::join_or_panic;
+use crate::facts::{Disks, Part};
+use crate::history::risk_log::RiskLog;
+use crate::mail::wording::risks::RiskGroup;
+use crate::monitor::foresight::Layout;
+use crate::monitor::foresight::risks::{Findings, Risk, sort_worst_first};
+use crate::monitor::memory::smart::SmartCursor;
+use crate::monitor::memory::wear;
+use crate::pass::errands::is_smart_wanted;
+use crate::pass::observe::survey_now;
+use crate::report::risks::{self, Examination};
+use crate::runtime::context::{Context, print, print_json};
+use crate::runtime::exit::{CommandError, Completion};
+use crate::runtime::locked_state::{self, LockedState};
+use crate::state::State;
+use crate::text::{list_first, sanitize_name};
+
+/// Of further disks, the command knows what the checks of the last day have heard.
+const MAX_ASKED_DISKS: usize = 50;
+
+pub(crate) fn risks(context: &Context, options: &cli::Risks) -> Result<Completion, CommandError> {
+    let state = locked_state::read_state(context)?;
+    if let Some(RiskAction::Accept(accepted)) = &options.action {
+        return accept(
+            context,
+            accepted,
+            &state,
+            options.format.json || accepted.format.json,
+        );
+    }
+    let Some(examination) = examine(context, &state) else {
+        return Ok(Completion::Incomplete);
+    };
+    let (findings, log) = (&examination.findings, &state.history.risks);
+    if options.format.json {
+        let mut all: Vec<&Risk> = findings.risks.iter().collect();
+        sort_worst_first(&mut all);
+        let unjudged = findings.unjudged.iter();
+        print_json(&json!({
+            "version": 1,
+            "risks": to_json(context, &all, log),
+            "unjudged": unjudged.map(|(part, why)| json!({"part": part, "why": why})).collect::<Value>(),
+            "examined": examined_to_json(findings, examination.ssds),
+        }))?;
+    } else {
+        print(&risks::render(
+            &examination,
+            log,
+            &context.style,
+            &context.english,
+        ))?;
+    }
+    Ok(Completion::Complete)
+}
+
+/// Logs why Ceph has not answered.
+fn examine(context: &Context, state: &State) -> Option<Examination> {
+    let (session, limit) = (context.ceph(), context.settings.ceph.timeout);
+    let ask_disks = || {
+        let mut cursor = SmartCursor::with_due(MAX_ASKED_DISKS);
+        disks::ask(
+            &session,
+            &mut cursor,
+            0,
+            disks::TIME_LIMIT.min(limit),
+            &context.log,
+        )
+    };
+    let (survey, disks) = thread::scope(|scope| {
+        let asking = is_smart_wanted(context).then(|| scope.spawn(ask_disks));
+        (
+            survey_now(context, &session, limit),
+            asking.map(join_or_panic),
+        )
+    });
+    let mut survey = survey
+        .inspect_err(|error| {
+            context
+                .log
+                .error(format_args!("cannot look for risks: {error:#}"))
+        })
+        .ok()?;
+    let (mut worn, mut ssds) = (state.cluster.worn_disks.clone(), 0);
+    let doubt = match disks {
+        Some(Ok(found)) => {
+            wear::observe(&mut worn, &found);
+            ssds = found.wear.len();
+            doubt_of_wear(&found)
+        }
+        Some(Err(error)) => Some(format!("{error:#}")),
+        None => None,
+    };
+    survey.errors.extend(doubt.map(|why| (Part::Wear, why)));
+    let layout = Layout::new(&survey, &state.cluster, &context.settings.checks.hosts);
+    Some(Examination {
+        findings: layout.risks(&worn),
+        ssds,
+    })
+}
+
+fn doubt_of_wear(disks: &Disks) -> Option<String> {
+    let (answered, all) = (disks.failing.len(), disks.known.len());
+    let rest = if all > MAX_ASKED_DISKS {
+        "; the checks ask all of them within a day"
+    } else {
+        ""
+    };
+    (answered < all).then(|| format!("{answered} of {all} disks have given a SMART report{rest}"))
+}
+
+fn examined_to_json(findings: &Findings, ssds: usize) -> Value {
+    let mut counts = json!({
+        "hosts": findings.hosts, "osds": findings.osds, "pools": findings.pools, "ssds": ssds,
+    });
+    for (kind, number) in &findings.services {
+        counts[kind.as_str()] = json!(number);
+    }
+    counts
+}
+
+/// Returns the risks for `risks --json` and `status --json`.
+pub(crate) fn to_json(context: &Context, risks: &[&Risk], log: &RiskLog) -> Value {
+    let each = risks.iter().map(|risk| {
+        let (id, group) = (risk.id(), RiskGroup::of_one(risk));
+        let (remedy, acceptance) = (group.remedy(&context.english), log.acceptance(&id));
+        json!({
+            "id": id, "kind": risk.danger.kind(), "subject": risk.subject,
+            "text": group.describe(&context.english),
+            "remedy": remedy.text, "commands": remedy.commands,
+            "accepted": acceptance.is_some(), "why": acceptance.and_then(|it| it.why.as_ref()),
+        })
+    });
+    each.collect()
+}
+
+/// Accepts risks, or withdraws that. If one of the ids is unknown, changes nothing.
+fn accept(
+    context: &Context,
+    options: &cli::RiskAccept,
+    state: &State,
+    is_json: bool,
+) -> Result<Completion, CommandError> {
+    let log = &state.history.risks;
+    let mut known: Vec<String> = if options.undo {
+        log.accepted_ids().cloned().collect()
+    } else {
+        log.all().into_iter().map(Risk::id).collect()
+    };
+    // `petanotify risks` may have shown a risk that no check has found yet.
+    if !options.undo && (options.all || options.ids.iter().any(|it| !known.contains(it))) {
+        let Some(examination) = examine(context, state) else {
+            return Ok(Completion::Incomplete);
+        };
+        known.retain(|id| options.ids.contains(id));
+        known.extend(examination.findings.risks.iter().map(Risk::id));
+        known.sort();
+        known.dedup();
+    }
+    if let Some(unknown) = options.ids.iter().find(|it| !known.contains(it)) {
+        let which = if options.undo {
+            "accepted risk"
+        } else {
+            "risk"
+        };
+        let others = if known.is_empty() {
+            "there is none".to_owned()
+        } else {
+            format!("there are: {}", list_first(known.into_iter(), 10))
+        };
+        let unknown = sanitize_name(unknown);
+        context.log.error(format!(
+            "nothing was changed: no {which} is called {unknown}; {others}"
+        ));
+        return Ok(Completion::Incomplete);
+    }
+    known.retain(|id| options.all || options.ids.contains(id));
+    let mut locked = LockedState::for_change(context)?;
+    for id in &known {
+        let risks = &mut locked.state.history.risks;
+        if options.undo {
+            risks.withdraw(id);
+        } else {
+            risks.accept(id, context.environment.user_name(), options.why.clone());
+        }
+    }
+    locked.save_change()?;
+    let done = if options.undo {
+        "no longer accepted"
+    } else {
+        "accepted"
+    };
+    if is_json {
+        print_json(&json!({"version": 1, "ids": known, "accepted": !options.undo}))?;
+    } else if known.is_empty() {
+        print("There is no such risk.\n")?;
+    } else {
+        print(
+            &known
+                .iter()
+                .map(|id| format!("{done}: {id}\n"))
+                .collect::<String>(),
+        )?;
+    }
+    Ok(Completion::Complete)
+}

@@ -1,0 +1,76 @@
+//! How the cluster is built: what petanotify asks to tell what a failure would do.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::{CrushMap, Health, Iscsi, Membership, OsdId, OsdMap, PlacementGroup};
+
+/// `None` means that a question was not asked, or that `errors` says why it has no answer.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Survey {
+    pub health: Health,
+    pub osd_map: OsdMap,
+    pub crush_map: CrushMap,
+    /// The raw bytes of each pool.
+    pub pool_bytes: BTreeMap<String, u64>,
+    pub groups: Option<Vec<PlacementGroup>>,
+    pub osd_space: Option<BTreeMap<OsdId, Space>>,
+    /// The host name that each daemon reports, by names such as `mon.a`. It need not be that of a
+    /// CRUSH host, and in a container it may be that of a pod.
+    pub places: Option<BTreeMap<String, String>>,
+    /// All monitors, even those that are down.
+    pub monitors: Option<BTreeSet<String>>,
+    /// The active manager and its standbys.
+    pub managers: Option<BTreeSet<String>>,
+    pub file_systems: Option<FileSystems>,
+    pub membership: Option<Membership>,
+    /// The servers that Consul's quorum counts. One that has just returned is none at first.
+    pub consul_voters: Option<usize>,
+    pub iscsi: Option<Iscsi>,
+    pub errors: BTreeMap<Part, String>,
+}
+
+/// What a survey examines.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Part {
+    /// On which OSDs the copies of the pools are.
+    Placement,
+    Room,
+    /// On which machines the daemons run.
+    Machines,
+    Monitors,
+    Managers,
+    MetadataServers,
+    Gateways,
+    Consul,
+    Iscsi,
+    Wear,
+}
+
+/// Raw bytes.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Space {
+    pub used: u64,
+    pub total: u64,
+}
+
+/// From `ceph fs dump`.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct FileSystems {
+    pub ranks: Vec<Rank>,
+    /// Metadata servers that can take over any rank.
+    pub standbys: Vec<String>,
+}
+
+/// A share of a file system's metadata, which one daemon serves.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Rank {
+    pub file_system: String,
+    /// `None` if the rank has failed.
+    pub daemon: Option<String>,
+    pub is_active: bool,
+    /// A standby that can take over only this rank (`standby-replay`).
+    pub follower: Option<String>,
+}

@@ -1,0 +1,355 @@
+//! Records the risks that the last look has found, who has heard of them, and which are accepted.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::monitor::age;
+use crate::monitor::foresight::risks::{Findings, Risk, sort_worst_first};
+use crate::stored::is_default;
+
+const LOOK_INTERVAL: Duration = Duration::from_secs(24 * 3600);
+
+/// The pause after a look or a mail that has failed.
+const RETRY_PAUSE: Duration = Duration::from_secs(3600);
+
+/// A risk that returns within this time is no news. Storage may hover around its limit for weeks.
+const RETENTION: Duration = Duration::from_secs(30 * 24 * 3600);
+
+/// Every pass reads and writes the log, so only the worst risks are kept.
+const MAX_RISKS: usize = 200;
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct RiskLog {
+    /// Increases when Ceph is installed anew. Of two copies, the one with the higher number counts.
+    #[serde(skip_serializing_if = "is_default")]
+    generation: u32,
+    #[serde(skip_serializing_if = "is_default")]
+    look: Option<Look>,
+    /// When Ceph last failed to answer a look.
+    #[serde(skip_serializing_if = "is_default")]
+    failed_look: Option<Timestamp>,
+    /// By [`Risk::id`].
+    #[serde(skip_serializing_if = "is_default")]
+    known: BTreeMap<String, KnownRisk>,
+    #[serde(skip_serializing_if = "is_default")]
+    acceptances: BTreeMap<String, Acceptance>,
+    /// Each recipient has heard of the risks that were found up to this revision.
+    #[serde(skip_serializing_if = "is_default")]
+    told: BTreeMap<String, u64>,
+    #[serde(skip_serializing_if = "is_default")]
+    failed_mail: Option<Timestamp>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Look {
+    pub revision: u64,
+    pub at: Timestamp,
+    pub osd_epoch: u64,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+struct KnownRisk {
+    risk: Risk,
+    /// The revision of the look that has found it first.
+    found: u64,
+    #[serde(default, skip_serializing_if = "is_default")]
+    ended: Option<Timestamp>,
+}
+
+/// One that is withdrawn stays, because another copy would bring it back.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Acceptance {
+    /// Increases with each change. Of two copies, the one with the higher number counts.
+    number: u32,
+    is_valid: bool,
+    pub by: Option<String>,
+    pub why: Option<String>,
+}
+
+/// `since` may be from a node whose clock is ahead.
+fn has_passed(pause: Duration, since: Option<Timestamp>, now: Timestamp) -> bool {
+    since.is_none_or(|it| now.duration_since(it).unsigned_abs() >= pause)
+}
+
+impl RiskLog {
+    pub(crate) fn revision(&self) -> u64 {
+        self.look.map_or(0, |it| it.revision)
+    }
+
+    pub(crate) fn looked(&self) -> Option<Timestamp> {
+        self.look.map(|it| it.at)
+    }
+
+    /// Most remedies change the OSD map, so a change brings the next look forward while a risk is
+    /// open.
+    pub(crate) fn is_look_due(&self, osd_epoch: u64, now: Timestamp) -> bool {
+        let has_changed = self.look.is_some_and(|it| it.osd_epoch != osd_epoch);
+        let may_be_mended = has_changed && self.open().iter().any(|it| it.danger.is_of_osd_map());
+        let pause = if may_be_mended {
+            RETRY_PAUSE
+        } else {
+            LOOK_INTERVAL
+        };
+        has_passed(pause, self.looked(), now) && has_passed(RETRY_PAUSE, self.failed_look, now)
+    }
+
+    pub(crate) fn record_failed_look(&mut self, now: Timestamp) {
+        self.failed_look = Some(now);
+    }
+
+    /// A risk ends only if the look could judge it.
+    pub(crate) fn record_look(&mut self, look: Look, findings: &Findings) {
+        (self.look, self.failed_look) = (Some(look), None);
+        for known in self.known.values_mut() {
+            let part = known.risk.danger.part();
+            if part.is_none_or(|it| !findings.unjudged.contains_key(&it)) {
+                known.ended.get_or_insert(look.at);
+            }
+        }
+        let mut risks: Vec<&Risk> = findings.risks.iter().collect();
+        sort_worst_first(&mut risks);
+        for risk in risks.into_iter().take(MAX_RISKS) {
+            let id = risk.id();
+            let found = self.known.get(&id).map_or(look.revision, |it| it.found);
+            let (risk, ended) = (risk.clone(), None);
+            self.known.insert(id, KnownRisk { risk, found, ended });
+        }
+        let told = self.told.values().copied().max();
+        let is_crowded = self.known.len() > 2 * MAX_RISKS;
+        let forgotten = self.known.iter().filter(|(id, known)| {
+            // If nobody knows of it, its return is news.
+            let is_unheard = Some(known.found) > told && self.acceptance(id).is_none();
+            (known.ended).is_some_and(|it| is_crowded || is_unheard || age(it, look.at) > RETENTION)
+        });
+        for id in forgotten.map(|(id, _)| id.clone()).collect::<Vec<_>>() {
+            self.known.remove(&id);
+            self.withdraw(&id);
+        }
+    }
+
+    fn standing(&self, is_wanted: impl Fn(&str, &KnownRisk) -> bool) -> Vec<&Risk> {
+        let known = self.known.iter();
+        let wanted = known.filter(|(id, it)| it.ended.is_none() && is_wanted(id, it));
+        let mut risks: Vec<&Risk> = wanted.map(|(_, it)| &it.risk).collect();
+        sort_worst_first(&mut risks);
+        risks
+    }
+
+    /// Returns the risks of the last look, the worst first.
+    pub(crate) fn all(&self) -> Vec<&Risk> {
+        self.standing(|_, _| true)
+    }
+
+    /// Returns those that nobody has accepted.
+    pub(crate) fn open(&self) -> Vec<&Risk> {
+        self.standing(|id, _| self.acceptance(id).is_none())
+    }
+
+    /// Returns the open risks of which this recipient has not heard.
+    pub(crate) fn news_for(&self, to: &str) -> Vec<&Risk> {
+        let told = self.told.get(to).copied();
+        self.standing(|id, it| Some(it.found) > told && self.acceptance(id).is_none())
+    }
+
+    pub(crate) fn is_mail_due(&self, now: Timestamp) -> bool {
+        !self.known.is_empty() && has_passed(RETRY_PAUSE, self.failed_mail, now)
+    }
+
+    pub(crate) fn record_delivery(&mut self, to: String) {
+        self.told.extend(self.look.map(|it| (to, it.revision)));
+    }
+
+    pub(crate) fn record_failed_mail(&mut self, now: Timestamp) {
+        self.failed_mail = Some(now);
+    }
+
+    pub(crate) fn acceptance(&self, id: &str) -> Option<&Acceptance> {
+        self.acceptances.get(id).filter(|it| it.is_valid)
+    }
+
+    pub(crate) fn accepted_ids(&self) -> impl Iterator<Item = &String> {
+        let ids = self.acceptances.keys();
+        ids.filter(|id| self.acceptance(id).is_some())
+    }
+
+    pub(crate) fn accept(&mut self, id: &str, by: Option<String>, why: Option<String>) {
+        let known = self.acceptances.entry(id.to_owned()).or_default();
+        *known = Acceptance {
+            number: known.number.saturating_add(1),
+            is_valid: true,
+            by,
+            why: why.or(known.why.take()),
+        };
+    }
+
+    pub(crate) fn withdraw(&mut self, id: &str) {
+        if let Some(known) = self.acceptances.get_mut(id).filter(|it| it.is_valid) {
+            *known = Acceptance {
+                number: known.number.saturating_add(1),
+                ..Acceptance::default()
+            };
+        }
+    }
+
+    /// Forgets everything, because a new cluster has taken the place of this one.
+    pub(crate) fn begin_anew(&mut self) {
+        *self = RiskLog {
+            generation: self.generation.saturating_add(1),
+            ..RiskLog::default()
+        };
+    }
+
+    pub(super) fn times_mut(&mut self) -> impl Iterator<Item = &mut Timestamp> {
+        (self.known.values_mut().flat_map(|it| &mut it.ended))
+            .chain(self.look.as_mut().map(|it| &mut it.at))
+            .chain(&mut self.failed_look)
+            .chain(&mut self.failed_mail)
+    }
+
+    /// Adds what another copy knows.
+    pub(crate) fn join(&mut self, mut other: RiskLog) {
+        let age_of = |it: &RiskLog| (it.generation, it.look.map(|look| look.revision));
+        if age_of(&other) > age_of(self) {
+            std::mem::swap(self, &mut other);
+        }
+        if other.generation < self.generation {
+            return;
+        }
+        self.failed_look = self.failed_look.max(other.failed_look);
+        self.failed_mail = self.failed_mail.max(other.failed_mail);
+        for (id, earlier) in other.known {
+            if let Some(known) = self.known.get_mut(&id) {
+                known.found = known.found.min(earlier.found);
+            }
+        }
+        for (id, acceptance) in other.acceptances {
+            let known = self.acceptances.entry(id).or_default();
+            *known = acceptance.max(known.clone());
+        }
+        for (to, revision) in other.told {
+            let known = self.told.entry(to).or_default();
+            *known = revision.max(*known);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use jiff::SignedDuration;
+
+    use super::*;
+    use crate::facts::Part;
+    use crate::monitor::foresight::risks::{Danger, Trigger};
+
+    fn day(number: u32) -> Timestamp {
+        Timestamp::constant(1_800_000_000, 0) + SignedDuration::from_hours(24 * i64::from(number))
+    }
+
+    fn worn(disks: &[&str]) -> Findings {
+        let risk = |disk: &&str| Risk {
+            subject: (*disk).into(),
+            danger: Danger::Worn {
+                percent: 91,
+                place: String::new(),
+            },
+            trigger: Trigger::default(),
+        };
+        Findings {
+            risks: disks.iter().map(risk).collect(),
+            ..Findings::default()
+        }
+    }
+
+    /// Records a look, and returns the disks of which Ann then hears.
+    fn look(log: &mut RiskLog, number: u32, findings: &Findings) -> Vec<String> {
+        let look = Look {
+            revision: u64::from(number) + 1,
+            at: day(number),
+            osd_epoch: 7,
+        };
+        log.record_look(look, findings);
+        let news = log
+            .news_for("ann")
+            .into_iter()
+            .map(|it| it.subject.0.clone());
+        let news: Vec<String> = news.collect();
+        if !news.is_empty() {
+            log.record_delivery("ann".to_owned());
+        }
+        news
+    }
+
+    #[test]
+    fn risk_is_news_once_and_again_only_after_a_month_without_it() {
+        let mut log = RiskLog::default();
+        assert_eq!(look(&mut log, 0, &worn(&["a"])), ["a"]);
+        assert_eq!(look(&mut log, 1, &worn(&["a", "b"])), ["b"]);
+        assert_eq!(look(&mut log, 2, &worn(&["b"])), [""; 0]);
+        assert_eq!(log.open().len(), 1);
+        assert_eq!(look(&mut log, 20, &worn(&["a", "b"])), [""; 0]);
+        log.accept("worn-ssd:a", None, None);
+        look(&mut log, 21, &worn(&["b"]));
+        look(&mut log, 52, &worn(&["b"]));
+        assert_eq!(look(&mut log, 53, &worn(&["a", "b"])), ["a"]);
+        assert_eq!(log.news_for("a new recipient").len(), 2);
+    }
+
+    #[test]
+    fn risk_that_cannot_be_judged_stays() {
+        let mut log = RiskLog::default();
+        look(&mut log, 0, &worn(&["a"]));
+        let unjudged = [(Part::Wear, String::new())].into();
+        look(
+            &mut log,
+            1,
+            &Findings {
+                unjudged,
+                ..Findings::default()
+            },
+        );
+        assert_eq!(log.open().len(), 1);
+    }
+
+    #[test]
+    fn look_is_due_daily_and_sooner_if_an_open_risk_may_be_mended() {
+        let mut log = RiskLog::default();
+        look(&mut log, 5, &worn(&["a"]));
+        let noon = day(5) + SignedDuration::from_hours(12);
+        assert!(!log.is_look_due(7, noon) && log.is_look_due(8, noon));
+        assert!(log.is_look_due(7, day(6)) && log.is_look_due(7, day(0)));
+        log.accept("worn-ssd:a", None, None);
+        assert!(!log.is_look_due(8, noon));
+        log.record_failed_look(day(6));
+        assert!(!log.is_look_due(7, day(6) + SignedDuration::from_mins(10)));
+    }
+
+    #[test]
+    fn copies_agree_in_either_order() {
+        let mut leader = RiskLog::default();
+        look(&mut leader, 0, &worn(&["a", "b"]));
+        leader.accept("worn-ssd:b", None, None);
+        let mut follower = leader.clone();
+        follower.accept("worn-ssd:a", None, None);
+        follower.withdraw("worn-ssd:b");
+        look(&mut leader, 1, &worn(&["a", "b", "c"]));
+        // An earlier release drops the log.
+        for mut copies in
+            [[&leader, &follower], [&follower, &leader]].map(|it| it.map(RiskLog::clone))
+        {
+            let other = std::mem::take(&mut copies[1]);
+            copies[0].join(other);
+            copies[0].join(RiskLog::default());
+            let open: Vec<String> = copies[0].open().into_iter().map(Risk::id).collect();
+            assert_eq!(open, ["worn-ssd:b", "worn-ssd:c"]);
+            assert!(copies[0].news_for("ann").is_empty());
+        }
+        leader.begin_anew();
+        leader.join(follower);
+        assert_eq!((leader.all().len(), leader.accepted_ids().count()), (0, 0));
+    }
+}

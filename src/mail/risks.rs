@@ -1,0 +1,113 @@
+//! Writes the mail about new risks.
+
+use super::bulletin::Bulletin;
+use super::render::blocks::{Block, Step};
+use super::wording::phrases;
+use super::wording::risks::RiskGroup;
+use super::wording::selector::Selector as _;
+use super::wording::titles::{fit_subject, message_id_domain};
+use super::{MailSource, SenderSettings, footer};
+use crate::i18n::Catalog;
+use crate::monitor::foresight::risks::Risk;
+use crate::monitor::harm::Urgency;
+use crate::text::{fnv1a, sanitize_name, shell_quote};
+use crate::tr;
+
+/// A mail describes at most this many groups of risks.
+const MAX_GROUPS: usize = 12;
+
+/// Up to this many risks get a command each that accepts them.
+const MAX_COMMANDS: usize = 6;
+
+/// `found` is the revision of the last look.
+pub(crate) fn write<'a>(
+    source: &MailSource<'a>,
+    risks: &[&Risk],
+    found: u64,
+    sender: &'a SenderSettings,
+) -> Bulletin<'a> {
+    let catalog = &*sender.catalog;
+    let groups = RiskGroup::all(risks);
+    let urgent = tr!(catalog, "urgent", urgency = Urgency::No.selector());
+    let urgent = tr!(
+        catalog,
+        "sentences",
+        first = urgent,
+        then = tr!(catalog, "risks-intro")
+    );
+    let mut content = vec![
+        Block::Answers(vec![(tr!(catalog, "answer-urgent"), urgent)]),
+        Block::Steps(tr!(catalog, "heading-risks"), describe(catalog, &groups)),
+        Block::Steps(
+            tr!(catalog, "heading-accept"),
+            vec![step_to_accept(catalog, risks)],
+        ),
+        Block::Lines(vec![tr!(catalog, "risks-once")]),
+    ];
+    let node = sanitize_name(&sender.node);
+    content.extend(footer(sender, tr!(catalog, "risks-footer", node)));
+    let ids: Vec<String> = risks.iter().map(|it| it.id()).collect();
+    let id = |of: &str| {
+        let digest = fnv1a(format!("{}/{ids:?}/{of}", source.name).as_bytes());
+        let domain = message_id_domain(source.name);
+        format!("<risks-{found}.{digest:016x}@petanotify.{domain}>")
+    };
+    Bulletin {
+        cluster: source.name,
+        title: fit_subject(source.name, headlines(catalog, &groups, risks.len())),
+        content,
+        ids: ["mail", "thread"].map(id),
+        sender,
+        now: source.now,
+    }
+}
+
+/// Returns the longest first.
+fn headlines(catalog: &Catalog, groups: &[RiskGroup<'_>], number: usize) -> Vec<String> {
+    let what = tr!(catalog, "risks-title", number);
+    let mut topics: Vec<String> = Vec::new();
+    for topic in groups.iter().map(|it| it.topic(catalog)) {
+        if !topics.contains(&topic) {
+            topics.push(topic);
+        }
+    }
+    let named = (1..=topics.len().min(MAX_GROUPS)).rev().map(|most| {
+        let names = phrases::list_first(catalog, &topics, most);
+        tr!(catalog, "title-names", what = &what, names)
+    });
+    named.chain([what.clone()]).collect()
+}
+
+fn describe(catalog: &Catalog, groups: &[RiskGroup<'_>]) -> Vec<Step> {
+    let shown = groups.iter().take(MAX_GROUPS).map(|group| {
+        let remedy = group.remedy(catalog);
+        Step {
+            text: format!("{} {}", group.describe(catalog), remedy.text),
+            commands: remedy.commands,
+        }
+    });
+    let number: usize = groups
+        .iter()
+        .skip(MAX_GROUPS)
+        .map(|it| it.risks.len())
+        .sum();
+    let rest =
+        (number > 0).then(|| tr!(catalog, "report-more", number, command = "petanotify risks"));
+    shown.chain(rest.map(Step::from)).collect()
+}
+
+fn step_to_accept(catalog: &Catalog, risks: &[&Risk]) -> Step {
+    let accept = |id: &str| format!("petanotify risks accept {id}");
+    let commands = if risks.len() <= MAX_COMMANDS {
+        risks
+            .iter()
+            .map(|it| accept(&shell_quote(&it.id())))
+            .collect()
+    } else {
+        vec!["petanotify risks  # shows each ID".to_owned(), accept("ID")]
+    };
+    Step {
+        text: tr!(catalog, "risks-accept"),
+        commands,
+    }
+}

@@ -1,0 +1,304 @@
+//! Says what one more failure would do, and how to prevent that.
+
+use super::phrases::{self, list_first, list_iscsi_disks, quote_word};
+use super::selector::Selector as _;
+use crate::i18n::Catalog;
+use crate::monitor::diagnosis::placement::split_class;
+use crate::monitor::diagnosis::room::Shortage;
+use crate::monitor::foresight::risks::{Danger, PoolBuild, Risk, Trigger};
+use crate::monitor::foresight::services::ServiceKind;
+use crate::monitor::problems::entity::Name;
+use crate::text::{one_line, sanitize_name, shell_word as word};
+use crate::tr;
+
+/// A sentence names at most this many pools or disks.
+const MAX_SUBJECTS: usize = 8;
+
+/// Risks that differ only in their pool or disk, and so are said together.
+pub(crate) struct RiskGroup<'a> {
+    first: &'a Risk,
+    pub risks: Vec<&'a Risk>,
+}
+
+pub(crate) struct Remedy {
+    pub text: String,
+    pub commands: Vec<String>,
+}
+
+impl<'a> RiskGroup<'a> {
+    pub(crate) fn of_one(risk: &'a Risk) -> Self {
+        RiskGroup {
+            first: risk,
+            risks: vec![risk],
+        }
+    }
+
+    /// Keeps the order of `risks`.
+    pub(crate) fn all(risks: &[&'a Risk]) -> Vec<Self> {
+        let mut groups: Vec<Self> = Vec::new();
+        for risk in risks {
+            let has_room = |it: &&mut Self| {
+                (&it.first.danger, &it.first.trigger) == (&risk.danger, &risk.trigger)
+                    && it.risks.len() < MAX_SUBJECTS
+                    && !matches!(
+                        risk.danger,
+                        Danger::Service {
+                            kind: ServiceKind::Gateways,
+                            ..
+                        }
+                    )
+            };
+            match groups.iter_mut().find(has_room) {
+                Some(group) => group.risks.push(risk),
+                None => groups.push(RiskGroup::of_one(risk)),
+            }
+        }
+        groups
+    }
+
+    fn subjects(&self) -> Vec<&Name> {
+        self.risks.iter().map(|it| &it.subject).collect()
+    }
+
+    /// Returns a few words for a subject, such as `pool scans`.
+    pub(crate) fn topic(&self, catalog: &Catalog) -> String {
+        match &self.first.danger {
+            Danger::Pool { .. } | Danger::NoSpareCopy(_) => name_pools(catalog, &self.subjects()),
+            Danger::Service { kind, .. } => name_service(catalog, *kind, &self.subjects()),
+            Danger::OsdRoom(_) | Danger::HostRoom(_) => tr!(catalog, "risk-topic-room"),
+            Danger::Worn { .. } => tr!(catalog, "risk-topic-worn"),
+        }
+    }
+
+    /// Returns one or two sentences.
+    pub(crate) fn describe(&self, catalog: &Catalog) -> String {
+        let Risk {
+            danger,
+            trigger,
+            subject,
+        } = self.first;
+        let (what, number) = (self.topic(catalog), self.risks.len());
+        let effect = match danger {
+            Danger::Pool { build, left } => describe_pool(catalog, what, number, build, *left),
+            Danger::Service { kind, left, all } => {
+                describe_service(catalog, *kind, &self.subjects(), (*left, *all))
+            }
+            Danger::OsdRoom(shortage) | Danger::HostRoom(shortage) => {
+                let who = phrases::list(catalog, &trigger.names);
+                let place = describe_shortage(catalog, shortage);
+                let of = matches!(danger, Danger::HostRoom(_)).selector();
+                let others = trigger.count.saturating_sub(1);
+                return tr!(catalog, "risk-room", who, place, host = of, others);
+            }
+            Danger::NoSpareCopy(build) => {
+                let (min, failures) = (build.min_size, build.size.saturating_sub(build.needed));
+                let coded = build.is_erasure_coded.selector();
+                return tr!(catalog, "risk-no-spare", what, number, coded, min, failures);
+            }
+            Danger::Worn { percent, place } => {
+                let (disk, place) = (subject.to_string(), one_line(place));
+                return tr!(catalog, "risk-worn", disk, place, percent = *percent);
+            }
+        };
+        tr!(
+            catalog,
+            "risk-if",
+            who = name_trigger(catalog, trigger),
+            effect
+        )
+    }
+
+    pub(crate) fn remedy(&self, catalog: &Catalog) -> Remedy {
+        let text = match &self.first.danger {
+            Danger::Pool { build, left } if left + 1 < build.size => {
+                return self.spread_copies(catalog, build);
+            }
+            Danger::Pool { build, .. } | Danger::NoSpareCopy(build) => {
+                return self.add_copies(catalog, build);
+            }
+            Danger::Service { kind, .. } => tr!(catalog, "remedy-service", kind = kind.as_str()),
+            Danger::OsdRoom(shortage) | Danger::HostRoom(shortage) => {
+                let class = split_class(&shortage.root.0).1.map(Name::from);
+                let storage = phrases::storage_name(catalog, class.as_ref());
+                let (add, percent) = (advise_more_osds(catalog, shortage), shortage.safe_percent);
+                tr!(catalog, "remedy-room", add, storage, percent)
+            }
+            Danger::Worn { .. } => tr!(catalog, "remedy-worn"),
+        };
+        Remedy {
+            text,
+            commands: Vec::new(),
+        }
+    }
+
+    fn set_pools(&self, settings: &[String]) -> Vec<String> {
+        let of_pool = |pool: &Name| {
+            let pool = word(&pool.0);
+            settings
+                .iter()
+                .map(move |it| format!("ceph osd pool set {pool} {it}"))
+        };
+        self.subjects().into_iter().flat_map(of_pool).collect()
+    }
+
+    /// Clients need one copy more than the data does, and one more must be free to fail.
+    fn add_copies(&self, catalog: &Catalog, build: &PoolBuild) -> Remedy {
+        let (min_size, size) = (build.needed + 1, build.needed + 2);
+        let set_min_size = (build.min_size != min_size).then(|| format!("min_size {min_size}"));
+        let (text, settings) = if build.size >= size {
+            let text = tr!(catalog, "remedy-min-size", min = min_size);
+            (text, Vec::from_iter(set_min_size))
+        } else if build.is_erasure_coded {
+            (tr!(catalog, "remedy-coding", hosts = size), Vec::new())
+        } else {
+            let settings = [format!("size {size}")].into_iter().chain(set_min_size);
+            let lacking = size.saturating_sub(build.hosts);
+            (tr!(catalog, "remedy-size", lacking), settings.collect())
+        };
+        Remedy {
+            text,
+            commands: self.set_pools(&settings),
+        }
+    }
+
+    fn spread_copies(&self, catalog: &Catalog, build: &PoolBuild) -> Remedy {
+        let lacking = build.size.saturating_sub(build.hosts);
+        let coded = build.is_erasure_coded.selector();
+        let root = build
+            .root_of_osds
+            .as_ref()
+            .filter(|_| !build.is_erasure_coded);
+        let commands = root.map(|root| {
+            let (bucket, class) = split_class(&root.0);
+            let places: Vec<&str> = [bucket, "host"].into_iter().chain(class).collect();
+            let rule = word(&places.join("-"));
+            let places: Vec<String> = places.into_iter().map(word).collect();
+            let create = format!(
+                "ceph osd crush rule create-replicated {rule} {}",
+                places.join(" ")
+            );
+            [
+                vec![create],
+                self.set_pools(&[format!("crush_rule {rule}")]),
+            ]
+            .concat()
+        });
+        Remedy {
+            text: tr!(catalog, "remedy-spread", lacking, coded),
+            commands: commands.unwrap_or_default(),
+        }
+    }
+}
+
+fn name_pools(catalog: &Catalog, pools: &[&Name]) -> String {
+    let names = phrases::list(catalog, pools.iter().map(|it| quote_word(catalog, it)));
+    tr!(catalog, "risk-pools", number = pools.len(), names)
+}
+
+fn name_service(catalog: &Catalog, kind: ServiceKind, subjects: &[&Name]) -> String {
+    let names = list_first(catalog, subjects, MAX_SUBJECTS);
+    match kind {
+        ServiceKind::Iscsi => list_iscsi_disks(catalog, subjects, MAX_SUBJECTS),
+        ServiceKind::MetadataServers => {
+            tr!(catalog, "file-systems", number = subjects.len(), names)
+        }
+        ServiceKind::Gateways => tr!(catalog, "gateways", kind = names, number = 1),
+        ServiceKind::Monitors | ServiceKind::Consul | ServiceKind::Managers => {
+            tr!(catalog, "risk-topic-service", kind = kind.as_str())
+        }
+    }
+}
+
+fn name_trigger(catalog: &Catalog, trigger: &Trigger) -> String {
+    let names: Vec<String> = trigger
+        .names
+        .iter()
+        .map(|it| quote_word(catalog, it))
+        .collect();
+    match names.split_last() {
+        _ if trigger.is_any => tr!(catalog, "risk-any-host"),
+        _ if trigger.count > names.len() => {
+            let list = phrases::list(catalog, &names);
+            tr!(catalog, "risk-one-of", number = trigger.count, list)
+        }
+        Some((last, others @ [_, ..])) => tr!(
+            catalog,
+            "list-or",
+            list = phrases::list(catalog, others),
+            last
+        ),
+        _ => names.concat(),
+    }
+}
+
+/// `what` names `number` pools.
+fn describe_pool(
+    catalog: &Catalog,
+    what: String,
+    number: usize,
+    build: &PoolBuild,
+    left: usize,
+) -> String {
+    let (size, min) = (build.size, build.min_size);
+    let coded = build.is_erasure_coded.selector();
+    let why = match size.saturating_sub(left) {
+        shared @ 2.. => tr!(catalog, "risk-shared-host", shared, size, min, coded),
+        _ => tr!(catalog, "risk-needs-all", number, size, coded),
+    };
+    if left < build.needed {
+        tr!(catalog, "risk-pool-lost", what, why)
+    } else {
+        tr!(catalog, "risk-pool-stops", what, why)
+    }
+}
+
+/// Returns what happens if only `left` of `all` members of a service are left.
+pub(crate) fn describe_service(
+    catalog: &Catalog,
+    kind: ServiceKind,
+    subjects: &[&Name],
+    (left, all): (usize, usize),
+) -> String {
+    let what = name_service(catalog, kind, subjects);
+    tr!(
+        catalog,
+        "risk-service",
+        kind = kind.as_str(),
+        what,
+        left,
+        all
+    )
+}
+
+/// Returns, for example, `on node2, which would be 102 % full`.
+pub(crate) fn describe_shortage(catalog: &Catalog, shortage: &Shortage) -> String {
+    let percent = shortage.percent;
+    let class = split_class(&shortage.root.0).1.map(sanitize_name);
+    match (&shortage.domain, class) {
+        (Some(name), None) => tr!(
+            catalog,
+            "short-of-host",
+            name = quote_word(catalog, name),
+            percent
+        ),
+        (Some(name), Some(class)) => {
+            tr!(
+                catalog,
+                "short-of-host-class",
+                name = quote_word(catalog, name),
+                class,
+                percent
+            )
+        }
+        (None, None) => tr!(catalog, "short-of-all", percent),
+        (None, Some(class)) => tr!(catalog, "short-of-class", class, percent),
+    }
+}
+
+/// Returns the beginning of a sentence, such as `Add an OSD to node2`.
+pub(crate) fn advise_more_osds(catalog: &Catalog, shortage: &Shortage) -> String {
+    match &shortage.domain {
+        Some(name) => tr!(catalog, "add-osd-to", name = quote_word(catalog, name)),
+        None => tr!(catalog, "add-osds"),
+    }
+}

@@ -1,0 +1,159 @@
+//! Works out which machines the cluster has, and which OSDs each takes with it.
+//!
+//! CRUSH, the daemons and Consul each have their own names for a machine. CRUSH decides for OSDs,
+//! because a daemon in a container may report the name of its pod.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+use crate::config::Hosts;
+use crate::facts::{CrushMap, OsdId, Survey};
+use crate::monitor::diagnosis::placement::split_class;
+use crate::monitor::problems::entity::Name;
+use crate::text::{machine_name, strip_device_class};
+
+/// A place in [`Machines::all`].
+pub(crate) type MachineId = usize;
+
+/// What fails or is stopped.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Loss {
+    pub machines: BTreeSet<MachineId>,
+    pub osds: BTreeSet<OsdId>,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Machine {
+    pub name: Name,
+    pub osds: BTreeSet<OsdId>,
+    /// Other machines whose OSDs report the name of this one. They may be parts of it, or just have
+    /// the same host name.
+    pub namesakes: BTreeSet<MachineId>,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Machines {
+    pub all: Vec<Machine>,
+    /// By names in lower case.
+    ids: HashMap<String, MachineId>,
+}
+
+impl Machines {
+    pub(super) fn new(survey: &Survey, hosts: &Hosts) -> Self {
+        let places = survey.places.iter().flatten();
+        let reported: BTreeMap<OsdId, &String> = places
+            .filter_map(|(daemon, place)| Some((OsdId::from_name(daemon)?, place)))
+            .filter(|(id, _)| survey.osd_map.osds.contains_key(id))
+            .collect();
+        let mut machines = Machines::default();
+        let crush_hosts = crush_hosts(&survey.crush_map);
+        let mut home: HashMap<OsdId, MachineId> = HashMap::new();
+        for (host, osds) in &crush_hosts {
+            let mut names = osds.iter().filter_map(|id| reported.get(id));
+            let own = names.find(|it| is_part_of(&host.0, &machine_name(it)));
+            let without_class = Name::from(strip_device_class(&host.0));
+            let name = match (hosts.node_of(&host.0), own) {
+                (node, _) if node != host.0 => node,
+                (_, Some(own)) => own,
+                _ if crush_hosts.contains_key(&without_class) => &host.0,
+                _ => &without_class.0,
+            };
+            let id = machines.add(name);
+            machines.ids.entry(host.0.to_lowercase()).or_insert(id);
+            machines.all[id].osds.extend(osds);
+            home.extend(osds.iter().map(|osd| (*osd, id)));
+        }
+        machines.add_short_names();
+        let mut by_place: BTreeMap<&String, Vec<OsdId>> = BTreeMap::new();
+        for (osd, place) in reported {
+            by_place.entry(place).or_default().push(osd);
+        }
+        for (place, osds) in by_place {
+            let homes = osds.iter().filter_map(|osd| home.get(osd).copied());
+            let homes: BTreeSet<MachineId> = homes.collect();
+            match (machines.find(place), homes.first()) {
+                (None, Some(only)) if homes.len() == 1 => {
+                    machines.ids.insert(machine_name(place), *only);
+                    machines.all[*only].osds.extend(osds);
+                }
+                (None, Some(_)) => {
+                    let id = machines.find_or_add(place);
+                    machines.all[id].namesakes = homes;
+                }
+                _ => {
+                    let id = machines.find_or_add(place);
+                    machines.all[id].osds.extend(osds);
+                }
+            }
+        }
+        machines
+    }
+
+    fn add(&mut self, name: &str) -> MachineId {
+        *self.ids.entry(name.to_lowercase()).or_insert_with(|| {
+            self.all.push(Machine {
+                name: name.into(),
+                ..Machine::default()
+            });
+            self.all.len() - 1
+        })
+    }
+
+    /// `node1` stands for `node1.example.org`, unless there is a `node1.example.net`, too.
+    fn add_short_names(&mut self) {
+        let mut named: BTreeMap<String, BTreeSet<MachineId>> = BTreeMap::new();
+        for (name, id) in &self.ids {
+            named.entry(machine_name(name)).or_default().insert(*id);
+        }
+        let unique = named.into_iter().filter(|(_, ids)| ids.len() == 1);
+        self.ids
+            .extend(unique.filter_map(|(name, ids)| Some((name, *ids.first()?))));
+    }
+
+    pub(crate) fn find(&self, name: &str) -> Option<MachineId> {
+        let exact = self.ids.get(&name.to_lowercase());
+        exact.or_else(|| self.ids.get(&machine_name(name))).copied()
+    }
+
+    pub(super) fn find_or_add(&mut self, name: &str) -> MachineId {
+        self.find(name).unwrap_or_else(|| {
+            let id = self.add(name);
+            self.ids.insert(machine_name(name), id);
+            id
+        })
+    }
+
+    pub(crate) fn loss_of(&self, machines: BTreeSet<MachineId>) -> Loss {
+        let osds = machines.iter().flat_map(|id| &self.all[*id].osds);
+        Loss {
+            osds: osds.copied().collect(),
+            machines,
+        }
+    }
+}
+
+/// Returns whether a CRUSH host is named after a machine, as `node1-fast` and `ssd_node1` are.
+fn is_part_of(host: &str, machine: &str) -> bool {
+    let host = host.to_lowercase();
+    let before = host.strip_suffix(machine).and_then(|it| it.chars().last());
+    let after = host.strip_prefix(machine).and_then(|it| it.chars().next());
+    before.into_iter().chain(after).any(|it| "-_".contains(it))
+}
+
+/// Returns the OSDs below each host that has some.
+fn crush_hosts(crush: &CrushMap) -> BTreeMap<Name, BTreeSet<OsdId>> {
+    let hosts = crush.buckets.iter();
+    let hosts = hosts.filter(|(_, it)| it.kind == "host" && split_class(&it.name).1.is_none());
+    let with_osds = hosts.map(|(id, host)| {
+        // A damaged map may contain a cycle.
+        let (mut seen, mut next) = (BTreeSet::new(), vec![*id]);
+        while let Some(item) = next.pop() {
+            let is_new = seen.insert(item);
+            if let Some(bucket) = crush.buckets.get(&item).filter(|_| is_new) {
+                next.extend(bucket.items.iter().chain(&bucket.weightless));
+            }
+        }
+        let osds: BTreeSet<OsdId> = seen.range(0..).copied().map(OsdId).collect();
+        (Name::from(&host.name), osds)
+    });
+    with_osds.filter(|(_, osds)| !osds.is_empty()).collect()
+}

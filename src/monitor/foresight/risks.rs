@@ -1,0 +1,410 @@
+//! Finds what the loss of any one machine or OSD would do.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::machines::Loss;
+use super::services::ServiceKind;
+use super::{Layout, PoolLoss, Starting, is_settled};
+use crate::facts::{Part, Pool, Presence};
+use crate::monitor::diagnosis::placement;
+use crate::monitor::diagnosis::room::Shortage;
+use crate::monitor::memory::wear::WornDisks;
+use crate::monitor::problems::entity::Name;
+use crate::stored::is_default;
+use crate::text::{list_first, sanitize_name};
+
+/// A risk names at most this many of the machines whose failure it is about.
+const MAX_NAMED: usize = 3;
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Risk {
+    /// The pool, disk, file system or CRUSH root. Empty if the cluster has only one such thing.
+    pub subject: Name,
+    pub danger: Danger,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub trigger: Trigger,
+}
+
+/// The machines or OSDs of which one must fail.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Trigger {
+    /// The first of them. For a lack of room, the worst.
+    pub names: Vec<Name>,
+    pub count: usize,
+    /// Set if they are all machines with OSDs, and more than one.
+    pub is_any: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Danger {
+    /// The clients of a pool stop, because only `left` copies or chunks are left.
+    Pool {
+        build: PoolBuild,
+        left: usize,
+    },
+    Service {
+        kind: ServiceKind,
+        left: usize,
+        all: usize,
+    },
+    /// A pool takes writes when it has no copy or chunk to spare.
+    NoSpareCopy(PoolBuild),
+    OsdRoom(Shortage),
+    HostRoom(Shortage),
+    /// `place` is, for example, `sdb on node3 (osd.4)`.
+    Worn {
+        percent: u32,
+        place: String,
+    },
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PoolBuild {
+    pub size: usize,
+    pub min_size: usize,
+    /// The copies or chunks that hold the whole data.
+    pub needed: usize,
+    pub is_erasure_coded: bool,
+    /// On how many machines its rule can keep copies apart.
+    pub hosts: usize,
+    /// Where its rule begins, if that chooses OSDs wherever they are.
+    pub root_of_osds: Option<Name>,
+}
+
+impl Danger {
+    /// The first part of an id. Administrators' scripts and stored acceptances use these names.
+    pub(crate) fn kind(&self) -> &'static str {
+        match self {
+            Danger::Pool { build, left } if *left < build.needed => "pool-lost",
+            Danger::Pool { .. } => "pool-stops",
+            Danger::Service { kind, .. } => kind.as_str(),
+            Danger::NoSpareCopy(_) => "no-spare-copy",
+            Danger::OsdRoom(_) => "osd-room",
+            Danger::HostRoom(_) => "host-room",
+            Danger::Worn { .. } => "worn-ssd",
+        }
+    }
+
+    /// Returns what must be known, beside the maps, to tell that the danger is gone.
+    pub(crate) fn part(&self) -> Option<Part> {
+        match self {
+            Danger::Pool { build, left } => (left + 1 < build.size).then_some(Part::Placement),
+            Danger::Service { kind, .. } => Some(kind.part()),
+            Danger::OsdRoom(_) | Danger::HostRoom(_) => Some(Part::Room),
+            Danger::Worn { .. } => Some(Part::Wear),
+            Danger::NoSpareCopy(_) => None,
+        }
+    }
+
+    /// Returns whether the remedy changes the OSD map.
+    pub(crate) fn is_of_osd_map(&self) -> bool {
+        !matches!(self, Danger::Service { .. })
+    }
+
+    /// Lower is worse.
+    fn rank(&self) -> (u8, Option<ServiceKind>) {
+        match self {
+            Danger::Pool { build, left } => (u8::from(*left >= build.needed), None),
+            Danger::Service {
+                kind: ServiceKind::Managers,
+                ..
+            } => (6, None),
+            Danger::Service { kind, .. } => (2, Some(*kind)),
+            Danger::NoSpareCopy(_) => (3, None),
+            Danger::OsdRoom(_) | Danger::HostRoom(_) => (4, None),
+            Danger::Worn { .. } => (5, None),
+        }
+    }
+
+    /// Of two dangers of one kind, the one with the higher number is worse.
+    fn degree(&self) -> usize {
+        match self {
+            Danger::Pool { left, .. } | Danger::Service { left, .. } => usize::MAX - left,
+            Danger::OsdRoom(it) | Danger::HostRoom(it) => it.percent as usize,
+            Danger::NoSpareCopy(_) | Danger::Worn { .. } => 0,
+        }
+    }
+}
+
+impl Risk {
+    /// Returns, for example, `pool-stops:scans`. It stays the same while the figures change.
+    pub(crate) fn id(&self) -> String {
+        match self.subject.0.as_str() {
+            "" => self.danger.kind().to_owned(),
+            subject => format!("{}:{}", self.danger.kind(), sanitize_name(subject)),
+        }
+    }
+}
+
+pub(crate) fn sort_worst_first(risks: &mut [&Risk]) {
+    risks.sort_by_key(|it| (it.danger.rank(), it.danger.kind(), &it.subject));
+}
+
+/// The result of a look for risks.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Findings {
+    pub risks: Vec<Risk>,
+    /// What cannot be judged, or not fully, and why.
+    pub unjudged: BTreeMap<Part, String>,
+    pub hosts: usize,
+    pub osds: usize,
+    pub pools: usize,
+    /// How many daemons each service has; for iSCSI and CephFS, how many disks and file systems.
+    pub services: BTreeMap<ServiceKind, usize>,
+}
+
+/// Keeps the worst danger of each kind and subject, and counts what would cause it.
+#[derive(Default)]
+struct Collector(BTreeMap<(&'static str, Name), (Danger, Name, BTreeSet<Name>)>);
+
+impl Collector {
+    fn add(&mut self, subject: &Name, danger: Danger, failing: &Name) {
+        let entry = self.0.entry((danger.kind(), subject.clone()));
+        let (worst, cause, all) =
+            entry.or_insert_with(|| (danger.clone(), failing.clone(), BTreeSet::new()));
+        if danger.degree() > worst.degree() {
+            (*worst, *cause) = (danger, failing.clone());
+        }
+        all.insert(failing.clone());
+    }
+
+    fn has(&self, kind: &'static str, subject: &Name) -> bool {
+        self.0.contains_key(&(kind, subject.clone()))
+    }
+
+    fn into_risks(self, hosts: &BTreeSet<Name>) -> impl Iterator<Item = Risk> {
+        self.0
+            .into_iter()
+            .map(|((_, subject), (danger, cause, all))| {
+                let names = match danger {
+                    Danger::OsdRoom(_) | Danger::HostRoom(_) => vec![cause],
+                    _ => all.iter().take(MAX_NAMED).cloned().collect(),
+                };
+                let trigger = Trigger {
+                    names,
+                    count: all.len(),
+                    is_any: all.len() > 1 && all == *hosts,
+                };
+                Risk {
+                    subject,
+                    danger,
+                    trigger,
+                }
+            })
+    }
+}
+
+impl Layout<'_> {
+    pub fn risks(&self, worn: &WornDisks) -> Findings {
+        let map = &self.survey.osd_map;
+        let mut findings = self.count_parts();
+        findings.unjudged = self.unjudged_for_risks();
+        let builds = self.pool_builds();
+        let pool_danger = |lost: &PoolLoss<'_>| {
+            let build = builds.get(lost.pool.name.as_str())?.clone();
+            let left = lost.margin.left;
+            lost.stops_clients().then_some(Danger::Pool { build, left })
+        };
+        let mut found = Collector::default();
+        for (id, machine) in self.machines.all.iter().enumerate() {
+            let after = self.without(&self.machines.loss_of([id].into()), Starting::Healed);
+            for lost in &after.pools {
+                if let Some(danger) = pool_danger(lost) {
+                    found.add(&lost.margin.pool, danger, &machine.name);
+                } else if lost.is_uncertain() {
+                    let why = format!(
+                        "{} has several copies of pool {}, for which counting them is not enough",
+                        machine.name, lost.margin.pool
+                    );
+                    findings.unjudged.entry(Part::Placement).or_insert(why);
+                }
+            }
+            for lost in after.services {
+                let (kind, left, all) = (lost.kind, lost.left, lost.all);
+                if !findings.unjudged.contains_key(&kind.part()) {
+                    found.add(
+                        &lost.subject,
+                        Danger::Service { kind, left, all },
+                        &machine.name,
+                    );
+                }
+            }
+            for shortage in after.shortages {
+                found.add(
+                    &shortage.root.clone(),
+                    Danger::HostRoom(shortage),
+                    &machine.name,
+                );
+            }
+        }
+        let placed = self.machines.all.iter().flat_map(|it| &it.osds);
+        let placed: BTreeSet<_> = placed.collect();
+        for id in map.osds.keys() {
+            let loss = Loss {
+                osds: [*id].into(),
+                ..Loss::default()
+            };
+            let (after, name) = (self.without(&loss, Starting::Healed), id.to_string().into());
+            // Otherwise the failure of its machine says it all.
+            for lost in after.pools.iter().filter(|_| !placed.contains(id)) {
+                if let Some(danger) = pool_danger(lost) {
+                    found.add(&lost.margin.pool, danger, &name);
+                }
+            }
+            for shortage in after.shortages {
+                if !found.has("host-room", &shortage.root) {
+                    found.add(&shortage.root.clone(), Danger::OsdRoom(shortage), &name);
+                }
+            }
+        }
+        let without_spare = builds.iter().filter(|(name, it)| {
+            it.min_size <= it.needed
+                && it.needed < it.size
+                && !found.has("pool-lost", &(**name).into())
+        });
+        let untriggered = |subject: Name, danger| Risk {
+            subject,
+            danger,
+            trigger: Trigger::default(),
+        };
+        let risks = &mut findings.risks;
+        risks.extend(
+            without_spare
+                .map(|(name, it)| untriggered((*name).into(), Danger::NoSpareCopy(it.clone()))),
+        );
+        risks.extend(worn.iter().map(|(id, it)| {
+            let (percent, place) = (it.percent, it.place.clone());
+            untriggered(id.clone(), Danger::Worn { percent, place })
+        }));
+        risks.extend(found.into_risks(&self.hosts().cloned().collect()));
+        findings
+    }
+
+    fn hosts(&self) -> impl Iterator<Item = &Name> {
+        let with_osds = self.machines.all.iter().filter(|it| !it.osds.is_empty());
+        with_osds.map(|it| &it.name)
+    }
+
+    fn client_pools(&self) -> impl Iterator<Item = &Pool> {
+        self.survey.osd_map.pools.values().filter(|it| !it.is_own())
+    }
+
+    fn count_parts(&self) -> Findings {
+        let mut counted: BTreeMap<ServiceKind, BTreeSet<(&Name, usize)>> = BTreeMap::new();
+        for service in &self.services {
+            let number = match service.kind {
+                ServiceKind::Iscsi | ServiceKind::MetadataServers => 1,
+                _ => service.members.len(),
+            };
+            let items = (0..number).map(|place| (&service.subject, place));
+            counted.entry(service.kind).or_default().extend(items);
+        }
+        Findings {
+            hosts: self.hosts().count(),
+            osds: self.survey.osd_map.osds.len(),
+            pools: self.client_pools().count(),
+            services: counted.iter().map(|(kind, it)| (*kind, it.len())).collect(),
+            ..Findings::default()
+        }
+    }
+
+    fn pool_builds(&self) -> BTreeMap<&str, PoolBuild> {
+        let (map, crush) = (&self.survey.osd_map, &self.survey.crush_map);
+        let count_hosts = |rule: i64| {
+            let domains = placement::osds_by_domain(map, crush, rule);
+            let osds: BTreeSet<_> = domains.iter().flat_map(|(_, osds)| osds).collect();
+            let machines = self.machines.all.iter();
+            let used = machines.filter(|it| it.osds.iter().any(|id| osds.contains(id)));
+            used.count().min(domains.len())
+        };
+        let mut hosts: BTreeMap<i64, usize> = BTreeMap::new();
+        let builds = self.client_pools().map(|pool| {
+            let rule = pool.crush_rule;
+            let root =
+                placement::root_of(crush, rule).filter(|_| placement::is_by_osd(crush, rule));
+            let build = PoolBuild {
+                size: pool.size,
+                min_size: pool.min_size,
+                needed: pool.data_chunks.unwrap_or(1),
+                is_erasure_coded: pool.is_erasure_coded,
+                hosts: *hosts.entry(rule).or_insert_with(|| count_hosts(rule)),
+                root_of_osds: root.map(Name::from),
+            };
+            (pool.name.as_str(), build)
+        });
+        builds.collect()
+    }
+
+    fn unjudged_for_risks(&self) -> BTreeMap<Part, String> {
+        let survey = self.survey;
+        let mut unjudged = self.unjudged();
+        let mut add = |part, why: String| _ = unjudged.entry(part).or_insert(why);
+        let unsettled = self.groups().filter(|(it, _)| !is_settled(survey, it));
+        if let number @ 1.. = unsettled.count() {
+            let all = self.groups().count();
+            add(
+                Part::Placement,
+                format!("{number} of {all} placement groups are not clean"),
+            );
+            add(Part::Room, "data is missing or moving".to_owned());
+        }
+        let mut osds_in = survey.osd_map.osds.iter().filter(|(_, it)| it.is_in);
+        if let Some(space) = &survey.osd_space
+            && let Some((id, _)) = osds_in.find(|(id, _)| !space.contains_key(id))
+        {
+            add(Part::Room, format!("the manager has no figures of {id}"));
+        }
+        if self.is_a_machine_down() {
+            for service in self
+                .services
+                .iter()
+                .filter(|it| !it.kind.knows_absent_members())
+            {
+                add(
+                    service.kind.part(),
+                    "more may run once all machines are up".to_owned(),
+                );
+            }
+        }
+        if let Some(carrier) = self.machines.all.iter().find(|it| !it.namesakes.is_empty()) {
+            let names = carrier.namesakes.iter();
+            let names = list_first(
+                names.map(|id| self.machines.all[*id].name.to_string()),
+                MAX_NAMED,
+            );
+            let why = format!(
+                "the OSDs of {names} all report the host name {}, and count as separate machines",
+                carrier.name
+            );
+            add(Part::Machines, why);
+        }
+        unjudged
+    }
+
+    fn is_a_machine_down(&self) -> bool {
+        let survey = self.survey;
+        let awaited = BTreeSet::from_iter(self.awaited_osds());
+        let mut machines = self.machines.all.iter().filter(|it| !it.osds.is_empty());
+        let mut nodes = survey.membership.iter().flat_map(|it| it.nodes.values());
+        let mut monitors = survey.monitors.iter().flatten();
+        machines.any(|it| it.osds.is_subset(&awaited))
+            || nodes.any(|it| *it != Presence::Alive)
+            || monitors.any(|it| !survey.health.quorum.contains(it))
+    }
+
+    /// Returns what no assessment can cover.
+    pub(super) fn unjudged(&self) -> BTreeMap<Part, String> {
+        let mut unjudged = self.survey.errors.clone();
+        for service in &self.services {
+            let mut members = service.members.iter();
+            if let Some(member) = members.find(|it| it.is_up && it.machines.is_empty()) {
+                let why = format!("Ceph does not tell on which machine {} runs", member.name);
+                unjudged.entry(service.kind.part()).or_insert(why);
+            }
+        }
+        unjudged
+    }
+}

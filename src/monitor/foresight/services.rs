@@ -1,0 +1,238 @@
+//! What the cluster needs beside OSDs. Each service has members on machines, and needs some of them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::Starting;
+use super::machines::{MachineId, Machines};
+use crate::facts::{FileSystems, Gateway, GatewayKind, Part, Presence, Rank, Survey};
+use crate::monitor::cluster::Cluster;
+use crate::monitor::memory::gateways::GatewayService;
+use crate::monitor::problems::entity::Name;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum ServiceKind {
+    Monitors,
+    Consul,
+    Iscsi,
+    MetadataServers,
+    Gateways,
+    Managers,
+}
+
+impl ServiceKind {
+    pub(crate) fn as_str(self) -> &'static str {
+        match self {
+            ServiceKind::Monitors => "monitors",
+            ServiceKind::Consul => "consul",
+            ServiceKind::Iscsi => "iscsi",
+            ServiceKind::MetadataServers => "metadata-servers",
+            ServiceKind::Gateways => "gateways",
+            ServiceKind::Managers => "managers",
+        }
+    }
+
+    pub(crate) fn part(self) -> Part {
+        match self {
+            ServiceKind::Monitors => Part::Monitors,
+            ServiceKind::Consul => Part::Consul,
+            ServiceKind::Iscsi => Part::Iscsi,
+            ServiceKind::MetadataServers => Part::MetadataServers,
+            ServiceKind::Gateways => Part::Gateways,
+            ServiceKind::Managers => Part::Managers,
+        }
+    }
+
+    /// Returns whether the members that are down are known. Otherwise, an outage looks like a
+    /// service with too few members.
+    pub(super) fn knows_absent_members(self) -> bool {
+        match self {
+            ServiceKind::Monitors | ServiceKind::Consul | ServiceKind::Gateways => true,
+            ServiceKind::Iscsi | ServiceKind::MetadataServers | ServiceKind::Managers => false,
+        }
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Service {
+    pub kind: ServiceKind,
+    /// The file system, the iSCSI disk or the kind of gateway. Empty for the others.
+    pub subject: Name,
+    pub members: Vec<Member>,
+    needed: usize,
+}
+
+#[derive(Debug, Clone)]
+pub(super) struct Member {
+    pub name: Name,
+    /// It stops with any of them. Empty if nobody knows where it runs.
+    pub machines: BTreeSet<MachineId>,
+    pub is_up: bool,
+    /// Set if the service does not use it now, and does not notice when it stops.
+    is_spare: bool,
+}
+
+impl Member {
+    fn new(name: &str, machines: impl IntoIterator<Item = MachineId>, is_up: bool) -> Self {
+        Member {
+            name: name.into(),
+            machines: machines.into_iter().collect(),
+            is_up,
+            is_spare: false,
+        }
+    }
+
+    fn spare(self) -> Self {
+        Member {
+            is_spare: true,
+            ..self
+        }
+    }
+}
+
+/// A service that stops.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct ServiceLoss {
+    pub kind: ServiceKind,
+    pub subject: Name,
+    pub left: usize,
+    pub all: usize,
+}
+
+impl Service {
+    fn new(kind: ServiceKind, subject: &str, members: Vec<Member>) -> Self {
+        let is_quorum = matches!(kind, ServiceKind::Monitors | ServiceKind::Consul);
+        Service {
+            kind,
+            subject: subject.into(),
+            needed: if is_quorum { members.len() / 2 + 1 } else { 1 },
+            members,
+        }
+    }
+
+    /// Returns `None` if the service goes on.
+    pub(super) fn without(
+        &self,
+        lost: &BTreeSet<MachineId>,
+        starting: Starting,
+    ) -> Option<ServiceLoss> {
+        let counts = |it: &&Member| it.is_up || starting == Starting::Healed;
+        let is_lost = |it: &Member| it.machines.iter().any(|id| lost.contains(id));
+        let members = self.members.iter().filter(counts);
+        let is_hit = members.clone().any(|it| is_lost(it) && !it.is_spare);
+        let left = members.filter(|it| !is_lost(it)).count();
+        (is_hit && left < self.needed).then(|| ServiceLoss {
+            kind: self.kind,
+            subject: self.subject.clone(),
+            left,
+            all: self.members.len(),
+        })
+    }
+}
+
+/// Returns the services that the survey shows, and adds the machines on which they run.
+pub(super) fn find(survey: &Survey, cluster: &Cluster, machines: &mut Machines) -> Vec<Service> {
+    let nodes = survey.membership.iter().flat_map(|it| it.nodes.keys());
+    for name in nodes.chain(survey.places.iter().flat_map(BTreeMap::values)) {
+        machines.find_or_add(name);
+    }
+    let mut services = of_consul(survey, machines);
+    services.extend(gateways(survey, cluster, machines));
+    // By default, a daemon has the name of its machine.
+    let daemon = |kind: &str, name: &str, is_up: bool| {
+        let places = survey.places.as_ref();
+        let reported = places.and_then(|it| it.get(&format!("{kind}.{name}")));
+        let names = reported.map(String::as_str).into_iter().chain([name]);
+        Member::new(name, names.filter_map(|it| machines.find(it)), is_up)
+    };
+    if let Some(names) = &survey.monitors {
+        let monitor = |name: &String| daemon("mon", name, survey.health.quorum.contains(name));
+        let members = names.iter().map(monitor).collect();
+        services.push(Service::new(ServiceKind::Monitors, "", members));
+    }
+    if let Some(names) = &survey.managers {
+        let members = names.iter().map(|it| daemon("mgr", it, true)).collect();
+        services.push(Service::new(ServiceKind::Managers, "", members));
+    }
+    if let Some(found) = &survey.file_systems {
+        services.extend(metadata_servers(found, &|name, up| daemon("mds", name, up)));
+    }
+    services.retain(|it| !it.members.is_empty());
+    services
+}
+
+fn of_consul(survey: &Survey, machines: &mut Machines) -> Vec<Service> {
+    let servers = survey.membership.iter().flat_map(|it| &it.servers);
+    let servers = servers.map(|(name, presence)| {
+        let machine = machines.find_or_add(name);
+        Member::new(name, [machine], *presence == Presence::Alive)
+    });
+    let mut services = vec![Service::new(ServiceKind::Consul, "", servers.collect())];
+    let disks = survey.iscsi.iter().flat_map(|it| &it.disks);
+    for (id, disk) in disks.filter(|(_, it)| !it.is_stopping) {
+        let paths = disk.paths.iter().map(|path| {
+            // Any node may take over a path that is not served.
+            let node = path.node.as_ref().filter(|_| path.is_served);
+            Member::new(id, node.map(|it| machines.find_or_add(it)), path.is_served)
+        });
+        services.push(Service::new(ServiceKind::Iscsi, id, paths.collect()));
+    }
+    services
+}
+
+fn gateways(survey: &Survey, cluster: &Cluster, machines: &mut Machines) -> Vec<Service> {
+    let of_kind = |kind: GatewayKind| {
+        let running = survey.health.gateways.as_ref().and_then(|it| it.get(&kind));
+        let running: BTreeSet<&Gateway> = running.into_iter().flatten().collect();
+        let known = cluster.gateways.get(&kind).into_iter();
+        let expected: BTreeSet<&Gateway> = known.flat_map(GatewayService::expected).collect();
+        // A gateway that was moved has another name.
+        let lacking = expected.len().saturating_sub(running.len());
+        let missing = expected.difference(&running).take(lacking);
+        let members = running.iter().chain(missing).map(|it| {
+            let name = it.id.as_deref().or(it.host.as_deref()).unwrap_or_default();
+            let machine = it.host.as_ref().map(|host| machines.find_or_add(host));
+            Member::new(name, machine, running.contains(it))
+        });
+        Service::new(ServiceKind::Gateways, kind.as_str(), members.collect())
+    };
+    let kinds = GatewayKind::ALL.into_iter();
+    kinds
+        .filter(|it| it.serves_clients())
+        .map(of_kind)
+        .collect()
+}
+
+/// Each rank needs a daemon that may take it, and all ranks together need as many as they are.
+fn metadata_servers(found: &FileSystems, daemon: &dyn Fn(&str, bool) -> Member) -> Vec<Service> {
+    let of_rank = |rank: &Rank| {
+        let holder = match &rank.daemon {
+            Some(name) => daemon(name, rank.is_active),
+            None => Member::new(&rank.file_system, None, false),
+        };
+        let follower = rank.follower.iter().map(|it| daemon(it, true).spare());
+        follower.chain([holder]).collect::<Vec<_>>()
+    };
+    let standbys = || found.standbys.iter().map(|it| daemon(it, true).spare());
+    let service = |name: &str, members: Vec<Member>| {
+        let members = members.into_iter().chain(standbys()).collect();
+        Service::new(ServiceKind::MetadataServers, name, members)
+    };
+    let ranks = || found.ranks.iter();
+    let names: BTreeSet<&String> = ranks().map(|it| &it.file_system).collect();
+    let together = names.into_iter().map(|name| {
+        let members = ranks().flat_map(|rank| {
+            let is_own = rank.file_system == *name;
+            let members = of_rank(rank).into_iter();
+            members.map(move |it| if is_own { it } else { it.spare() })
+        });
+        Service {
+            needed: found.ranks.len(),
+            ..service(name, members.collect())
+        }
+    });
+    let each = ranks().map(|rank| service(&rank.file_system, of_rank(rank)));
+    each.chain(together).collect()
+}

@@ -1,0 +1,149 @@
+//! Sends the mails that are about no incident.
+//!
+//! They do not go through the queue: releases up to 1.3 share the queue, and know only mails about
+//! incidents. Nor does one that cannot be sent make a pass incomplete.
+
+use std::time::Instant;
+
+use super::channel::Channel;
+use super::routing::{Routing, mail_sender};
+use crate::config::{Recipient, Severity};
+use crate::mail::SenderSettings;
+use crate::mail::bulletin::Bulletin;
+use crate::notify::log::recipient_key;
+use crate::notify::outcome::DeliveryOutcome;
+use crate::runtime::context::Context;
+use crate::runtime::locked_state::LockedState;
+use crate::state::State;
+use crate::transport::Message;
+
+/// Returns the recipients who are people. Whoever wants only critical alerts is a pager, even behind
+/// a mail address.
+pub(super) fn readers(routing: &Routing) -> Vec<&Recipient> {
+    let is_reader = |to: &&Recipient| {
+        let webhook = to.webhook.as_ref();
+        to.severity != Severity::Critical && webhook.is_none_or(|it| it.service.is_for_people)
+    };
+    routing.recipients.iter().filter(is_reader).collect()
+}
+
+/// Without the shared state, nobody knows whether another node sends the same.
+pub(super) fn may_be_sent_twice(state: &State) -> bool {
+    state.replica.unshared_passes > 0 && state.members.len() > 1
+}
+
+/// Writes the bulletin for the recipient with this key.
+type Write<'a> = &'a dyn for<'s> Fn(&'s State, &'s SenderSettings, &str) -> Bulletin<'s>;
+
+/// One attempt to get a bulletin to all who lack it.
+pub(super) struct Round<'a> {
+    pub context: &'a Context,
+    pub routing: &'a Routing,
+    /// Its name in the log.
+    pub what: &'static str,
+    pub write: Write<'a>,
+    pub until: Instant,
+}
+
+#[derive(Default)]
+pub(super) struct Outcome {
+    /// The keys of the recipients.
+    pub reached: Vec<String>,
+    pub is_complete: bool,
+    /// Set if somebody could not be reached, although there was time.
+    pub has_failed: bool,
+}
+
+impl Round<'_> {
+    /// Leaves out those who have quiet hours.
+    pub(super) fn send(&self, locked: &mut LockedState<'_>, lacking: Vec<&Recipient>) -> Outcome {
+        let context = self.context;
+        let is_awake = |to: &&Recipient| {
+            let hours = to.quiet_hours.as_ref();
+            hours.is_none_or(|it| it.current_end(context.now, &context.zone).is_none())
+        };
+        let (mut awake, asleep): (Vec<_>, Vec<_>) = lacking.into_iter().partition(is_awake);
+        // Saving shows whether another node has taken over, and whether deliveries can be
+        // remembered.
+        if !awake.is_empty() && (locked.save().is_err() || locked.state.replica.is_overtaken) {
+            return Outcome::default();
+        }
+        let mut reached = Vec::new();
+        for channel in self.routing.channels() {
+            let served = self.send_through(&mut locked.state, channel, &awake);
+            awake.retain(|to| !served.contains(&recipient_key(&to.address)));
+            reached.extend(served);
+        }
+        Outcome {
+            reached,
+            is_complete: awake.is_empty() && asleep.is_empty(),
+            has_failed: !awake.is_empty() && Instant::now() < self.until,
+        }
+    }
+
+    /// Sends to those of `lacking` whom the channel serves, and returns those who have it now.
+    fn send_through(
+        &self,
+        state: &mut State,
+        channel: Channel<'_>,
+        lacking: &[&Recipient],
+    ) -> Vec<String> {
+        let Round {
+            context,
+            what,
+            until,
+            ..
+        } = *self;
+        let name = channel.name();
+        let served = lacking
+            .iter()
+            .filter(|to| channel.serves(&to.destination()));
+        let served: Vec<&Recipient> = served.copied().collect();
+        // A server that has just hung would use up the time for the others.
+        let failure = state.contacts.failure(&name);
+        let is_down = failure.is_some_and(|it| it.last == context.now && it.refused.is_none());
+        let is_paused = state.contacts.requested_pause(&name, context.now).is_some();
+        if served.is_empty() || is_down || is_paused {
+            return Vec::new();
+        }
+        let sender = mail_sender(context, channel.sender());
+        let mut transport = channel.open(context, &state.certificates, &context.log);
+        let mut reached = Vec::new();
+        for to in served.iter().map(|it| &it.address) {
+            if Instant::now() >= until {
+                break;
+            }
+            let key = recipient_key(to);
+            let bulletin = (self.write)(state, &sender, &key);
+            let message = Message {
+                to,
+                mail: &mut || bulletin.compose(to),
+                webhook_message: &|| bulletin.webhook_message(),
+                attempts: 0,
+                answer_by: until,
+            };
+            let outcome = transport.send(message, until);
+            let line = format!(
+                "{what} to {to} through {name}: {}: {}",
+                outcome.as_str(),
+                outcome.message()
+            );
+            match outcome {
+                // One that has probably arrived is not worth a second copy.
+                DeliveryOutcome::Sent(_) | DeliveryOutcome::Unconfirmed(_) => {
+                    context.log.notice(line);
+                    reached.push(key);
+                }
+                DeliveryOutcome::Deferred(_) | DeliveryOutcome::Refused(_) => {
+                    context.log.warning(line)
+                }
+                DeliveryOutcome::TransportDown(_) => {
+                    context.log.warning(line);
+                    break;
+                }
+            }
+        }
+        channel.record_certificate(transport.as_ref(), &mut state.certificates);
+        reached
+    }
+}

@@ -1,0 +1,77 @@
+//! Records what a look for risks has found, and tells people of new risks.
+
+use std::time::Instant;
+
+use super::bulletins::{Round, may_be_sent_twice, readers};
+use super::routing::Routing;
+use crate::facts::Survey;
+use crate::history::risk_log::Look;
+use crate::mail;
+use crate::monitor::foresight::Layout;
+use crate::monitor::harm::Urgency;
+use crate::notify::log::recipient_key;
+use crate::runtime::context::Context;
+use crate::runtime::locked_state::LockedState;
+use crate::state::State;
+
+/// `survey` is `None` if Ceph has not answered.
+pub(super) fn record_look(context: &Context, state: &mut State, survey: Option<&Survey>) {
+    let (cluster, log) = (&state.cluster, &mut state.history.risks);
+    let Some(survey) = survey else {
+        return log.record_failed_look(context.now);
+    };
+    let layout = Layout::new(survey, cluster, &context.settings.checks.hosts);
+    let findings = layout.risks(&cluster.worn_disks);
+    for why in findings.unjudged.values() {
+        context.log.info(format_args!("risks, not judged: {why}"));
+    }
+    let look = Look {
+        revision: cluster.revision,
+        at: context.now,
+        osd_epoch: survey.health.osd_epoch,
+    };
+    log.record_look(look, &findings);
+}
+
+/// Sends one mail to each reader who has not heard of all risks, until `until`.
+pub(super) fn send_if_due(
+    context: &Context,
+    locked: &mut LockedState<'_>,
+    routing: &Routing,
+    until: Instant,
+) {
+    let state = &locked.state;
+    let log = &state.history.risks;
+    // The mail says that nobody has to get up.
+    let is_calm = state.cluster.assessment().urgency() == Urgency::No;
+    let is_due = context.settings.reports_risks && log.is_mail_due(context.now);
+    if !is_due || !is_calm || may_be_sent_twice(state) || Instant::now() >= until {
+        return;
+    }
+    let mut lacking = readers(routing);
+    lacking.retain(|to| !log.news_for(&recipient_key(&to.address)).is_empty());
+    let round = Round {
+        context,
+        routing,
+        what: "the mail about new risks",
+        write: &|known, sender, to| {
+            let risks = &known.history.risks;
+            mail::risks::write(
+                &context.mail_source(known),
+                &risks.news_for(to),
+                risks.revision(),
+                sender,
+            )
+        },
+        until,
+    };
+    let outcome = round.send(locked, lacking);
+    let risks = &mut locked.state.history.risks;
+    outcome
+        .reached
+        .into_iter()
+        .for_each(|to| risks.record_delivery(to));
+    if outcome.has_failed {
+        risks.record_failed_mail(context.now);
+    }
+}

@@ -1,0 +1,150 @@
+//! Draws the answer of `petanotify ok-to-stop`.
+
+use super::risks::name_part;
+use crate::i18n::Catalog;
+use crate::mail::wording::phrases::{format_osd_ids, quote_word};
+use crate::mail::wording::risks::describe_service;
+use crate::monitor::diagnosis::margins::PoolMargin;
+use crate::monitor::foresight::services::ServiceKind;
+use crate::monitor::foresight::stopping::{Obstacle, Verdict};
+use crate::monitor::problems::entity::Name;
+use crate::terminal::Style;
+use crate::text::{count, list_first, one_line, sanitize_name};
+
+const MAX_NAMES: usize = 8;
+
+const MAX_REASONS: usize = 20;
+
+pub(crate) fn name_nodes(nodes: &[String]) -> String {
+    list_first(nodes.iter().map(|it| sanitize_name(it)), MAX_NAMES)
+}
+
+pub(crate) fn render(
+    verdict: &Verdict,
+    nodes: &[String],
+    style: &Style,
+    catalog: &Catalog,
+) -> String {
+    let nodes = name_nodes(nodes);
+    if verdict.is_yes() {
+        let note = if verdict.stops_last_manager {
+            " No manager will be left, so Ceph will not tell the state of the data meanwhile."
+        } else {
+            ""
+        };
+        let text =
+            format!("ok to stop {nodes}: the cluster has healed, and clients will go on.{note}");
+        return style.wrap_beside("", &text);
+    }
+    let mut text = style.bold(&format!("not ok to stop {nodes}:")) + "\n";
+    for obstacle in verdict.obstacles().take(MAX_REASONS) {
+        text += &style.wrap_beside("  ", &describe(obstacle, catalog));
+    }
+    if let more @ 1.. = verdict.obstacles().count().saturating_sub(MAX_REASONS) {
+        text += &format!("  and {more} more, which --json lists\n");
+    }
+    if !verdict.lasting.is_empty() {
+        text += "Waiting cannot help.";
+        let is_built_so =
+            |it: &Obstacle| matches!(it, Obstacle::PoolStops(_) | Obstacle::ServiceStops(_));
+        if verdict.lasting.iter().any(is_built_so) {
+            text += " For remedies: petanotify risks";
+        }
+        text.push('\n');
+    }
+    text
+}
+
+/// Returns the name for `--json`.
+pub(crate) fn kind(obstacle: &Obstacle) -> &'static str {
+    match obstacle {
+        Obstacle::UnknownNode { .. } => "unknown-node",
+        Obstacle::Unknown(..) | Obstacle::PoolUncertain(_) => "cannot-tell",
+        Obstacle::PoolStops(_) => "pool-stops",
+        Obstacle::ServiceStops(lost) => lost.kind.as_str(),
+        Obstacle::Nodown => "nodown",
+        Obstacle::GroupsDamaged(_) => "damaged",
+        Obstacle::TooFewPlaces(_)
+        | Obstacle::OsdsDown(_)
+        | Obstacle::NodesDown(_)
+        | Obstacle::MembersDown(..)
+        | Obstacle::ConsulUnsettled
+        | Obstacle::GroupsUnhealed(_)
+        | Obstacle::Changing => "not-healed",
+    }
+}
+
+pub(crate) fn describe(obstacle: &Obstacle, catalog: &Catalog) -> String {
+    let list = |names: &[Name]| list_first(names.iter().map(Name::to_string), MAX_NAMES);
+    let pool = |it: &PoolMargin| format!("pool {}", quote_word(catalog, &it.pool));
+    let left = |it: &PoolMargin| {
+        let copies = if it.data_chunks.is_some() {
+            "chunks"
+        } else {
+            "copies"
+        };
+        format!("{} of {} {copies}", it.left, it.size)
+    };
+    match obstacle {
+        Obstacle::UnknownNode { name, nearest } => {
+            let hint = nearest.as_ref().map(|it| format!("; the nearest is {it}"));
+            format!("no node is called {name}{}", hint.unwrap_or_default())
+        }
+        Obstacle::Unknown(None, why) => format!("cannot tell: {}", one_line(why)),
+        Obstacle::Unknown(Some(part), why) => {
+            format!("cannot judge {}: {}", name_part(*part), one_line(why))
+        }
+        Obstacle::PoolStops(it) => format!(
+            "the clients of {} would stop: {} would be left, and min_size is {}",
+            pool(it),
+            left(it),
+            it.min_size
+        ),
+        Obstacle::PoolUncertain(it) => format!(
+            "cannot judge {}: {} would be left, and for this pool it matters which",
+            pool(it),
+            left(it)
+        ),
+        Obstacle::ServiceStops(it) => {
+            describe_service(catalog, it.kind, &[&it.subject], (it.left, it.all))
+        }
+        Obstacle::Nodown => {
+            "the flag nodown is set, so clients would wait for OSDs that have stopped".to_owned()
+        }
+        Obstacle::TooFewPlaces(it) => format!(
+            "{} cannot heal: its CRUSH rule has places for {}",
+            pool(it),
+            left(it)
+        ),
+        Obstacle::OsdsDown(ids) => format!(
+            "{} down: {}",
+            count(ids.len(), "OSD"),
+            format_osd_ids(catalog, ids)
+        ),
+        Obstacle::NodesDown(names) => {
+            format!("{} down: {}", count(names.len(), "node"), list(names))
+        }
+        Obstacle::MembersDown(kind, names) => {
+            let what = match kind {
+                ServiceKind::Monitors => "monitors out of the quorum",
+                ServiceKind::Consul => "Consul's servers down",
+                ServiceKind::Iscsi => "iSCSI disks with a path that no node serves",
+                ServiceKind::MetadataServers => "metadata servers not active",
+                ServiceKind::Gateways => "gateways missing",
+                ServiceKind::Managers => "managers missing",
+            };
+            format!("{what}: {}", list(names))
+        }
+        Obstacle::ConsulUnsettled => {
+            "Consul has no leader, or does not count all its servers yet".to_owned()
+        }
+        Obstacle::GroupsUnhealed(number) => format!(
+            "{} not active with all copies",
+            count(*number, "placement group")
+        ),
+        Obstacle::GroupsDamaged(number) => {
+            format!("{} with a damaged copy", count(*number, "placement group"))
+        }
+        Obstacle::Changing => "an OSD has just restarted, so Ceph's figures may lag".to_owned(),
+    }
+}

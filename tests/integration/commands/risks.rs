@@ -1,0 +1,370 @@
+//! What one more failure would do: `risks`, the mail about new risks, and `ok-to-stop`.
+
+use std::fs;
+
+use jiff::{SignedDuration, Timestamp};
+use petanotify::facts::OsdId;
+use petanotify::simulator::{FailureCause, Machine, Pool, SimulatedCluster};
+use serde_json::{Value, json};
+
+use crate::support::ceph::{Behaviour, Query, Status};
+use crate::support::cluster::Cluster;
+use crate::support::relay::{Fault, Stage};
+
+const NODES: [&str; 3] = ["node1", "node2", "node3"];
+
+const SCANS_STOP: &str =
+    "If any one host fails, the clients of pool scans stop: it has 2 copies and needs both.";
+
+/// Three hosts with two OSDs, a monitor and a manager each.
+fn three_hosts() -> SimulatedCluster {
+    let machines = NODES.map(|name| Machine {
+        is_server: true,
+        ..Machine::named(name)
+    });
+    let mut ceph = SimulatedCluster::new(machines.into(), 2, Timestamp::now());
+    ceph.pools.push(Pool::with_three_copies("vms", 32));
+    ceph.used_percent = 20.0;
+    ceph
+}
+
+fn with_scans() -> SimulatedCluster {
+    let mut ceph = three_hosts();
+    ceph.pools.push(Pool {
+        size: 2,
+        ..Pool::with_three_copies("scans", 32)
+    });
+    ceph
+}
+
+fn answer_as(cluster: &Cluster, ceph: &SimulatedCluster) {
+    let answer = |question| ceph.ask_ceph(question).unwrap();
+    for (query, question) in [
+        (Query::Status, "status"),
+        (Query::OsdTree, "osd tree"),
+        (Query::Space, "df"),
+    ] {
+        cluster.ceph.set_behaviour(
+            query,
+            &Behaviour::Answer(answer(question).to_string().into_bytes()),
+        );
+    }
+    for question in ["osd dump", "osd crush dump", "pg dump pgs_brief"] {
+        cluster.ceph.further(question, &answer(question));
+    }
+    let named = NODES.map(|name| json!({"name": name}));
+    let on_each: Value = NODES.into_iter().map(|it| (it, json!([it]))).collect();
+    let osds = json!({"node1": [0, 1], "node2": [2, 3], "node3": [4, 5]});
+    #[expect(clippy::cast_possible_truncation, reason = "at most 100")]
+    let space = (0..6).map(|id| json!({"id": id, "kb": 100, "kb_used": ceph.used_percent as u64}));
+    for (question, document) in [
+        (
+            "node ls",
+            json!({"mon": on_each, "mgr": on_each, "osd": osds}),
+        ),
+        ("quorum_status", json!({"monmap": {"mons": named}})),
+        (
+            "mgr dump",
+            json!({"active_name": "node1", "standbys": named[1..]}),
+        ),
+        ("fs dump", json!({"standbys": [], "filesystems": []})),
+        ("osd df", json!({"nodes": space.collect::<Value>()})),
+    ] {
+        cluster.ceph.further(question, &document);
+    }
+}
+
+fn cluster_of(ceph: &SimulatedCluster) -> Cluster {
+    let mut cluster = Cluster::new();
+    cluster.set("checks.nodes.enabled", "false");
+    cluster.recipients(&["ann@example.org"]);
+    answer_as(&cluster, ceph);
+    cluster
+}
+
+pub(crate) fn sound_cluster() -> Cluster {
+    cluster_of(&three_hosts())
+}
+
+fn flat(text: &str) -> String {
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+fn after_hours(cluster: &Cluster, hours: i64) -> Vec<String> {
+    cluster.advance_time(SignedDuration::from_hours(hours));
+    cluster.subjects()
+}
+
+#[test]
+fn sound_cluster_gets_one_line_and_no_mail() {
+    let cluster = sound_cluster();
+    cluster.run(&["risks"]).exits(0).prints(
+        "No risk. Examined: 3 hosts, 6 OSDs, 1 pool, room to heal, 3 monitors, 3 managers.\n",
+    );
+    assert_eq!(cluster.subjects(), [""; 0]);
+    assert!(!cluster.run(&["status"]).stdout.contains("risks"));
+}
+
+#[test]
+fn risks_are_listed_with_their_remedies() {
+    let mut ceph = with_scans();
+    ceph.pools.remove(0);
+    let cluster = cluster_of(&ceph);
+    cluster.ceph.disk(json!({
+        "smart_status": {"passed": true},
+        "nvme_smart_health_information_log": {"percentage_used": 93},
+    }));
+    cluster
+        .ceph
+        .further_script("fs dump", "echo 'Error EINVAL: odd' >&2; exit 22");
+    let run = cluster.run(&["risks"]);
+    let text = &run.exits(0).stdout;
+    for part in [
+        SCANS_STOP,
+        "\n    ceph osd pool set scans size 3\n",
+        "petanotify risks accept pool-stops:scans\n",
+        "The SSD sdb on node2 (osd.1) has used 93 % of its rated life",
+        "2 risks. Examined: ",
+        "Not judged: metadata servers (",
+    ] {
+        assert!(text.contains(part), "{part}\n{text}");
+    }
+    let document = cluster.run(&["risks", "--json"]).exits(0).json();
+    assert_eq!(document["risks"][0]["id"], "pool-stops:scans");
+    assert_eq!(
+        document["risks"][0]["commands"],
+        json!(["ceph osd pool set scans size 3"])
+    );
+    assert_eq!(document["unjudged"][0]["part"], "metadata-servers");
+
+    cluster.ceph.fails(1, "timed out");
+    cluster
+        .run(&["risks"])
+        .exits(1)
+        .logs(&["cannot look for risks", "timed out"]);
+}
+
+#[test]
+fn wear_of_a_sata_disk_is_mailed() {
+    let cluster = sound_cluster();
+    let pages = json!([{"number": 1}, {"number": 7, "table": [{"offset": 8, "value": 104}]}]);
+    cluster
+        .ceph
+        .disk(json!({"smart_status": {"passed": true}, "ata_device_statistics": {"pages": pages}}));
+    let mails = cluster.pass(0);
+    assert!(mails[0].subject().ends_with("new risk: worn SSD"));
+    assert!(flat(&mails[0].text()).contains("has used 104 % of its rated life"));
+}
+
+#[test]
+fn people_hear_of_a_risk_once_and_pagers_never() {
+    let mut cluster = cluster_of(&with_scans());
+    cluster.recipient_with("pager@example.org", "severity = \"critical\"");
+    let [mail] = &cluster.pass(0)[..] else {
+        panic!("{}", cluster.relay.report());
+    };
+    assert!(
+        mail.subject().ends_with("] new risk: pool scans"),
+        "{}",
+        mail.subject()
+    );
+    assert!(mail.text().starts_with("Urgent: no, nobody has to get up."));
+    assert!(flat(&mail.text()).contains(SCANS_STOP));
+    assert_eq!(mail.header("To").unwrap(), "ann@example.org");
+    for hours in [1, 24, 24 * 40] {
+        assert_eq!(after_hours(&cluster, hours), [""; 0]);
+    }
+    for command in ["status", "report"] {
+        assert!(
+            flat(&cluster.run(&[command]).stdout).contains(SCANS_STOP),
+            "{command}"
+        );
+    }
+    assert!(cluster.run(&["status"]).stdout.contains("all is well"));
+    cluster.run(&["status", "--nagios"]).exits(0);
+
+    let mut fuller = with_scans();
+    fuller.used_percent = 59.0;
+    fuller.pools.remove(1);
+    answer_as(&cluster, &fuller);
+    let [subject] = &after_hours(&cluster, 24)[..] else {
+        panic!("{}", cluster.relay.report());
+    };
+    assert!(subject.ends_with("new risk: room to heal"), "{subject}");
+    assert!(!cluster.run(&["status"]).stdout.contains("scans"));
+}
+
+#[test]
+fn check_looks_once_a_day_and_only_while_all_groups_are_clean() {
+    let cluster = cluster_of(&with_scans());
+    let asked = cluster.folder().join("asked");
+    let script = format!("echo >>'{}'; echo '{{}}'", asked.display());
+    cluster.ceph.further_script("node ls", &script);
+    let looks = || fs::read(&asked).map_or(0, |it| it.len());
+    cluster.ceph.capacity(
+        Status::healthy()
+            .groups(&[("active+remapped+backfilling", 32)])
+            .into(),
+    );
+    cluster.pass(0);
+    assert_eq!(looks(), 0);
+    cluster.ceph.capacity(Status::healthy().into());
+    for (hours, expected) in [(1, 1), (1, 1), (12, 1), (12, 2)] {
+        after_hours(&cluster, hours);
+        assert_eq!(looks(), expected);
+    }
+}
+
+#[test]
+fn mail_about_risks_is_tried_again() {
+    let cluster = cluster_of(&with_scans());
+    cluster
+        .relay
+        .fault(Stage::End, Fault::Reply("451 later".to_owned()));
+    cluster
+        .check()
+        .exits(0)
+        .logs(&["the mail about new risks", "451 later"]);
+    cluster.relay.heal();
+    assert_eq!(cluster.run_minutes(2), [""; 0]);
+    assert_eq!(after_hours(&cluster, 1).len(), 1);
+}
+
+#[test]
+fn accepted_risk_is_left_out_until_that_is_undone() {
+    let cluster = cluster_of(&with_scans());
+    let accept = |words: &[&str]| cluster.run(&[&["risks", "accept"], words].concat());
+    accept(&["pool-stops:scan"])
+        .exits(1)
+        .logs(&["no risk is called pool-stops:scan; there are: pool-stops:scans"]);
+    accept(&["pool-stops:scans", "--why", "scratch"])
+        .exits(0)
+        .prints("accepted: pool-stops:scans\n");
+    assert_eq!(cluster.subjects(), [""; 0]);
+    for command in ["status", "report"] {
+        assert!(
+            !cluster.run(&[command]).stdout.contains("scans"),
+            "{command}"
+        );
+    }
+    let listed = cluster.run(&["risks"]).stdout;
+    assert!(
+        listed.contains("(pool-stops:scans: scratch)") && listed.contains("No other risk."),
+        "{listed}"
+    );
+    assert_eq!(
+        cluster.run(&["status", "--json"]).json()["risks"]["found"][0]["accepted"],
+        true
+    );
+    accept(&["--undo", "--all"])
+        .exits(0)
+        .prints("no longer accepted: pool-stops:scans\n");
+    assert!(cluster.run(&["status"]).stdout.contains("scans"));
+}
+
+#[test]
+fn one_setting_turns_the_daily_look_off() {
+    let mut cluster = cluster_of(&with_scans());
+    cluster.set("notify.risks", "false");
+    assert_eq!(cluster.subjects(), [""; 0]);
+    assert_eq!(cluster.state()["history"]["risks"], Value::Null);
+    assert!(cluster.run(&["risks"]).exits(0).stdout.contains(SCANS_STOP));
+}
+
+#[test]
+fn mail_about_a_failure_says_at_once_that_the_copies_will_not_fit() {
+    let mut ceph = three_hosts();
+    ceph.used_percent = 51.0;
+    let cluster = cluster_of(&ceph);
+    assert_eq!(cluster.subjects().len(), 1);
+    ceph.stop_osd(OsdId(2), FailureCause::Silence);
+    answer_as(&cluster, &ceph);
+    let text = flat(&cluster.pass(0)[0].text());
+    for part in [
+        "Urgent: not now, but today.",
+        "will not fit on node2, which would be 102 % full",
+        "Add an OSD to node2, or delete data",
+    ] {
+        assert!(text.contains(part), "{part}\n{text}");
+    }
+}
+
+#[test]
+fn node_may_stop_once_the_cluster_has_healed() {
+    let mut ceph = three_hosts();
+    ceph.has_noout = true;
+    let healed = ceph.clone();
+    ceph.stop_osd(OsdId(0), FailureCause::Silence);
+    let cluster = cluster_of(&ceph);
+    let refusal = cluster
+        .run(&["ok-to-stop", "node2", "--json"])
+        .exits(1)
+        .json();
+    assert_eq!(
+        (&refusal["ok"], &refusal["waiting_may_help"]),
+        (&json!(false), &json!(true))
+    );
+    assert_eq!(refusal["reasons"][0]["kind"], "pool-stops");
+
+    // The first look gets the old map, and all later ones the new.
+    answer_as(&cluster, &healed);
+    let [old, new] = [&ceph, &healed].map(|it| it.ask_ceph("osd dump").unwrap());
+    let seen = cluster.folder().join("seen").display().to_string();
+    let script =
+        format!("if [ -e '{seen}' ]; then echo '{new}'; else : >'{seen}'; echo '{old}'; fi");
+    cluster.ceph.further_script("osd dump", &script);
+    cluster
+        .run(&["ok-to-stop", "node2", "--wait", "1m"])
+        .exits(0)
+        .logs(&["waiting (", "1 OSD down: osd.0"])
+        .prints("ok to stop node2: the cluster has healed, and clients will go on.\n");
+}
+
+#[test]
+fn waiting_ends_at_once_where_it_cannot_help() {
+    let cluster = cluster_of(&with_scans());
+    let run = cluster.run(&["ok-to-stop", "node1", "nod3", "--wait", "1h"]);
+    assert_eq!(
+        run.exits(1).stdout,
+        "not ok to stop node1, nod3:\n  no node is called nod3; the nearest is node3\n  \
+         the clients of pool scans would stop: 1 of 2 copies would be left, and min_size is 2\n\
+         Waiting cannot help. For remedies: petanotify risks\n",
+    );
+}
+
+#[test]
+fn cluster_that_does_not_answer_is_never_a_yes() {
+    let mut cluster = sound_cluster();
+    cluster.unset("checks.nodes.enabled");
+    cluster
+        .consul
+        .fault_everywhere(&crate::support::consul::Fault::Status(
+            500,
+            "broken".to_owned(),
+        ));
+    let run = cluster.run(&["ok-to-stop", "node1"]);
+    assert!(
+        run.exits(1).stdout.contains("cannot judge Consul"),
+        "{}",
+        run.stdout
+    );
+    cluster.ceph.fails(1, "timed out");
+    assert!(
+        cluster
+            .run(&["ok-to-stop", "node1"])
+            .exits(1)
+            .stdout
+            .contains("cannot tell: ")
+    );
+}
+
+#[test]
+fn silence_warns_of_a_node_that_may_not_stop() {
+    let cluster = cluster_of(&with_scans());
+    let silence = || cluster.run(&["silence", "add", "--node", "node1", "--for", "1h"]);
+    silence()
+        .exits(0)
+        .logs(&["not ok to stop node1: the clients of pool scans would stop"]);
+    answer_as(&cluster, &three_hosts());
+    assert_eq!(silence().exits(0).stderr, "");
+}
