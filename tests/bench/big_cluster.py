@@ -1,9 +1,9 @@
 """What a pass costs on a cluster of 10,000 OSDs on 500 hosts, with 100,000 placement groups and 1,000 nodes.
 
-First, whether it keeps its limits when 3,000 OSDs fail: processor time, memory, and the state that a real Consul has to
-take. With the argument `limits`, that is all. Then passes beside walking through the same answers. The yardstick is
-tests/bench/walk.rs: it reads the same bytes with serde_json and keeps nothing. Both are processes of their own, measured
-from exec to exit.
+First, whether `petanotify risks` keeps its limits; with the argument `risks`, that is all. Then, whether a pass does
+when 3,000 OSDs fail: processor time, memory, and the state that a real Consul has to take. With the argument `limits`,
+that is all. Then passes beside walking through the same answers. The yardstick is tests/bench/walk.rs: it reads the
+same bytes with serde_json and keeps nothing. Both are processes of their own, measured from exec to exit.
 
 Prints medians and asserts nothing. The stand-in for Ceph is a command, so librados and its helper are not measured.
 """
@@ -35,7 +35,7 @@ SMALL = {"hosts": 3, "osds_per_host": 4, "nodes": 5}
 BIG = {"hosts": 500, "osds_per_host": 20, "nodes": 1000}
 DOWN = {"osds_down": 3000, "nodes_down": 150}
 
-LIMIT_S, LIMIT_MIB = 10, 300
+LIMIT_S, RISKS_LIMIT_S, LIMIT_MIB = 10, 5, 300
 # Consul takes 512 KiB in a request, and a value is sent in Base64.
 LIMIT_KIB = 384
 
@@ -129,6 +129,18 @@ def limits(name, folder, sink_port, causes):
     print(f"    in Consul  {against(shared_kib(scenario, failure, folder), LIMIT_KIB, 'KiB')}", flush=True)
 
 
+def risks(folder, sink_port):
+    """Prints what `petanotify risks` costs."""
+    scenario = Scenario("risks", folder, BIG, sink_port)
+    command = scenario.petanotify.command("risks")
+    costs = measure.in_turn({"risks": command}, min(RUNS, 5))["risks"]
+    whole = statistics.median(cost.whole for cost in costs)
+    print("petanotify risks")
+    print(*(f"    {line}" for line in scenario.petanotify.run("risks").stdout.splitlines()), sep="\n")
+    print(f"    processor  {against(whole, RISKS_LIMIT_S, 's')}, with the stand-in's")
+    print(f"    peak       {against(measure.peak_mib(command), LIMIT_MIB, 'MiB')}", flush=True)
+
+
 def ratio(one, other):
     return f"{one / other:.2f}" if other else "-"
 
@@ -142,6 +154,9 @@ def main():
         sink = Daemon("smtp-sink", ["smtp-sink", *user, f"127.0.0.1:{sink_port}", "100"], folder / "sink.log")
         stack.callback(sink.stop)
         wait_until(lambda: answers("127.0.0.1", sink_port), "smtp-sink answers", log=sink.log)
+        risks(folder / "risks", sink_port)
+        if sys.argv[1:] == ["risks"]:
+            return
         limits("3,000 OSDs fail in five ways", folder / "mixed", sink_port, tuple(Cause))
         limits("3,000 OSDs fail with disk errors", folder / "disks", sink_port, (Cause.DISK_ERROR,))
         if sys.argv[1:] == ["limits"]:

@@ -121,6 +121,18 @@ class Outage:
         pools = [{"name": pool["pool_name"], "id": pool["pool"], "stats": stats} for pool in self._pools]
         return {"stats": usage, "stats_by_class": {"hdd": usage}, "pools": pools}
 
+    def osd_df(self):
+        """`ceph osd df`"""
+        size = OSD_BYTES // 1024
+        figures = {"kb": size, "kb_used": size // 2, "kb_used_data": size // 2, "kb_avail": size // 2}
+        common = {"type": "osd", "device_class": "hdd", "reweight": 1, "utilization": 50.0, "pgs": GROUPS_PER_OSD}
+        return {"nodes": [{"id": osd, "name": f"osd.{osd}", **common, **figures} for osd in self._host_of], "stray": []}
+
+    def node_ls(self):
+        """`ceph node ls`. The first hosts have the monitors and managers."""
+        named = {host["name"]: [host["name"]] for host in self._hosts[:3]}
+        return {"mon": named, "mgr": named, "osd": {host["name"]: host["children"] for host in self._hosts}}
+
     def health(self):
         """`ceph health detail`"""
 

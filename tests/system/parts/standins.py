@@ -23,7 +23,6 @@ ALIVE, FAILED = 1, 4
 QUESTIONS = {
     "status": "status",
     "osd tree": "tree",
-    "df": "df",
     "osd dump": "osd-dump",
     "osd crush dump": "crush-dump",
     "pg dump pgs_brief": "groups",
@@ -31,6 +30,12 @@ QUESTIONS = {
     "crash ls-new": "crashes",
     "device ls": "devices",
     "health detail": "health",
+    "osd df": "osd-df",
+    "df": "df",
+    "node ls": "nodes",
+    "quorum_status": "quorum",
+    "mgr dump": "managers",
+    "fs dump": "file-systems",
 }
 
 
@@ -235,6 +240,11 @@ exec /bin/cat "$answer"
             "crashes": outage.crashes(),
             "devices": outage.devices(),
             "health": outage.health(),
+            "osd-df": outage.osd_df(),
+            "nodes": outage.node_ls(),
+            "quorum": {"monmap": {"mons": [{"name": node_name(number)} for number in range(3)]}},
+            "managers": {"active_name": node_name(0), "standbys": [{"name": node_name(1)}]},
+            "file-systems": {"standbys": [], "filesystems": []},
         }
         documents |= {f"metadata/{osd}": outage.metadata(osd) for osd in outage.causes}
         for name, document in documents.items():
