@@ -13,7 +13,7 @@ pub use self::evidence::{
     OsdMap, OsdMetadata, PlacementGroup, Pool, Selection, Stop,
 };
 pub use self::gateway::{Gateway, GatewayKind};
-pub use self::survey::{FileSystems, Part, Rank, Space, Survey};
+pub use self::survey::{Part, Rank, Space, Survey};
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

@@ -170,9 +170,17 @@ impl Agent {
             .collect()
     }
 
-    /// Returns how many servers Consul's quorum counts.
+    /// Returns how many servers Consul's quorum counts; `None` if the token may not ask that
+    /// (`operator = "read"`). `/v1/status/peers` also lists those that have no vote yet.
     pub(crate) fn voters(&self, log: &Log) -> Option<usize> {
-        self.get_status("peers", log).map(|it: Vec<Value>| it.len())
+        let answer = self.0.get(
+            Respondent::AnyServer,
+            "/v1/operator/raft/configuration",
+            log,
+        );
+        let raft: Value = answer.ok()?.require_success("").ok()?.json().ok()?;
+        let servers = raft["Servers"].as_array()?.iter();
+        Some(servers.filter(|it| it["Voter"] == true).count())
     }
 
     /// Asks Consul for its leader (if `what` is `leader`) or for all its servers (`peers`):

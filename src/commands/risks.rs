@@ -96,7 +96,10 @@ fn examine(context: &Context, state: &State) -> Option<Examination> {
             doubt_of_wear(&found)
         }
         Some(Err(error)) => Some(format!("{error:#}")),
-        None => None,
+        None => {
+            worn.clear();
+            None
+        }
     };
     survey.errors.extend(doubt.map(|why| (Part::Wear, why)));
     let layout = Layout::new(&survey, &state.cluster, &context.settings.checks.hosts);

@@ -23,7 +23,8 @@ pub struct Survey {
     pub monitors: Option<BTreeSet<String>>,
     /// The active manager and its standbys.
     pub managers: Option<BTreeSet<String>>,
-    pub file_systems: Option<FileSystems>,
+    /// Of all file systems.
+    pub ranks: Option<Vec<Rank>>,
     pub membership: Option<Membership>,
     /// The servers that Consul's quorum counts. One that has just returned is none at first.
     pub consul_voters: Option<usize>,
@@ -56,14 +57,6 @@ pub struct Space {
     pub total: u64,
 }
 
-/// From `ceph fs dump`.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct FileSystems {
-    pub ranks: Vec<Rank>,
-    /// Metadata servers that can take over any rank.
-    pub standbys: Vec<String>,
-}
-
 /// A share of a file system's metadata, which one daemon serves.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Rank {
@@ -73,4 +66,6 @@ pub struct Rank {
     pub is_active: bool,
     /// A standby that can take over only this rank (`standby-replay`).
     pub follower: Option<String>,
+    /// The other daemons that may take it over.
+    pub standbys: Vec<String>,
 }

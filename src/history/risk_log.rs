@@ -15,6 +15,9 @@ const LOOK_INTERVAL: Duration = Duration::from_secs(24 * 3600);
 /// The pause after a look or a mail that has failed.
 const RETRY_PAUSE: Duration = Duration::from_secs(3600);
 
+/// The shortest time between two looks.
+const EARLY_INTERVAL: Duration = Duration::from_secs(3600);
+
 /// A risk that returns within this time is no news. Storage may hover around its limit for weeks.
 const RETENTION: Duration = Duration::from_secs(30 * 24 * 3600);
 
@@ -29,6 +32,9 @@ pub(crate) struct RiskLog {
     generation: u32,
     #[serde(skip_serializing_if = "is_default")]
     look: Option<Look>,
+    /// How many looks in a row have found another OSD map, but the same open risks.
+    #[serde(skip_serializing_if = "is_default")]
+    fruitless_looks: u32,
     /// When Ceph last failed to answer a look.
     #[serde(skip_serializing_if = "is_default")]
     failed_look: Option<Timestamp>,
@@ -86,12 +92,13 @@ impl RiskLog {
     }
 
     /// Most remedies change the OSD map, so a change brings the next look forward while a risk is
-    /// open.
+    /// open. Snapshots change it all day, so each look that finds nothing new doubles the pause.
     pub(crate) fn is_look_due(&self, osd_epoch: u64, now: Timestamp) -> bool {
         let has_changed = self.look.is_some_and(|it| it.osd_epoch != osd_epoch);
         let may_be_mended = has_changed && self.open().iter().any(|it| it.danger.is_of_osd_map());
+        let early = EARLY_INTERVAL.saturating_mul(2_u32.saturating_pow(self.fruitless_looks));
         let pause = if may_be_mended {
-            RETRY_PAUSE
+            early.min(LOOK_INTERVAL)
         } else {
             LOOK_INTERVAL
         };
@@ -104,6 +111,9 @@ impl RiskLog {
 
     /// A risk ends only if the look could judge it.
     pub(crate) fn record_look(&mut self, look: Look, findings: &Findings) {
+        let has_changed = self.look.is_some_and(|it| it.osd_epoch != look.osd_epoch);
+        let open_ids = |it: &RiskLog| it.open().into_iter().map(Risk::id).collect::<Vec<_>>();
+        let before = open_ids(self);
         (self.look, self.failed_look) = (Some(look), None);
         for known in self.known.values_mut() {
             let part = known.risk.danger.part();
@@ -130,6 +140,12 @@ impl RiskLog {
             self.known.remove(&id);
             self.withdraw(&id);
         }
+        let is_fruitless = has_changed && open_ids(self) == before;
+        self.fruitless_looks = if is_fruitless {
+            self.fruitless_looks.saturating_add(1)
+        } else {
+            0
+        };
     }
 
     fn standing(&self, is_wanted: impl Fn(&str, &KnownRisk) -> bool) -> Vec<&Risk> {
@@ -213,8 +229,8 @@ impl RiskLog {
 
     /// Adds what another copy knows.
     pub(crate) fn join(&mut self, mut other: RiskLog) {
-        let age_of = |it: &RiskLog| (it.generation, it.look.map(|look| look.revision));
-        if age_of(&other) > age_of(self) {
+        let recency = |it: &RiskLog| (it.generation, it.look.map(|look| look.revision));
+        if recency(&other) > recency(self) {
             std::mem::swap(self, &mut other);
         }
         if other.generation < self.generation {
@@ -326,6 +342,30 @@ mod tests {
         assert!(!log.is_look_due(8, noon));
         log.record_failed_look(day(6));
         assert!(!log.is_look_due(7, day(6) + SignedDuration::from_mins(10)));
+    }
+
+    #[test]
+    fn map_that_changes_all_day_is_soon_looked_at_daily() {
+        let mut log = RiskLog::default();
+        let hours = (0..100).filter(|hour| {
+            let (at, osd_epoch) = (
+                day(0) + SignedDuration::from_hours((*hour).into()),
+                u64::from(*hour),
+            );
+            let is_due = log.is_look_due(osd_epoch, at);
+            if is_due {
+                log.record_look(
+                    Look {
+                        revision: osd_epoch,
+                        at,
+                        osd_epoch,
+                    },
+                    &worn(&["a"]),
+                );
+            }
+            is_due
+        });
+        assert_eq!(hours.collect::<Vec<u32>>(), [0, 1, 3, 7, 15, 31, 55, 79]);
     }
 
     #[test]

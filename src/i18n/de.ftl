@@ -911,13 +911,13 @@ risks-title = { $number ->
     [one] neues Risiko
    *[other] { $number } neue Risiken
 }
-risks-intro = Dies ist kein Ausfall, sondern das, was einer bewirken würde.
+risks-intro = Diese Mail sagt, was ein Ausfall bewirken würde.
 heading-risks = Risiken
 risks-as-of = Risiken, Stand { $time }
 heading-accept = Falls das in Kauf genommen wird
 risks-accept = Akzeptieren, damit Status und Wochenbericht es auslassen:
 risks-once = Dazu folgt keine weitere Mail. Erneut prüfen: petanotify risks
-risks-footer = Suche nach Risiken, erstellt von { $node }
+risks-footer = Risiken, erstellt von { $node }
 risk-topic-room = Platz zum Wiederherstellen
 risk-topic-worn = abgenutzte SSD
 risk-topic-service = { $kind ->
@@ -932,8 +932,9 @@ risk-pools = { $number ->
 risk-any-host = irgendein Host
 risk-one-of = einer von { $number } Hosts ({ $list }, …)
 risk-if = Wenn { $who } ausfällt, { $effect }.
+risk-and-remedy = { $risk } { $remedy }
 risk-pool-stops = stehen die Clients von { $what } still: { $why }
-risk-pool-lost = sind Daten von { $what } unerreichbar, und mit den Platten verloren: { $why }
+risk-pool-lost = sind Daten von { $what } unerreichbar, und verloren, wenn die Platten nicht zurückkommen: { $why }
 risk-needs-all = { $number ->
     [one] Er
    *[other] Jeder
@@ -955,10 +956,7 @@ risk-no-spare = Nach { $failures ->
 } haben neue Daten in { $what } { $coded ->
     [true] keinen Teil
    *[false] keine Kopie
-} in Reserve: { $number ->
-    [one] Seine
-   *[other] Ihre
-} min_size ist { $min }.
+} in Reserve: min_size ist { $min }.
 risk-service = { $kind ->
     [monitors] stehen alle Clients still: Es blieben { $left } von { $all } Monitoren, und Ceph braucht mehr als die Hälfte
     [consul] steht Consul still: Es blieben { $left } von { $all } Servern, und es braucht mehr als die Hälfte
@@ -969,10 +967,16 @@ risk-service = { $kind ->
 }
 risk-room = Wenn { $who } ausfällt, werden die Kopien nicht { $place }.{ $others ->
     [0] { "" }
-   *[other] { " " }Dasselbe gilt für weitere { $host ->
-        [true] Hosts
-       *[false] OSDs
-    } ({ $others }).
+   *[other] { " " }Dasselbe gilt für { $others ->
+        [one] { $host ->
+            [true] einen weiteren Host
+           *[false] eine weitere OSD
+        }
+       *[other] { $others } weitere { $host ->
+            [true] Hosts
+           *[false] OSDs
+        }
+    }.
 }
 short-of-host = auf { $name } passen, der zu { $percent } % voll wäre
 short-of-host-class = auf die { $class }-OSDs von { $name } passen, die zu { $percent } % voll wären
@@ -981,6 +985,7 @@ short-of-class = auf die übrigen { $class }-OSDs passen, die zu { $percent } % 
 risk-worn = Die SSD { $place } hat { $percent } % ihrer Nennlebensdauer verbraucht: { $disk }.
 add-osd-to = Auf { $name } eine OSD hinzufügen
 add-osds = OSDs hinzufügen
+add-osds-first-to = OSDs hinzufügen, zuerst auf { $name },
 remedy-room = { $add } oder den { $storage } unter { $percent } % halten.
 remedy-size = { $lacking ->
     [0] Drei
@@ -988,6 +993,7 @@ remedy-size = { $lacking ->
    *[other] { $lacking } Hosts hinzufügen und dann drei
 } Kopien halten, wenn dafür Platz ist:
 remedy-min-size = min_size auf { $min } setzen:
+remedy-domains = Der CRUSH-Map { $lacking } weitere vom Typ { $kind } hinzufügen und dann drei Kopien halten:
 remedy-coding = Die Daten in einen Pool mit mindestens zwei Paritätsteilen (m) auf mindestens { $hosts } Hosts verschieben.
 remedy-spread = { $lacking ->
     [0] Eine

@@ -911,13 +911,13 @@ risks-title = { $number ->
     [one] new risk
    *[other] { $number } new risks
 }
-risks-intro = This is no failure, but what one would do.
+risks-intro = This mail is about what a failure would do.
 heading-risks = Risks
 risks-as-of = Risks, as of { $time }
 heading-accept = If you can live with that
 risks-accept = Accept it, so that status and the weekly report leave it out:
 risks-once = No further mail reports this. To look again: petanotify risks
-risks-footer = look for risks, written by { $node }
+risks-footer = risks, written by { $node }
 risk-topic-room = room to heal
 risk-topic-worn = worn SSD
 risk-topic-service = { $kind ->
@@ -932,8 +932,9 @@ risk-pools = { $number ->
 risk-any-host = any one host
 risk-one-of = one of { $number } hosts ({ $list }, …)
 risk-if = If { $who } fails, { $effect }.
+risk-and-remedy = { $risk } { $remedy }
 risk-pool-stops = the clients of { $what } stop: { $why }
-risk-pool-lost = data of { $what } is out of reach, and lost if the disks are: { $why }
+risk-pool-lost = data of { $what } is unreachable, and lost if its disks do not come back: { $why }
 risk-needs-all = { $number ->
     [one] it
    *[other] each
@@ -955,10 +956,7 @@ risk-no-spare = After { $failures ->
 }, new data in { $what } has no spare { $coded ->
     [true] chunk
    *[false] copy
-}: { $number ->
-    [one] its
-   *[other] their
-} min_size is { $min }.
+}: min_size is { $min }.
 risk-service = { $kind ->
     [monitors] all clients stop: { $left } of { $all } monitors would be left, and Ceph needs more than half
     [consul] Consul stops: { $left } of { $all } servers would be left, and it needs more than half
@@ -984,6 +982,7 @@ short-of-class = on the other { $class } OSDs, which would be { $percent } % ful
 risk-worn = The SSD { $place } has used { $percent } % of its rated life: { $disk }.
 add-osd-to = Add an OSD to { $name }
 add-osds = Add OSDs
+add-osds-first-to = Add OSDs, first to { $name }
 remedy-room = { $add }, or keep the { $storage } below { $percent } %.
 remedy-size = { $lacking ->
     [0] Keep
@@ -991,6 +990,7 @@ remedy-size = { $lacking ->
    *[other] Add { $lacking } hosts, and then keep
 } three copies, if there is room for them:
 remedy-min-size = Set min_size to { $min }:
+remedy-domains = Add { $lacking } more of the type { $kind } to the CRUSH map, and then keep three copies:
 remedy-coding = Move the data to a pool with two or more coding chunks (m), on at least { $hosts } hosts.
 remedy-spread = { $lacking ->
     [0] Use
@@ -999,10 +999,10 @@ remedy-spread = { $lacking ->
 } a CRUSH rule that puts each { $coded ->
     [true] chunk
    *[false] copy
-} on another host. Ceph then moves data.
+} on a different host. Ceph then moves data.
 remedy-service = { $kind ->
-    [monitors] Run three or five monitors, each on another machine.
-    [consul] Run three or five servers of Consul, each on another machine.
+    [monitors] Run three or five monitors, each on a different machine.
+    [consul] Run three or five Consul servers, each on a different machine.
     [iscsi] Give each disk paths on two nodes. PetaSAN's Path Assignment moves a path.
     [metadata-servers] Run a standby metadata server on another machine.
     [gateways] Run a second one on another machine.

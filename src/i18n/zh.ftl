@@ -858,6 +858,7 @@ risk-pools = { $number ->
 risk-any-host = 任意一台主机
 risk-one-of = { $number } 台主机（{ $list }……）之一
 risk-if = 如果 { $who } 发生故障，{ $effect }。
+risk-and-remedy = { $risk }{ $remedy }
 risk-pool-stops = { $what } 的客户端将停止：{ $why }
 risk-pool-lost = { $what } 的数据将无法访问，磁盘损坏则数据丢失：{ $why }
 risk-needs-all = { $number ->
@@ -877,10 +878,7 @@ risk-shared-host = { $size } 个{ $coded ->
 risk-no-spare = 发生 { $failures } 次故障后，{ $what } 中的新数据将没有多余的{ $coded ->
     [true] 分片
    *[false] 副本
-}：{ $number ->
-    [1] 其
-   *[other] 它们的
-} min_size 为 { $min }。
+}：min_size 为 { $min }。
 risk-service = { $kind ->
     [monitors] 所有客户端都将停止：{ $all } 个 Monitor 只剩 { $left } 个，而 Ceph 需要半数以上
     [consul] Consul 将停止：{ $all } 台服务器只剩 { $left } 台，而它需要半数以上
@@ -903,12 +901,14 @@ short-of-class = 副本在其余 { $class } OSD 上放不下，其使用率将�
 risk-worn = SSD { $place } 已用掉额定寿命的 { $percent } %：{ $disk }。
 add-osd-to = 在 { $name } 上添加一个 OSD
 add-osds = 添加 OSD
+add-osds-first-to = 添加 OSD（先加到 { $name }）
 remedy-room = { $add }，或将{ $storage }使用率保持在 { $percent } % 以下。
 remedy-size = { $lacking ->
     [0] 如果
    *[other] 先添加 { $lacking } 台主机；如果
 }空间足够，请保存三个副本：
 remedy-min-size = 将 min_size 设为 { $min }：
+remedy-domains = 先在 CRUSH 图中再添加 { $lacking } 个 { $kind }，再保存三个副本：
 remedy-coding = 将数据迁移到至少有两个校验分片（m）、分布在至少 { $hosts } 台主机上的存储池。
 remedy-spread = { $lacking ->
     [0] 请

@@ -82,7 +82,12 @@ fn describe(catalog: &Catalog, groups: &[RiskGroup<'_>]) -> Vec<Step> {
     let shown = groups.iter().take(MAX_GROUPS).map(|group| {
         let remedy = group.remedy(catalog);
         Step {
-            text: format!("{} {}", group.describe(catalog), remedy.text),
+            text: tr!(
+                catalog,
+                "risk-and-remedy",
+                risk = group.describe(catalog),
+                remedy = remedy.text
+            ),
             commands: remedy.commands,
         }
     });

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::io::{self, IsTerminal as _};
+use std::path::Path;
 use std::sync::Arc;
 use std::thread::{self, JoinHandle, ScopedJoinHandle};
 use std::time::{Duration, Instant};
@@ -14,6 +15,7 @@ use super::time_budget::second_round_budget;
 use crate::clients::ceph::{self, Answers, Session, Wanted, evidence, quotas};
 use crate::clients::consul::{self, Agent, Members, NodeKeys, iscsi, replication};
 use crate::clients::process::join_or_panic;
+use crate::config::HaMode;
 use crate::config::petasan::{self, FreshImport};
 use crate::facts::kv::KvEntry;
 use crate::facts::{
@@ -240,7 +242,11 @@ pub(crate) fn survey_now(
         anyhow::Ok((nodes, disks.flatten(), agent.voters(&context.log)))
     };
     thread::scope(|scope| {
-        let has_consul = settings.checks.nodes.is_some() || settings.needs_import();
+        // PetaSAN's clients need Consul even if petanotify's checks do not.
+        let has_consul = settings.checks.nodes.is_some()
+            || settings.needs_import()
+            || settings.ha.mode == HaMode::Consul
+            || Path::new("/opt/petasan").exists();
         let of_consul = has_consul.then(|| scope.spawn(ask));
         let mut survey = ceph::survey::ask(session, limit)?;
         match of_consul.map(join_or_panic) {

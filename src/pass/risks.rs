@@ -3,6 +3,7 @@
 use std::time::Instant;
 
 use super::bulletins::{Round, may_be_sent_twice, readers};
+use super::errands::is_smart_wanted;
 use super::routing::Routing;
 use crate::facts::Survey;
 use crate::history::risk_log::Look;
@@ -16,6 +17,9 @@ use crate::state::State;
 
 /// `survey` is `None` if Ceph has not answered.
 pub(super) fn record_look(context: &Context, state: &mut State, survey: Option<&Survey>) {
+    if !is_smart_wanted(context) {
+        state.cluster.worn_disks.clear();
+    }
     let (cluster, log) = (&state.cluster, &mut state.history.risks);
     let Some(survey) = survey else {
         return log.record_failed_look(context.now);

@@ -12,7 +12,7 @@ use super::evidence::answer::{parse_crush_map, parse_groups, parse_osd_map};
 use super::evidence::groups_question;
 use super::evidence::osds::parse_space;
 use super::{Error, Question, Reply, Session, parse};
-use crate::facts::{FileSystems, Part, Rank, Survey};
+use crate::facts::{Part, Rank, Survey};
 
 /// The time limit for all questions in a pass. It is short, because mails wait for the answers.
 pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(12);
@@ -51,7 +51,7 @@ pub(crate) fn ask(session: &Session, limit: Duration) -> anyhow::Result<Survey> 
         places: replies.next_of(Part::Machines, parse_places),
         monitors: replies.next_of(Part::Monitors, parse_monitors),
         managers: replies.next_of(Part::Managers, parse_managers),
-        file_systems: replies.next_of(Part::MetadataServers, parse_file_systems),
+        ranks: replies.next_of(Part::MetadataServers, parse_file_systems),
         groups: replies.next_of(Part::Placement, |printed| {
             parse_groups(printed)?.context("the manager has just started, and has no figures yet")
         }),
@@ -136,33 +136,39 @@ pub fn parse_managers(printed: &[u8]) -> anyhow::Result<BTreeSet<String>> {
 }
 
 /// Parses the output of `ceph fs dump`.
-pub fn parse_file_systems(printed: &[u8]) -> anyhow::Result<FileSystems> {
+pub fn parse_file_systems(printed: &[u8]) -> anyhow::Result<Vec<Rank>> {
     #[derive(Deserialize)]
     struct Answer {
-        standbys: Vec<Named>,
+        standbys: Vec<MetadataServer>,
         filesystems: Vec<FileSystem>,
     }
     #[derive(Deserialize)]
     struct FileSystem {
+        id: i64,
         mdsmap: Map,
     }
     #[derive(Deserialize)]
     struct Map {
         fs_name: String,
+        #[serde(default)]
+        flags: u64,
         /// The ranks that the file system needs.
         r#in: Vec<i64>,
-        info: BTreeMap<String, Daemon>,
+        info: BTreeMap<String, MetadataServer>,
     }
-    #[derive(Deserialize)]
-    struct Daemon {
-        name: String,
-        rank: i64,
-        state: String,
-    }
-    let answer: Answer = parse_json(printed)?;
+    // `CEPH_MDSMAP_NOT_JOINABLE` and `CEPH_MDSMAP_REFUSE_STANDBY_FOR_ANOTHER_FS`.
+    const NOT_JOINABLE: u64 = 1;
+    const ONLY_OWN_STANDBYS: u64 = 1 << 7;
+    let mut answer: Answer = parse_json(printed)?;
+    answer.standbys.retain(MetadataServer::is_alive);
     let mut ranks = Vec::new();
-    for FileSystem { mdsmap } in &answer.filesystems {
-        let follows = |it: &Daemon| it.state == "up:standby-replay";
+    for FileSystem { id, mdsmap } in &answer.filesystems {
+        let may_join = |it: &&MetadataServer| {
+            let is_of_another = it.join_fscid.is_some_and(|own| own >= 0 && own != *id);
+            mdsmap.flags & NOT_JOINABLE == 0
+                && !(is_of_another && mdsmap.flags & ONLY_OWN_STANDBYS != 0)
+        };
+        let follows = |it: &MetadataServer| it.state == "up:standby-replay";
         let daemons = mdsmap.info.values();
         let daemons: BTreeMap<_, _> = daemons.map(|it| ((it.rank, follows(it)), it)).collect();
         ranks.extend(mdsmap.r#in.iter().map(|rank| {
@@ -170,11 +176,61 @@ pub fn parse_file_systems(printed: &[u8]) -> anyhow::Result<FileSystems> {
             Rank {
                 file_system: mdsmap.fs_name.clone(),
                 daemon: daemon.map(|it| it.name.clone()),
-                is_active: daemon.is_some_and(|it| it.state == "up:active"),
-                follower: follower.map(|it| it.name.clone()),
+                is_active: daemon.is_some_and(|it| it.state == "up:active" && it.is_alive()),
+                follower: follower
+                    .filter(|it| it.is_alive())
+                    .map(|it| it.name.clone()),
+                standbys: answer
+                    .standbys
+                    .iter()
+                    .filter(may_join)
+                    .map(|it| it.name.clone())
+                    .collect(),
             }
         }));
     }
-    let standbys = answer.standbys.into_iter().map(|it| it.name).collect();
-    Ok(FileSystems { ranks, standbys })
+    Ok(ranks)
+}
+
+#[derive(Deserialize)]
+struct MetadataServer {
+    name: String,
+    rank: i64,
+    state: String,
+    laggy_since: Option<String>,
+    /// The file system that it prefers, or -1.
+    join_fscid: Option<i64>,
+}
+
+impl MetadataServer {
+    /// A dead one keeps its state until another takes its place.
+    fn is_alive(&self) -> bool {
+        self.laggy_since.is_none()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_metadata_servers_that_can_work_count() {
+        let standby = |name: &str, of: i64| json!({"name": name, "rank": -1, "state": "up:standby", "join_fscid": of});
+        let dead = json!({"name": "a", "rank": 0, "state": "up:active", "laggy_since": "2026-11-23T02:14:00"});
+        for (flags, usable) in [(18, &["any", "other"][..]), (18 | 128, &["any"]), (19, &[])] {
+            let map =
+                json!({"fs_name": "home", "flags": flags, "in": [0], "info": {"gid_1": dead}});
+            let answer = json!({
+                "standbys": [standby("any", -1), standby("other", 2)],
+                "filesystems": [{"id": 1, "mdsmap": map}],
+            });
+            let found = parse_file_systems(answer.to_string().as_bytes()).unwrap();
+            assert!(!found[0].is_active);
+            assert_eq!(found[0].standbys, usable, "{flags}");
+        }
+    }
 }

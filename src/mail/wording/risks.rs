@@ -37,7 +37,7 @@ impl<'a> RiskGroup<'a> {
     pub(crate) fn all(risks: &[&'a Risk]) -> Vec<Self> {
         let mut groups: Vec<Self> = Vec::new();
         for risk in risks {
-            let has_room = |it: &&mut Self| {
+            let is_alike = |it: &&mut Self| {
                 (&it.first.danger, &it.first.trigger) == (&risk.danger, &risk.trigger)
                     && it.risks.len() < MAX_SUBJECTS
                     && !matches!(
@@ -48,7 +48,7 @@ impl<'a> RiskGroup<'a> {
                         }
                     )
             };
-            match groups.iter_mut().find(has_room) {
+            match groups.iter_mut().find(is_alike) {
                 Some(group) => group.risks.push(risk),
                 None => groups.push(RiskGroup::of_one(risk)),
             }
@@ -63,7 +63,9 @@ impl<'a> RiskGroup<'a> {
     /// Returns a few words for a subject, such as `pool scans`.
     pub(crate) fn topic(&self, catalog: &Catalog) -> String {
         match &self.first.danger {
-            Danger::Pool { .. } | Danger::NoSpareCopy(_) => name_pools(catalog, &self.subjects()),
+            Danger::Pool { .. } | Danger::NoSpareCopy { .. } => {
+                name_pools(catalog, &self.subjects())
+            }
             Danger::Service { kind, .. } => name_service(catalog, *kind, &self.subjects()),
             Danger::OsdRoom(_) | Danger::HostRoom(_) => tr!(catalog, "risk-topic-room"),
             Danger::Worn { .. } => tr!(catalog, "risk-topic-worn"),
@@ -90,10 +92,11 @@ impl<'a> RiskGroup<'a> {
                 let others = trigger.count.saturating_sub(1);
                 return tr!(catalog, "risk-room", who, place, host = of, others);
             }
-            Danger::NoSpareCopy(build) => {
-                let (min, failures) = (build.min_size, build.size.saturating_sub(build.needed));
+            Danger::NoSpareCopy { build, shared } => {
+                let spare = build.size.saturating_sub(build.needed);
+                let (min, failures) = (build.min_size, spare.div_ceil(1.max(*shared)));
                 let coded = build.is_erasure_coded.selector();
-                return tr!(catalog, "risk-no-spare", what, number, coded, min, failures);
+                return tr!(catalog, "risk-no-spare", what, coded, min, failures);
             }
             Danger::Worn { percent, place } => {
                 let (disk, place) = (subject.to_string(), one_line(place));
@@ -113,14 +116,32 @@ impl<'a> RiskGroup<'a> {
             Danger::Pool { build, left } if left + 1 < build.size => {
                 return self.spread_copies(catalog, build);
             }
-            Danger::Pool { build, .. } | Danger::NoSpareCopy(build) => {
+            // With a higher `min_size`, each reboot would stop the clients.
+            Danger::NoSpareCopy { build, shared }
+                if *shared > 1 && build.size <= build.needed + shared =>
+            {
+                return self.spread_copies(catalog, build);
+            }
+            Danger::Pool { build, .. } | Danger::NoSpareCopy { build, .. } => {
                 return self.add_copies(catalog, build);
             }
             Danger::Service { kind, .. } => tr!(catalog, "remedy-service", kind = kind.as_str()),
             Danger::OsdRoom(shortage) | Danger::HostRoom(shortage) => {
                 let class = split_class(&shortage.root.0).1.map(Name::from);
                 let storage = phrases::storage_name(catalog, class.as_ref());
-                let (add, percent) = (advise_more_osds(catalog, shortage), shortage.safe_percent);
+                let add = match shortage
+                    .domain
+                    .as_ref()
+                    .filter(|_| self.first.trigger.count > 1)
+                {
+                    Some(name) => tr!(
+                        catalog,
+                        "add-osds-first-to",
+                        name = quote_word(catalog, name)
+                    ),
+                    None => advise_more_osds(catalog, shortage),
+                };
+                let percent = shortage.safe_percent;
                 tr!(catalog, "remedy-room", add, storage, percent)
             }
             Danger::Worn { .. } => tr!(catalog, "remedy-worn"),
@@ -153,7 +174,11 @@ impl<'a> RiskGroup<'a> {
         } else {
             let settings = [format!("size {size}")].into_iter().chain(set_min_size);
             let lacking = size.saturating_sub(build.hosts);
-            (tr!(catalog, "remedy-size", lacking), settings.collect())
+            let text = match build.domain.as_ref().filter(|_| lacking > 0) {
+                Some(kind) => tr!(catalog, "remedy-domains", kind = kind.to_string(), lacking),
+                None => tr!(catalog, "remedy-size", lacking),
+            };
+            (text, settings.collect())
         };
         Remedy {
             text,

@@ -142,13 +142,51 @@ pub(crate) fn osds_by_domain(
     let maps = Maps { osds: map, crush };
     let selections = crush.rules.get(&rule).into_iter().flatten();
     let domains = selections.flat_map(|it| maps.items_below(it.root, failure_domain(it)));
-    let name = |id: i64| match crush.buckets.get(&id) {
-        Some(bucket) => split_class(&bucket.name).0.to_owned(),
-        None => OsdId(id).to_string(),
-    };
+
     domains
-        .map(|id| (name(id), maps.osds_below(id).collect()))
+        .map(|id| (maps.name(id), maps.osds_below(id).collect()))
         .collect()
+}
+
+/// How a rule spreads copies: over `needed` of the `domains`, with `each` copies in each of them.
+pub(super) struct Distribution {
+    /// The name of each, and its parts. No part gets two copies.
+    pub domains: Vec<(String, Vec<Vec<OsdId>>)>,
+    pub needed: usize,
+    pub each: usize,
+}
+
+pub(super) fn distribution(map: &OsdMap, crush: &CrushMap, rule: i64, size: usize) -> Distribution {
+    let maps = Maps { osds: map, crush };
+    if let Some([Selection { root, choices }]) = crush.rules.get(&rule).map(Vec::as_slice)
+        && let [outer, inner] = &choices[..]
+        && let Ok(each @ 1..) = usize::try_from(inner.number)
+    {
+        let domains = maps.items_below(*root, &outer.kind).into_iter().map(|id| {
+            let parts = maps.items_below(id, &inner.kind).into_iter();
+            (
+                maps.name(id),
+                parts.map(|it| maps.osds_below(it).collect()).collect(),
+            )
+        });
+        return Distribution {
+            domains: domains.collect(),
+            needed: size.div_ceil(each),
+            each,
+        };
+    }
+    let domains = osds_by_domain(map, crush, rule).into_iter();
+    Distribution {
+        domains: domains.map(|(name, osds)| (name, vec![osds])).collect(),
+        needed: size,
+        each: 1,
+    }
+}
+
+/// Returns the type of a rule's failure domain, unless that is a host or an OSD.
+pub(crate) fn domain_above_hosts(crush: &CrushMap, rule: i64) -> Option<&str> {
+    let kind = failure_domain(crush.rules.get(&rule)?.first()?);
+    Some(kind).filter(|it| !["host", OSD].contains(it))
 }
 
 fn failure_domain(selection: &Selection) -> &str {
@@ -216,6 +254,13 @@ impl Maps<'_> {
             }
         }
         found
+    }
+
+    fn name(&self, item: i64) -> String {
+        match self.crush.buckets.get(&item) {
+            Some(bucket) => split_class(&bucket.name).0.to_owned(),
+            None => OsdId(item).to_string(),
+        }
     }
 
     fn osds_below(&self, root: i64) -> impl Iterator<Item = OsdId> {

@@ -8,7 +8,7 @@ use std::ops::AddAssign;
 
 use serde::{Deserialize, Serialize};
 
-use super::placement;
+use super::placement::{self, Distribution};
 use super::questions::FirstAnswers;
 use crate::facts::{CrushMap, OsdId, OsdMap, Selection, Space};
 use crate::monitor::problems::entity::Name;
@@ -32,7 +32,6 @@ pub struct Shortage {
 
 #[derive(Debug, Clone, Copy, Default)]
 struct Bytes {
-    osds: usize,
     used: f64,
     total: f64,
     /// The part of `used` that belongs to the pools of one [`Spread`].
@@ -41,7 +40,6 @@ struct Bytes {
 
 impl AddAssign for Bytes {
     fn add_assign(&mut self, other: Bytes) {
-        self.osds += other.osds;
         self.used += other.used;
         self.total += other.total;
         self.own += other.own;
@@ -49,13 +47,22 @@ impl AddAssign for Bytes {
 }
 
 /// The pools that have the same rule and size, and the OSDs that they are spread over.
+#[derive(Default)]
 struct Spread {
     root: String,
-    size: usize,
+    /// The copies are in this many domains, with `each` in each.
+    needed: usize,
+    each: usize,
     /// Each OSD with the place of its domain in `domains`.
     osds: HashMap<OsdId, (usize, Bytes)>,
-    domains: Vec<(String, Bytes)>,
+    domains: Vec<Domain>,
     whole: Bytes,
+}
+
+struct Domain {
+    name: String,
+    parts: Vec<Vec<OsdId>>,
+    bytes: Bytes,
 }
 
 /// The OSDs that take over copies.
@@ -98,7 +105,7 @@ impl Room {
         for (spread, density) in spreads.iter_mut().zip(densities) {
             for (id, (domain, bytes)) in &mut spread.osds {
                 bytes.own = bytes.used * density / sums[id];
-                spread.domains[*domain].1 += *bytes;
+                spread.domains[*domain].bytes += *bytes;
                 spread.whole += *bytes;
             }
         }
@@ -172,34 +179,51 @@ impl Spread {
         size: usize,
         space: &BTreeMap<OsdId, Space>,
     ) -> Self {
-        let (mut osds, mut domains) = (HashMap::new(), Vec::new());
-        for (name, members) in placement::osds_by_domain(map, crush, rule) {
-            let count = osds.len();
-            for id in members {
-                let is_in = map.osds.get(&id).is_some_and(|it| it.is_in);
-                if let Some(of_osd) = space.get(&id).filter(|_| is_in) {
-                    let bytes = Bytes {
-                        osds: 1,
-                        used: of_osd.used as f64,
-                        total: of_osd.total as f64,
-                        own: 0.0,
-                    };
-                    osds.entry(id).or_insert((domains.len(), bytes));
-                }
-            }
-            if osds.len() > count {
-                domains.push((name, Bytes::default()));
-            }
-        }
-        Spread {
+        let Distribution {
+            domains,
+            needed,
+            each,
+        } = placement::distribution(map, crush, rule, size);
+        let mut spread = Spread {
             root: placement::root_of(crush, rule)
                 .unwrap_or_default()
                 .to_owned(),
-            size,
-            osds,
-            domains,
-            whole: Bytes::default(),
+            needed,
+            each,
+            ..Spread::default()
+        };
+        let is_in = |id: &OsdId| map.osds.get(id).is_some_and(|it| it.is_in);
+        for (name, mut parts) in domains {
+            for part in &mut parts {
+                part.retain(|id| {
+                    is_in(id) && space.contains_key(id) && !spread.osds.contains_key(id)
+                });
+            }
+            parts.retain(|it| !it.is_empty());
+            if parts.len() < each {
+                continue;
+            }
+            for id in parts.iter().flatten() {
+                let (used, total) = (space[id].used as f64, space[id].total as f64);
+                spread.osds.insert(
+                    *id,
+                    (
+                        spread.domains.len(),
+                        Bytes {
+                            used,
+                            total,
+                            own: 0.0,
+                        },
+                    ),
+                );
+            }
+            spread.domains.push(Domain {
+                name,
+                parts,
+                bytes: Bytes::default(),
+            });
         }
+        spread
     }
 
     /// Returns where the copies of the `lost` OSDs go. `None` stands for all domains.
@@ -211,7 +235,11 @@ impl Spread {
             all_lost += *bytes;
         }
         let lost_in = |domain: usize| hits.get(&domain).copied().unwrap_or_default();
-        let is_alive = |domain: usize| lost_in(domain).osds < self.domains[domain].1.osds;
+        let is_alive = |domain: usize| {
+            let parts = self.domains[domain].parts.iter();
+            let mut left = parts.filter(|it| it.iter().any(|id| !lost.contains(id)));
+            left.nth(self.each - 1).is_some()
+        };
         let dead = hits.keys().filter(|it| !is_alive(**it)).count();
         let living = self.domains.len() - dead;
         let target = |before, gone, arriving| Target {
@@ -221,21 +249,25 @@ impl Spread {
             root_usage: self.whole.used / self.whole.total,
         };
         let mut targets = Vec::new();
-        let has_new_place = dead > 0 && living >= self.size;
-        if living > self.size || has_new_place {
+        let has_new_place = dead > 0 && living >= self.needed;
+        if living > self.needed || has_new_place {
             targets.push((None, target(self.whole, all_lost, all_lost.own)));
         }
         // With a copy in every domain, each must hold all the data once, however small it is.
-        if living <= self.size {
+        if living <= self.needed {
             for domain in (0..self.domains.len()).filter(|it| is_alive(*it)) {
-                let (name, before) = &self.domains[domain];
+                let Domain {
+                    name,
+                    bytes: before,
+                    ..
+                } = &self.domains[domain];
                 let gone = lost_in(domain);
-                let needed = if has_new_place {
-                    self.whole.own / self.size as f64
+                let wanted = if has_new_place {
+                    self.whole.own / self.needed as f64
                 } else {
                     before.own
                 };
-                let arriving = needed - before.own + gone.own;
+                let arriving = wanted - before.own + gone.own;
                 targets.push((Some(name.as_str()), target(*before, gone, arriving)));
             }
         }

@@ -51,7 +51,11 @@ pub enum Danger {
         all: usize,
     },
     /// A pool takes writes when it has no copy or chunk to spare.
-    NoSpareCopy(PoolBuild),
+    /// One host has up to `shared` of them.
+    NoSpareCopy {
+        build: PoolBuild,
+        shared: usize,
+    },
     OsdRoom(Shortage),
     HostRoom(Shortage),
     /// `place` is, for example, `sdb on node3 (osd.4)`.
@@ -70,6 +74,9 @@ pub struct PoolBuild {
     pub is_erasure_coded: bool,
     /// On how many machines its rule can keep copies apart.
     pub hosts: usize,
+    /// The type of its failure domain if that is above the hosts, such as `rack`. `hosts` then
+    /// counts these.
+    pub domain: Option<Name>,
     /// Where its rule begins, if that chooses OSDs wherever they are.
     pub root_of_osds: Option<Name>,
 }
@@ -81,7 +88,7 @@ impl Danger {
             Danger::Pool { build, left } if *left < build.needed => "pool-lost",
             Danger::Pool { .. } => "pool-stops",
             Danger::Service { kind, .. } => kind.as_str(),
-            Danger::NoSpareCopy(_) => "no-spare-copy",
+            Danger::NoSpareCopy { .. } => "no-spare-copy",
             Danger::OsdRoom(_) => "osd-room",
             Danger::HostRoom(_) => "host-room",
             Danger::Worn { .. } => "worn-ssd",
@@ -95,7 +102,7 @@ impl Danger {
             Danger::Service { kind, .. } => Some(kind.part()),
             Danger::OsdRoom(_) | Danger::HostRoom(_) => Some(Part::Room),
             Danger::Worn { .. } => Some(Part::Wear),
-            Danger::NoSpareCopy(_) => None,
+            Danger::NoSpareCopy { .. } => None,
         }
     }
 
@@ -113,7 +120,7 @@ impl Danger {
                 ..
             } => (6, None),
             Danger::Service { kind, .. } => (2, Some(*kind)),
-            Danger::NoSpareCopy(_) => (3, None),
+            Danger::NoSpareCopy { .. } => (3, None),
             Danger::OsdRoom(_) | Danger::HostRoom(_) => (4, None),
             Danger::Worn { .. } => (5, None),
         }
@@ -124,7 +131,7 @@ impl Danger {
         match self {
             Danger::Pool { left, .. } | Danger::Service { left, .. } => usize::MAX - left,
             Danger::OsdRoom(it) | Danger::HostRoom(it) => it.percent as usize,
-            Danger::NoSpareCopy(_) | Danger::Worn { .. } => 0,
+            Danger::NoSpareCopy { .. } | Danger::Worn { .. } => 0,
         }
     }
 }
@@ -209,9 +216,13 @@ impl Layout<'_> {
             lost.stops_clients().then_some(Danger::Pool { build, left })
         };
         let mut found = Collector::default();
+        let mut shared: BTreeMap<&str, usize> = BTreeMap::new();
+        let is_room_known = !findings.unjudged.contains_key(&Part::Room);
         for (id, machine) in self.machines.all.iter().enumerate() {
             let after = self.without(&self.machines.loss_of([id].into()), Starting::Healed);
             for lost in &after.pools {
+                let most = shared.entry(&lost.pool.name).or_default();
+                *most = lost.pool.size.saturating_sub(lost.margin.left).max(*most);
                 if let Some(danger) = pool_danger(lost) {
                     found.add(&lost.margin.pool, danger, &machine.name);
                 } else if lost.is_uncertain() {
@@ -232,7 +243,7 @@ impl Layout<'_> {
                     );
                 }
             }
-            for shortage in after.shortages {
+            for shortage in after.shortages.into_iter().filter(|_| is_room_known) {
                 found.add(
                     &shortage.root.clone(),
                     Danger::HostRoom(shortage),
@@ -240,8 +251,10 @@ impl Layout<'_> {
                 );
             }
         }
-        let placed = self.machines.all.iter().flat_map(|it| &it.osds);
-        let placed: BTreeSet<_> = placed.collect();
+        let machines = self.machines.all.iter();
+        let placed = machines.flat_map(|it| it.osds.iter().map(|id| (id, it.osds.len() == 1)));
+        // With whether each is all that its machine has.
+        let placed: BTreeMap<_, _> = placed.collect();
         for id in map.osds.keys() {
             let loss = Loss {
                 osds: [*id].into(),
@@ -249,13 +262,13 @@ impl Layout<'_> {
             };
             let (after, name) = (self.without(&loss, Starting::Healed), id.to_string().into());
             // Otherwise the failure of its machine says it all.
-            for lost in after.pools.iter().filter(|_| !placed.contains(id)) {
+            for lost in after.pools.iter().filter(|_| !placed.contains_key(id)) {
                 if let Some(danger) = pool_danger(lost) {
                     found.add(&lost.margin.pool, danger, &name);
                 }
             }
             for shortage in after.shortages {
-                if !found.has("host-room", &shortage.root) {
+                if is_room_known && placed.get(id) != Some(&true) {
                     found.add(&shortage.root.clone(), Danger::OsdRoom(shortage), &name);
                 }
             }
@@ -271,10 +284,15 @@ impl Layout<'_> {
             trigger: Trigger::default(),
         };
         let risks = &mut findings.risks;
-        risks.extend(
-            without_spare
-                .map(|(name, it)| untriggered((*name).into(), Danger::NoSpareCopy(it.clone()))),
-        );
+        risks.extend(without_spare.map(|(name, it)| {
+            untriggered(
+                (*name).into(),
+                Danger::NoSpareCopy {
+                    build: it.clone(),
+                    shared: shared.get(name).copied().unwrap_or(1),
+                },
+            )
+        }));
         risks.extend(worn.iter().map(|(id, it)| {
             let (percent, place) = (it.percent, it.place.clone());
             untriggered(id.clone(), Danger::Worn { percent, place })
@@ -332,6 +350,7 @@ impl Layout<'_> {
                 is_erasure_coded: pool.is_erasure_coded,
                 hosts: *hosts.entry(rule).or_insert_with(|| count_hosts(rule)),
                 root_of_osds: root.map(Name::from),
+                domain: placement::domain_above_hosts(crush, rule).map(Name::from),
             };
             (pool.name.as_str(), build)
         });

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Starting;
 use super::machines::{MachineId, Machines};
-use crate::facts::{FileSystems, Gateway, GatewayKind, Part, Presence, Rank, Survey};
+use crate::facts::{Gateway, GatewayKind, Part, Presence, Rank, Survey};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::memory::gateways::GatewayService;
 use crate::monitor::problems::entity::Name;
@@ -72,6 +72,8 @@ pub(super) struct Member {
     pub is_up: bool,
     /// Set if the service does not use it now, and does not notice when it stops.
     is_spare: bool,
+    /// Members with the same rank stand in for each other, and count as one.
+    rank: Option<usize>,
 }
 
 impl Member {
@@ -81,13 +83,7 @@ impl Member {
             machines: machines.into_iter().collect(),
             is_up,
             is_spare: false,
-        }
-    }
-
-    fn spare(self) -> Self {
-        Member {
-            is_spare: true,
-            ..self
+            rank: None,
         }
     }
 }
@@ -121,8 +117,12 @@ impl Service {
         let counts = |it: &&Member| it.is_up || starting == Starting::Healed;
         let is_lost = |it: &Member| it.machines.iter().any(|id| lost.contains(id));
         let members = self.members.iter().filter(counts);
-        let is_hit = members.clone().any(|it| is_lost(it) && !it.is_spare);
-        let left = members.filter(|it| !is_lost(it)).count();
+        let (gone, kept): (Vec<&Member>, Vec<&Member>) = members.partition(|it| is_lost(it));
+        let ranks: BTreeSet<usize> = kept.iter().filter_map(|it| it.rank).collect();
+        let is_hit = gone
+            .iter()
+            .any(|it| !it.is_spare && it.rank.is_none_or(|rank| !ranks.contains(&rank)));
+        let left = ranks.len() + kept.iter().filter(|it| it.rank.is_none()).count();
         (is_hit && left < self.needed).then(|| ServiceLoss {
             kind: self.kind,
             subject: self.subject.clone(),
@@ -140,11 +140,12 @@ pub(super) fn find(survey: &Survey, cluster: &Cluster, machines: &mut Machines) 
     }
     let mut services = of_consul(survey, machines);
     services.extend(gateways(survey, cluster, machines));
-    // By default, a daemon has the name of its machine.
+    // By default, a daemon has the name of its machine. A monitor in a container may report another.
     let daemon = |kind: &str, name: &str, is_up: bool| {
         let places = survey.places.as_ref();
         let reported = places.and_then(|it| it.get(&format!("{kind}.{name}")));
-        let names = reported.map(String::as_str).into_iter().chain([name]);
+        let own = (kind == "mon" || reported.is_none()).then_some(name);
+        let names = reported.map(String::as_str).into_iter().chain(own);
         Member::new(name, names.filter_map(|it| machines.find(it)), is_up)
     };
     if let Some(names) = &survey.monitors {
@@ -156,7 +157,7 @@ pub(super) fn find(survey: &Survey, cluster: &Cluster, machines: &mut Machines) 
         let members = names.iter().map(|it| daemon("mgr", it, true)).collect();
         services.push(Service::new(ServiceKind::Managers, "", members));
     }
-    if let Some(found) = &survey.file_systems {
+    if let Some(found) = &survey.ranks {
         services.extend(metadata_servers(found, &|name, up| daemon("mds", name, up)));
     }
     services.retain(|it| !it.members.is_empty());
@@ -205,34 +206,42 @@ fn gateways(survey: &Survey, cluster: &Cluster, machines: &mut Machines) -> Vec<
         .collect()
 }
 
-/// Each rank needs a daemon that may take it, and all ranks together need as many as they are.
-fn metadata_servers(found: &FileSystems, daemon: &dyn Fn(&str, bool) -> Member) -> Vec<Service> {
-    let of_rank = |rank: &Rank| {
-        let holder = match &rank.daemon {
-            Some(name) => daemon(name, rank.is_active),
-            None => Member::new(&rank.file_system, None, false),
-        };
-        let follower = rank.follower.iter().map(|it| daemon(it, true).spare());
-        follower.chain([holder]).collect::<Vec<_>>()
-    };
-    let standbys = || found.standbys.iter().map(|it| daemon(it, true).spare());
-    let service = |name: &str, members: Vec<Member>| {
-        let members = members.into_iter().chain(standbys()).collect();
-        Service::new(ServiceKind::MetadataServers, name, members)
-    };
-    let ranks = || found.ranks.iter();
-    let names: BTreeSet<&String> = ranks().map(|it| &it.file_system).collect();
-    let together = names.into_iter().map(|name| {
-        let members = ranks().flat_map(|rank| {
-            let is_own = rank.file_system == *name;
-            let members = of_rank(rank).into_iter();
-            members.map(move |it| if is_own { it } else { it.spare() })
-        });
-        Service {
-            needed: found.ranks.len(),
-            ..service(name, members.collect())
+/// Each rank needs a daemon that may take it, and all ranks together need enough standbys.
+fn metadata_servers(ranks: &[Rank], daemon: &dyn Fn(&str, bool) -> Member) -> Vec<Service> {
+    let service = |name: &str, places: &[usize]| {
+        let mut members = Vec::new();
+        let mut standbys = BTreeSet::new();
+        for (place, rank) in places.iter().map(|it| (*it, &ranks[*it])) {
+            let holder = match &rank.daemon {
+                Some(holder) => daemon(holder, rank.is_active),
+                None => Member::new(&rank.file_system, None, false),
+            };
+            let own = rank
+                .follower
+                .iter()
+                .map(|it| daemon(it, true))
+                .chain([holder]);
+            members.extend(own.map(|it| Member {
+                rank: Some(place),
+                is_spare: rank.file_system != name,
+                ..it
+            }));
+            standbys.extend(&rank.standbys);
         }
-    });
-    let each = ranks().map(|rank| service(&rank.file_system, of_rank(rank)));
-    each.chain(together).collect()
+        members.extend(standbys.into_iter().map(|it| Member {
+            is_spare: true,
+            ..daemon(it, true)
+        }));
+        Service {
+            needed: places.len(),
+            ..Service::new(ServiceKind::MetadataServers, name, members)
+        }
+    };
+    let all: Vec<usize> = (0..ranks.len()).collect();
+    let names: BTreeSet<&String> = ranks.iter().map(|it| &it.file_system).collect();
+    let each = all
+        .iter()
+        .map(|it| service(&ranks[*it].file_system, &[*it]));
+    each.chain(names.into_iter().map(|name| service(name, &all)))
+        .collect()
 }

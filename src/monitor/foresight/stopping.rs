@@ -18,6 +18,14 @@ use crate::text::{machine_name, most_similar};
 /// For this long after an OSD has come up, other daemons of its machine may still be starting.
 const START_TIME: Duration = Duration::from_secs(120);
 
+/// Words of errors that stay until somebody changes a right, an installation or a setting.
+const LASTING_ERRORS: [&str; 4] = [
+    " denied",
+    "No such file",
+    "in another way",
+    "on which machine",
+];
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Obstacle {
     UnknownNode {
@@ -83,8 +91,7 @@ impl Verdict {
     }
 
     fn add_unknown(&mut self, part: Option<Part>, why: String) {
-        // "access denied" from the manager, "Permission denied" from the monitors and Consul.
-        let is_lasting = why.contains(" denied");
+        let is_lasting = LASTING_ERRORS.iter().any(|it| why.contains(it));
         self.add(Obstacle::Unknown(part, why), is_lasting);
     }
 
@@ -111,7 +118,14 @@ impl Layout<'_> {
         let loss = self.find_nodes(nodes, &unjudged, &mut verdict);
         let unhealed = self.unhealed();
         let changed = self.survey.health.osds_changed;
-        let is_at_rest = unhealed.is_empty() && changed.is_none_or(|it| age(it, now) > START_TIME);
+        let misses_standby = self
+            .survey
+            .health
+            .checks
+            .contains_key("MDS_INSUFFICIENT_STANDBY");
+        let is_at_rest = unhealed.is_empty()
+            && !misses_standby
+            && changed.is_none_or(|it| age(it, now) > START_TIME);
         self.add_harm(&loss, is_at_rest, &mut verdict);
         verdict
             .lasting

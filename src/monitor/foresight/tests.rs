@@ -7,8 +7,8 @@ use super::stopping::Verdict;
 use super::*;
 use crate::config::Language;
 use crate::facts::{
-    Absence, Bucket, Choice, FileSystems, Gateway, GatewayKind, Iscsi, IscsiDisk, IscsiPath,
-    MappedOsd, Membership, Part, Presence, Rank, Selection, Space,
+    Absence, Bucket, Choice, Gateway, GatewayKind, Iscsi, IscsiDisk, IscsiPath, MappedOsd,
+    Membership, Part, Presence, Rank, Selection, Space,
 };
 use crate::i18n::Catalog;
 use crate::mail::wording::risks::RiskGroup;
@@ -237,10 +237,9 @@ impl Built {
             daemon: Some((*daemon).to_owned()),
             is_active: true,
             follower: follower.map(str::to_owned),
+            standbys: standbys.iter().map(ToString::to_string).collect(),
         };
-        let ranks = ranks.iter().map(rank).collect();
-        let standbys = standbys.iter().map(ToString::to_string).collect();
-        self.with(|it| it.file_systems = Some(FileSystems { ranks, standbys }))
+        self.with(|it| it.ranks = Some(ranks.iter().map(rank).collect()))
     }
 
     fn layout(&self) -> Layout<'_> {
@@ -334,7 +333,7 @@ fn pools_that_need_every_host_are_named_with_their_remedy() {
         (
             three().pool("vms", (3, 2), BY_OSD),
             "If any one host fails, the clients of pool vms stop: one host has 2 of 3 copies, and min_size is 2. | \
-             Use a CRUSH rule that puts each copy on another host. Ceph then moves data. | \
+             Use a CRUSH rule that puts each copy on a different host. Ceph then moves data. | \
              ceph osd crush rule create-replicated default-host default host | ceph osd pool set vms crush_rule default-host",
         ),
         (
@@ -342,23 +341,23 @@ fn pools_that_need_every_host_are_named_with_their_remedy() {
                 .pool("vms", (3, 2), BY_OSD)
                 .with(|it| it.osd_space = None),
             "If node1 fails, the clients of pool vms stop: one host has 2 of 3 copies, and min_size is 2. | \
-             Use a CRUSH rule that puts each copy on another host. Ceph then moves data. | \
+             Use a CRUSH rule that puts each copy on a different host. Ceph then moves data. | \
              ceph osd crush rule create-replicated default-host default host | ceph osd pool set vms crush_rule default-host",
         ),
         (
             Built::new(&[2, 2]).pool("tmp", (1, 1), BY_HOST),
-            "If any one host fails, data of pool tmp is out of reach, and lost if the disks are: it has only one copy. | \
+            "If any one host fails, data of pool tmp is unreachable, and lost if its disks do not come back: it has only one copy. | \
              Add a host, and then keep three copies, if there is room for them: | \
              ceph osd pool set tmp size 3 | ceph osd pool set tmp min_size 2",
         ),
         (
             three().pool("vms", (3, 1), BY_HOST),
-            "After 2 failures, new data in pool vms has no spare copy: its min_size is 1. | \
+            "After 2 failures, new data in pool vms has no spare copy: min_size is 1. | \
              Set min_size to 2: | ceph osd pool set vms min_size 2",
         ),
         (
             three().pool("archive", (3, 2), BY_HOST).coded(2),
-            "After one failure, new data in pool archive has no spare chunk: its min_size is 2. | \
+            "After one failure, new data in pool archive has no spare chunk: min_size is 2. | \
              Move the data to a pool with two or more coding chunks (m), on at least 4 hosts.",
         ),
     ] {
@@ -397,7 +396,7 @@ fn room_to_heal_ends_where_the_neighbours_would_be_too_full() {
     assert_eq!(
         Built::sound().filled(51).risk(),
         "If osd.0 fails, its copies will not fit on node1, which would be 102 % full. The same goes for 5 other OSDs. | \
-         Add an OSD to node1, or keep the storage below 45 %."
+         Add OSDs, first to node1, or keep the storage below 45 %."
     );
     assert_eq!(
         Built::new(&[2; 4])
@@ -406,6 +405,46 @@ fn room_to_heal_ends_where_the_neighbours_would_be_too_full() {
             .risk(),
         "If node1 fails, its copies will not fit on the other OSDs, which would be 96 % full. The same goes for 3 other hosts. | \
          Add OSDs, or keep the storage below 67 %."
+    );
+}
+
+#[test]
+fn room_follows_a_rule_with_two_steps() {
+    let at = |percent| {
+        let built = Built::new(&[4; 3])
+            .pool("archive", (6, 4), BY_HOST)
+            .coded(3)
+            .filled(percent);
+        let two_on_each_host = [(3, "host"), (2, "osd")].map(|(number, kind)| Choice {
+            number,
+            kind: kind.to_owned(),
+        });
+        let built = built.with(|it| {
+            it.crush_map.rules.get_mut(&BY_HOST).unwrap()[0].choices = two_on_each_host.into();
+            for (group, first) in it.groups.iter_mut().flatten().zip([0, 2].repeat(6)) {
+                group.acting = [0, 1, 4, 5, 8, 9].map(|id| OsdId(id + first)).into();
+            }
+        });
+        built.ids()
+    };
+    assert_eq!(at(67), [""; 0]);
+    assert_eq!(at(68), ["osd-room:default"]);
+}
+
+#[test]
+fn room_is_not_judged_by_some_of_the_osds() {
+    let built = Built::new(&[3; 3]).pool("vms", (3, 2), BY_HOST).filled(50);
+    let built = built.with(|it| _ = it.osd_space.as_mut().unwrap().remove(&OsdId(0)));
+    assert_eq!(built.ids(), [""; 0]);
+    assert!(built.findings().unjudged.contains_key(&Part::Room));
+}
+
+#[test]
+fn min_size_is_not_raised_before_the_copies_are_apart() {
+    let risk = Built::new(&[2; 3]).pool("vms", (3, 1), BY_OSD).risk();
+    assert!(
+        risk.starts_with("After one failure") && risk.contains("Use a CRUSH rule"),
+        "{risk}"
     );
 }
 
@@ -477,6 +516,18 @@ fn services_need_members_on_other_machines() {
             ),
             "node2",
             "If node2 fails, the clients of file system home stop",
+        ),
+        (
+            sound().file_systems(
+                &[
+                    ("home", "node1", Some("node3")),
+                    ("tmp", "node2", None),
+                    ("work", "node2", None),
+                ],
+                &["node1"],
+            ),
+            "node2",
+            "If node2 fails, the clients of file systems tmp, work stop",
         ),
     ] {
         assert!(built.risk().starts_with(risk), "{}", built.risk());
@@ -722,6 +773,6 @@ fn daemon_without_a_known_machine_is_never_a_yes() {
     let built = Built::sound().with(|it| _ = it.places.as_mut().unwrap().remove("mon.b"));
     assert_eq!(
         built.answer(&["node1"]),
-        "wait: cannot judge monitors: Ceph does not tell on which machine b runs"
+        "never: cannot judge monitors: Ceph does not tell on which machine b runs"
     );
 }

@@ -80,7 +80,7 @@ fn single_node_makes_few_consul_requests() {
     // It asks whether the node may stop.
     assert_eq!(
         asked(&node, &["silence", "add", "--node", "node2", "--for", "1h"]),
-        [&NODES[..3], &["GET /v1/status/peers?"]].concat()
+        [&NODES[..3], &["GET /v1/operator/raft/configuration?"]].concat()
     );
     node.set("checks.nodes.enabled", "false");
     assert_eq!(asked(&node, &["check"]), [""; 0]);
