@@ -46,7 +46,7 @@ pub struct Cli {
 #[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "Options of every command")]
 pub struct GlobalOptions {
-    /// The configuration file [default: /etc/petanotify/petanotify.toml]
+    /// The settings [default: /etc/petanotify/petanotify.toml]
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, global = true)]
     pub config: Option<PathBuf>,
     /// The state file [default: /var/lib/petanotify/state.json]

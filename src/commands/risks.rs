@@ -1,12 +1,12 @@
 //! `petanotify risks`: asks the cluster what the loss of any one host or OSD would do.
 
-use std::thread;
+use anyhow::ensure;
 
 use serde_json::{Value, json};
 
 use crate::cli::{self, RiskAction};
 use crate::clients::ceph::disks;
-use crate::clients::process::join_or_panic;
+
 use crate::facts::{Disks, Part};
 use crate::history::risk_log::RiskLog;
 use crate::mail::wording::risks::RiskGroup;
@@ -64,23 +64,7 @@ pub(crate) fn risks(context: &Context, options: &cli::Risks) -> Result<Completio
 /// Logs why Ceph has not answered.
 fn examine(context: &Context, state: &State) -> Option<Examination> {
     let (session, limit) = (context.ceph(), context.settings.ceph.timeout);
-    let ask_disks = || {
-        let mut cursor = SmartCursor::with_due(MAX_ASKED_DISKS);
-        disks::ask(
-            &session,
-            &mut cursor,
-            0,
-            disks::TIME_LIMIT.min(limit),
-            &context.log,
-        )
-    };
-    let (survey, disks) = thread::scope(|scope| {
-        let asking = is_smart_wanted(context).then(|| scope.spawn(ask_disks));
-        (
-            survey_now(context, &session, limit),
-            asking.map(join_or_panic),
-        )
-    });
+    let survey = survey_now(context, &session, limit);
     let mut survey = survey
         .inspect_err(|error| {
             context
@@ -88,6 +72,15 @@ fn examine(context: &Context, state: &State) -> Option<Examination> {
                 .error(format_args!("cannot look for risks: {error:#}"))
         })
         .ok()?;
+    let disks = is_smart_wanted(context).then(|| {
+        // The question would hang.
+        ensure!(!survey.health.is_stale, "no manager can ask the disks");
+        let (mut cursor, time) = (
+            SmartCursor::with_due(MAX_ASKED_DISKS),
+            disks::TIME_LIMIT.min(limit),
+        );
+        disks::ask(&session, &mut cursor, 0, time, &context.log)
+    });
     let (mut worn, mut ssds) = (state.cluster.worn_disks.clone(), 0);
     let doubt = match disks {
         Some(Ok(found)) => {

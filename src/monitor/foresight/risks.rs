@@ -376,6 +376,9 @@ impl Layout<'_> {
         {
             add(Part::Room, format!("the manager has no figures of {id}"));
         }
+        if survey.managers.as_ref().is_some_and(BTreeSet::is_empty) {
+            add(Part::Managers, "none runs".to_owned());
+        }
         if self.is_a_machine_down() {
             for service in self
                 .services
