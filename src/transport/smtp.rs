@@ -398,7 +398,8 @@ impl Connection {
     /// Tries one login mechanism after another. If all are refused, returns the first refusal.
     fn log_in(&mut self, transports: &mut Negotiation) -> Result<(), SmtpError> {
         let mut refusal: Option<SmtpError> = None;
-        while let Some(login) = transports.next_login_form(&self.logins)? {
+        let offers_starttls = self.extension("STARTTLS").is_some();
+        while let Some(login) = transports.next_login_form(&self.logins, offers_starttls)? {
             let Err(failure) = self.try_login(&login) else {
                 return Ok(());
             };

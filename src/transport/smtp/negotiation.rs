@@ -87,6 +87,7 @@ impl Negotiation {
     pub(super) fn next_login_form(
         &mut self,
         offered: &[String],
+        offers_starttls: bool,
     ) -> Result<Option<LoginForm>, SmtpError> {
         let is_offered = |form: &LoginForm| offered.iter().any(|offered| offered == form.mechanism);
         if self.logins.iter().any(is_offered) {
@@ -106,7 +107,7 @@ impl Negotiation {
             offered.join(" "),
             usable.join(" and ")
         ));
-        Err(if self.has_tls {
+        Err(if self.has_tls || !offers_starttls {
             unusable
         } else {
             unusable.with_advice(r#"many offer them only with TLS: set smtp.security = "starttls""#)
