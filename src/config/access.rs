@@ -8,19 +8,33 @@ use std::path::Path;
 use rustix::fs::{Access, access};
 use rustix::io::Errno;
 
+use super::environment::Environment;
 use crate::text::shell_quote;
 
 /// Returns an error message with advice if this process lacks the permission to read the file.
 /// Returns `None` if the file is readable, and also if it does not exist.
-pub(crate) fn explain_unreadable(file: &Path) -> Option<String> {
+pub(crate) fn explain_unreadable(file: &Path, environment: &Environment) -> Option<String> {
     let is_kept = access(file, Access::READ_OK) == Err(Errno::ACCESS);
-    is_kept.then(|| {
-        let shown = file.display();
+    is_kept.then(|| explain_refusal(&file.display().to_string(), file, environment))
+}
+
+/// Returns an error message with advice. `what` names the file that this process may not read.
+pub(super) fn explain_refusal(what: &str, file: &Path, environment: &Environment) -> String {
+    let is_service = environment.is_root
+        || environment.text("STATE_DIRECTORY").is_some()
+        || environment
+            .text("LOGNAME")
+            .is_some_and(|it| it == "petanotify");
+    if is_service {
         format!(
-            "petanotify may not read {shown}; {}",
+            "petanotify may not read {what}; {}",
             permission_advice(file)
         )
-    })
+    } else {
+        format!(
+            "this user may not read {what}; the service may have other rights, which root can test: sudo petanotify config check"
+        )
+    }
 }
 
 /// Returns a warning with advice if everybody may read this file, which contains a secret.
@@ -43,7 +57,7 @@ pub(crate) fn is_world_readable(file: &Path) -> bool {
     lets_in(file, 0o004) && folders.all(|folder| lets_in(folder, 0o001))
 }
 
-pub(super) fn permission_advice(file: &Path) -> String {
+fn permission_advice(file: &Path) -> String {
     let word = shell_quote(&file.to_string_lossy());
     let Ok(data) = fs::metadata(file) else {
         return format!(

@@ -89,8 +89,11 @@ pub(crate) fn read_config(
             (Err(error), _) => {
                 let file = path.display();
                 let found = if error.kind() == ErrorKind::PermissionDenied {
-                    let hint = access::permission_advice(&path);
-                    format!("petanotify may not read its configuration, {file}; {hint}")
+                    access::explain_refusal(
+                        &format!("its configuration, {file}"),
+                        &path,
+                        environment,
+                    )
                 } else {
                     format!(
                         "cannot read {file}: {error}, so the defaults and PetaSAN's settings count"

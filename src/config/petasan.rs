@@ -60,11 +60,17 @@ fn serialize_revealed<S: Serializer>(
     secret.as_ref().map(Secret::reveal).serialize(serializer)
 }
 
+/// Exists only where PetaSAN is installed.
+pub(crate) const FOLDER: &str = "/opt/petasan";
+
 #[derive(Debug)]
 pub struct FreshImport {
     pub import: Import,
     /// Messages about users who get no mails because their data is invalid.
     pub warnings: Vec<String>,
+    /// The keys of users who want mails, but have no address. That can stay so for years, and is not
+    /// worth a line in each pass's log.
+    pub without_address: Vec<String>,
     /// `false` if the data of a user could not be read. A recipient may then be missing.
     pub has_all_users: bool,
 }
@@ -83,10 +89,17 @@ pub fn parse(config: Option<&[u8]>, users: &[KvEntry]) -> FreshImport {
     };
     let mut followers: Vec<Address> = Vec::new();
     let mut invalid = Vec::new();
+    let mut without_address = Vec::new();
     let mut has_all_users = true;
     for KvEntry { key, value, .. } in users.iter().filter(|user| !user.key.ends_with('/')) {
         let user = parse_object(value);
         has_all_users &= user.is_ok();
+        if user
+            .as_ref()
+            .is_ok_and(|it| wants_mails(it) && string_field(it, "email").trim().is_empty())
+        {
+            without_address.push(one_line(key));
+        }
         match user.and_then(|user| parse_recipient(&user)) {
             Ok(address) => followers.extend(address),
             Err(reason) => invalid.push(format!("{} is not notified: {reason}", one_line(key))),
@@ -100,6 +113,7 @@ pub fn parse(config: Option<&[u8]>, users: &[KvEntry]) -> FreshImport {
             subscribed_users: followers,
         },
         warnings: invalid,
+        without_address,
         has_all_users,
     }
 }
@@ -157,10 +171,14 @@ fn parse_mail_server(config: &Map<String, Value>) -> Result<ImportedSmtp, String
     })
 }
 
-fn parse_recipient(user: &Map<String, Value>) -> Result<Option<Address>, String> {
+fn wants_mails(user: &Map<String, Value>) -> bool {
     let notify = string_field(user, "notfiy").trim().to_lowercase();
+    matches!(notify.as_str(), "true" | "1")
+}
+
+fn parse_recipient(user: &Map<String, Value>) -> Result<Option<Address>, String> {
     let email = string_field(user, "email");
-    if !matches!(notify.as_str(), "true" | "1") || email.trim().is_empty() {
+    if !wants_mails(user) || email.trim().is_empty() {
         return Ok(None);
     }
     parse_address(&email).map(Some)
@@ -460,6 +478,7 @@ mod tests {
         let found = parse(None, &users);
         let followers = found.import.subscribed_users.iter().map(Address::to_string);
         assert!(followers.eq(["a@example.org", "b@example.org"]));
+        assert_eq!(found.without_address, ["PetaSAN/Users/u5"]);
         let expected = [
             "u7 is not notified: \"nobody\"",
             "u8 is not",

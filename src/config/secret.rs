@@ -12,6 +12,7 @@ use super::environment::{Environment, ServiceSecrets};
 use super::raw::RawSettings;
 use super::{KeyName, key};
 use super::{Origin, Secret, access, admin_file};
+use crate::safe_fs;
 
 /// The Ceph user that the README recommends. If this user has a keyring, systemd passes it to the
 /// service.
@@ -98,7 +99,7 @@ fn find_credential(environment: &Environment, name: &str) -> Option<(PathBuf, Or
 /// the user `client.petanotify`.
 fn find_keyring(raw: &mut RawSettings, environment: &Environment) {
     if raw.is_set(key!("ceph.keyring")) {
-        return;
+        return find_name_in_keyring(raw);
     }
     let own = raw.text(key!("ceph.name"));
     let names = own
@@ -124,12 +125,31 @@ fn find_keyring(raw: &mut RawSettings, environment: &Environment) {
     }
 }
 
+/// Sets `ceph.name` to the only user in `ceph.keyring`. Ceph would look there for `client.admin`.
+fn find_name_in_keyring(raw: &mut RawSettings) {
+    const MAX_BYTES: u64 = 64 * 1024;
+    let file: Option<PathBuf> = raw.value(key!("ceph.keyring"));
+    let file = file.filter(|it| it.is_file() && !raw.is_set(key!("ceph.name")));
+    let bytes = file.and_then(|it| safe_fs::read_prefix(&it, MAX_BYTES).ok());
+    let text = String::from_utf8_lossy(bytes.as_deref().unwrap_or_default());
+    let sections = text
+        .lines()
+        .filter_map(|it| it.trim().strip_prefix('[')?.strip_suffix(']'));
+    if let [name] = sections.collect::<Vec<_>>()[..]
+        && name.starts_with("client.")
+        && name != CEPH_ADMIN
+    {
+        let origin = raw.origin(key!("ceph.keyring"));
+        raw.set(key!("ceph.name"), json!(name), origin);
+    }
+}
+
 /// Sets `ceph.conf` to the copy in systemd's credentials if this process lacks the permission to
 /// read the original file, as on Proxmox VE.
 fn find_ceph_conf(raw: &mut RawSettings, environment: &Environment) {
     let is_chosen = raw.is_set(key!("ceph.conf")) || raw.is_in_file(key!("ceph.command"));
     if !is_chosen
-        && access::explain_unreadable(Path::new(CEPH_CONF)).is_some()
+        && access::explain_unreadable(Path::new(CEPH_CONF), environment).is_some()
         && let Some((conf, origin)) = find_credential(environment, "ceph.conf")
     {
         raw.set(key!("ceph.conf"), json!(conf), origin);
@@ -144,7 +164,9 @@ fn read_secret(raw: &mut RawSettings, key: &KeyName, name: &str, environment: &E
         return;
     }
     let file: Option<PathBuf> = raw.value(key);
-    let kept = file.as_deref().and_then(access::explain_unreadable);
+    let kept = file
+        .as_deref()
+        .and_then(|it| access::explain_unreadable(it, environment));
     let path = match file {
         Some(ref file) if kept.is_none() => file.clone(),
         _ => {

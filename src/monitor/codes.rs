@@ -134,6 +134,12 @@ pub(crate) fn find(code: &str, check: &HealthCheck) -> Option<&'static Row> {
     rows.find(|row| row.form.fits(check))
 }
 
+/// Returns all codes that the table names in full.
+pub(crate) fn named() -> impl Iterator<Item = &'static str> {
+    let patterns = TABLE.iter().flat_map(|row| row.codes).copied();
+    patterns.filter(|it| !it.contains('*'))
+}
+
 /// Returns the kinds of problems that a check with this code may explain, in any of its forms.
 pub(crate) fn explained_by(code: &str) -> impl Iterator<Item = Concern> {
     let rows = TABLE.iter().filter(move |row| row.has_code(code));

@@ -246,7 +246,7 @@ pub(crate) fn survey_now(
         let has_consul = settings.checks.nodes.is_some()
             || settings.needs_import()
             || settings.ha.mode == HaMode::Consul
-            || Path::new("/opt/petasan").exists();
+            || Path::new(petasan::FOLDER).exists();
         let of_consul = has_consul.then(|| scope.spawn(ask));
         let mut survey = ceph::survey::ask(session, limit)?;
         match of_consul.map(join_or_panic) {

@@ -15,7 +15,9 @@ use super::exit::CommandError;
 use crate::clients::ceph::Session;
 use crate::clients::consul::Agent;
 use crate::config::environment::Environment;
-use crate::config::{CheckName, HaMode, Language, Origin, Secret, Settings, key, locate, secret};
+use crate::config::{
+    CheckName, HaMode, Language, Origin, Secret, Settings, key, locate, petasan, secret,
+};
 use crate::i18n::Catalog;
 use crate::logging::Log;
 use crate::mail::MailSource;
@@ -182,7 +184,7 @@ impl Context {
             || settings.recipients.is_empty()
             || !is_unset(key!("consul.address"))
             || !is_unset(key!("checks.nodes.enabled"))
-            || Path::new("/opt/petasan").exists();
+            || Path::new(petasan::FOLDER).exists();
         if is_expected || TcpStream::connect_timeout(&CONSUL.into(), CONNECT_TIMEOUT).is_ok() {
             return;
         }

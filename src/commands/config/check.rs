@@ -7,6 +7,7 @@ mod ceph;
 mod consul;
 mod diagnostic;
 mod hosts;
+mod ignored;
 mod mail;
 pub(crate) mod service;
 
@@ -55,8 +56,9 @@ pub(crate) fn check(
     format: OutputFormat,
 ) -> Result<Completion, CommandError> {
     let log = &context.log.errors_only();
-    let edges: [fn(&Context, &Log) -> Vec<Diagnostic>; 7] = [
+    let edges: [fn(&Context, &Log) -> Vec<Diagnostic>; 8] = [
         |it, _| check_settings(it),
+        |it, _| ignored::diagnose(&it.settings.checks),
         ceph::diagnose,
         consul::diagnose,
         mail::diagnose,

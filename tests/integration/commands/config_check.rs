@@ -808,3 +808,45 @@ fn inactive_timer_is_a_failure_if_it_should_run() {
         found.told("timer", "cron", "warning", "systemd does not run here", &[]);
     }
 }
+
+#[test]
+fn misspelt_health_code_is_a_warning() {
+    let mut cluster = cluster();
+    cluster.set("checks.health.ignore", r#"["MON_DISK_LO", "OSD_NEARFULL"]"#);
+    let advice = ["The nearest is MON_DISK_LOW."];
+    Found::by(&cluster)
+        .exits(0)
+        .told("config", "ignore", "warning", "called MON_DISK_LO", &advice);
+}
+
+#[test]
+fn keyring_with_one_key_gives_the_name() {
+    let mut cluster = cluster();
+    cluster.unset("ceph.name");
+    for (keys, is_named) in [
+        ("[client.watch]\n\tkey = AQ==\n", true),
+        ("[client.watch]\n[client.admin]\n", false),
+    ] {
+        let keyring = cluster.file("keyring", keys, 0o600);
+        cluster.set("ceph.keyring", &format!("{keyring:?}"));
+        cluster.check().exits(0);
+        let call = cluster.ceph.calls().pop().unwrap();
+        assert_eq!(call.contains("--name client.watch"), is_named, "{call}");
+    }
+}
+
+#[test]
+#[ignore = "needs root"]
+fn user_is_not_told_to_give_the_service_what_only_they_lack() {
+    let mut cluster = cluster();
+    let conf = cluster.file("ceph.conf", "", 0o600);
+    cluster.set("ceph.conf", &format!("{conf:?}"));
+    cluster.ceph.fails(1, "error calling conf_read_file");
+    cluster.as_nobody();
+    fs::set_permissions(&conf, std::os::unix::fs::PermissionsExt::from_mode(0o000)).unwrap();
+    let said = cluster.run(&["config", "check"]).stdout;
+    assert!(
+        said.contains("sudo petanotify config check") && !said.contains("chgrp"),
+        "{said}"
+    );
+}

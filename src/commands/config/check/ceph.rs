@@ -49,7 +49,10 @@ pub(super) fn diagnose(context: &Context, log: &Log) -> Vec<Diagnostic> {
             return vec![cluster];
         }
         let conf = settings.conf.as_deref().unwrap_or(Path::new(CONF));
-        return vec![cluster.blame_unreadable_file(&[Some(conf), settings.keyring.as_deref()])];
+        return vec![cluster.blame_unreadable_file(
+            &[Some(conf), settings.keyring.as_deref()],
+            &context.environment,
+        )];
     }
     let is_asked = cluster.outcome == Grade::Ok && checks.health.is_some();
     let disks = is_asked

@@ -62,7 +62,7 @@ fn diagnose_nodes(context: &Context, log: &Log) -> Vec<Diagnostic> {
             own.map(|(_, key)| key.as_path()),
         ];
         let failure = AGENT.failed(with_policy_advice(from_anyhow(&error), context), LOG);
-        vec![failure.blame_unreadable_file(&files)]
+        vec![failure.blame_unreadable_file(&files, &context.environment)]
     })
 }
 

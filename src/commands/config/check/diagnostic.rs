@@ -6,6 +6,7 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 
 use crate::config::access;
+use crate::config::environment::Environment;
 use crate::error::ClientError;
 use crate::terminal::Style;
 use crate::text::{count, one_line};
@@ -66,10 +67,14 @@ pub(super) struct Diagnostic {
 impl Diagnostic {
     /// If the test has failed and petanotify lacks the permission to read one of `files`, replaces
     /// the advice with the command that grants this permission.
-    pub(super) fn blame_unreadable_file(mut self, files: &[Option<&Path>]) -> Self {
+    pub(super) fn blame_unreadable_file(
+        mut self,
+        files: &[Option<&Path>],
+        environment: &Environment,
+    ) -> Self {
         let mut files = files.iter().flatten();
         if self.outcome == Grade::Failed
-            && let Some(kept) = files.find_map(|file| access::explain_unreadable(file))
+            && let Some(kept) = files.find_map(|file| access::explain_unreadable(file, environment))
         {
             self.advice = Some(kept.replace("; run: ", ". Let it:\n  "));
         }

@@ -16,7 +16,10 @@ const MAX_SLIPS: usize = 2;
 pub(super) fn diagnose(checks: &Checks) -> Vec<Diagnostic> {
     let written = checks.health.iter().flat_map(|it| &it.scope.ignore);
     let judge = |code: &String| {
-        let message = format!("checks.health.ignore: no known health code is called {}", sanitize_name(code));
+        let message = format!(
+            "checks.health.ignore: no known health code is called {}",
+            sanitize_name(code)
+        );
         let advice = format!("The nearest is {}.", intended(code)?);
         Some(Subject("config", "ignore").warning(message, &advice))
     };
@@ -26,7 +29,7 @@ pub(super) fn diagnose(checks: &Checks) -> Vec<Diagnostic> {
 fn intended(code: &str) -> Option<&'static str> {
     let known = codes::named().chain([SMART, GATEWAYS, REPLICATION]);
     let (slips, nearest) = known.map(|it| (damerau_levenshtein(code, it), it)).min()?;
-    ((1..=MAX_SLIPS).contains(&slips) && !codes::is_known(code)).then_some(nearest)
+    (1..=MAX_SLIPS).contains(&slips).then_some(nearest)
 }
 
 #[cfg(test)]

@@ -92,7 +92,7 @@ pub(super) fn diagnose(context: &Context, log: &Log) -> Vec<Diagnostic> {
         let ask = |channel| {
             scope.spawn(move || match channel {
                 Channel::Server(relay) => {
-                    check_server(&history.apply(relay), recipients, context.now, log)
+                    check_server(&history.apply(relay), recipients, context, log)
                 }
                 other => vec![check_channel(context, other, contacts, history, log)],
             })
@@ -146,9 +146,11 @@ fn check_petasan(context: &Context) -> (Option<Import>, Vec<Diagnostic>) {
     let cause = match read.and_then(|agent| import::read_from_consul(&agent, context)) {
         Ok(fresh) => {
             let mend = "Mend it in PetaSAN's web interface.";
-            let invalid = fresh.warnings.iter();
-            let found = invalid
-                .map(|invalid| PETASAN.warning(split_advice(invalid), mend))
+            let lacking = fresh.without_address.iter();
+            let lacking =
+                lacking.map(|user| format!("{user} wants notifications, but has no address"));
+            let found = (fresh.warnings.iter().cloned().chain(lacking))
+                .map(|invalid| PETASAN.warning(split_advice(&invalid), mend))
                 .chain(check_plaintext_login(context, &fresh.import))
                 .collect();
             return (Some(fresh.import), found);
@@ -179,9 +181,10 @@ fn check_plaintext_login(context: &Context, import: &Import) -> Option<Diagnosti
 fn check_server(
     relay: &Relay,
     recipients: &[&Address],
-    now: Timestamp,
+    context: &Context,
     log: &Log,
 ) -> Vec<Diagnostic> {
+    let now = context.now;
     let mut session = Session::new(relay.clone(), log.clone());
     let answers = session.probe(recipients, Instant::now() + MAX_MAIL_TIME);
     if session.verification() == Some(&Verification::Passed) {
@@ -191,7 +194,7 @@ fn check_server(
         Ok(outcomes) => describe_accepted_probe(relay, &session, outcomes, now),
         Err(cause) => {
             let failed = SERVER.failed(cause.clone(), ASK);
-            failed.blame_unreadable_file(&[relay.ca_file.as_deref()])
+            failed.blame_unreadable_file(&[relay.ca_file.as_deref()], &context.environment)
         }
     }];
     for (to, outcome) in recipients.iter().zip(answers.unwrap_or_default()) {

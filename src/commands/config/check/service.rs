@@ -10,6 +10,7 @@ use rustix::time::{ClockId, clock_gettime};
 use super::diagnostic::{Diagnostic, Subject};
 use crate::clients::process::{self, RunLimits};
 use crate::config::environment::Environment;
+use crate::config::petasan::FOLDER as PETASAN_FOLDER;
 use crate::logging::Log;
 use crate::runtime::as_service::{Privileges, SERVICE_CONFIG, journal_errors};
 
@@ -58,6 +59,12 @@ pub(super) fn diagnose(
     let timer = systemctl_show("petanotify.timer", log);
     let has_cron_file = Path::new(CRON_FILE).is_file();
     found.push(check_timer(timer.as_deref(), has_cron_file));
+    // Elsewhere, a container may do its work.
+    if Path::new(PETASAN_FOLDER).exists() {
+        found.extend(
+            systemctl_show("ceph-crash.service", log).and_then(|it| check_crash_reports(&it)),
+        );
+    }
     found
 }
 
@@ -135,6 +142,16 @@ fn check_last_pass(
     })
 }
 
+/// PetaSAN's installer turns `ceph-crash` off.
+fn check_crash_reports(shown: &str) -> Option<Diagnostic> {
+    let is_off = property(shown, "LoadState") != Some("not-found")
+        && property(shown, "ActiveState") != Some("active");
+    let message =
+        "ceph-crash does not run, so no mail can name a crash or a disk error as the cause";
+    let advice = "Start it on each node:\n  systemctl enable --now ceph-crash";
+    is_off.then(|| Subject("petasan", "crashes").warning(message, advice))
+}
+
 fn check_timer(shown: Option<&str>, has_cron_file: bool) -> Diagnostic {
     let Some(shown) = shown else {
         return if has_cron_file {
@@ -175,6 +192,18 @@ fn check_timer(shown: Option<&str>, has_cron_file: bool) -> Diagnostic {
 mod tests {
     use super::super::diagnostic::Grade::{Failed, Ok, Warning};
     use super::*;
+
+    #[test]
+    fn ceph_crash_is_missed_only_where_it_is_installed() {
+        for (load, active, is_missed) in [
+            ("loaded", "inactive", true),
+            ("loaded", "active", false),
+            ("not-found", "inactive", false),
+        ] {
+            let found = check_crash_reports(&format!("LoadState={load}\nActiveState={active}\n"));
+            assert_eq!(found.is_some(), is_missed, "{load} {active}");
+        }
+    }
 
     #[test]
     fn missing_timer_is_reported() {
