@@ -3,7 +3,7 @@
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -24,6 +24,7 @@ use crate::mail::wording::summary::{headline, summarize_topic};
 use crate::monitor::cluster::{CheckResult, CheckState};
 use crate::monitor::codes::RECENT_CRASH;
 use crate::monitor::harm::Urgency;
+use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::problem::{Problem, Suppression};
 use crate::monitor::{Category, Topic, age};
@@ -108,6 +109,7 @@ pub fn render_status(
     for check in CheckName::ALL {
         screen.write_check(check);
     }
+    screen.write_iscsi();
     screen.text.push('\n');
     screen.write_down();
     screen.write_answers();
@@ -121,10 +123,12 @@ pub fn render_status(
         let text =
             format!("this node does not share its state, so mails may arrive twice: {reason}");
         screen.write_line("nodes", Style::yellow, &text);
-    } else if let Some(leader) = state.leader.as_ref().filter(|_| state.members.len() > 1) {
+    } else if let Some(leader) = &state.leader {
         let name = sanitize_name(&leader.node);
-        let nodes = state.members.len();
-        let text = format!("{name} sends the mail for all {nodes} nodes");
+        let text = match state.members.len() {
+            nodes @ 2.. => format!("{name} sends the mail for all {nodes} nodes"),
+            _ => format!("{name} sends the mail; no other node runs petanotify"),
+        };
         screen.write_line("nodes", unstyled, &text);
     }
     screen.write_queue();
@@ -197,6 +201,41 @@ impl<'a> Screen<'a> {
         for (label, answer) in urgent.into_iter().chain(answers.impact_lines()) {
             self.write_line(&label.to_lowercase(), unstyled, &answer);
         }
+    }
+
+    fn write_iscsi(&mut self) {
+        let cluster = &self.state.cluster;
+        let problems = || cluster.active(Category::Other).map(|(entity, _)| entity);
+        let unserved: BTreeSet<&Name> = problems()
+            .filter_map(|it| {
+                if let Entity::IscsiDisk(id) = it {
+                    Some(id)
+                } else {
+                    None
+                }
+            })
+            .collect();
+        let all: BTreeSet<&Name> = cluster
+            .iscsi
+            .running
+            .keys()
+            .chain(unserved.clone())
+            .collect();
+        let disks = count(all.len(), "disk");
+        let (paint, text): (Paint, _) = match unserved.len() {
+            _ if all.is_empty() => return,
+            _ if cluster.iscsi.is_unknown => {
+                (Style::yellow, format!("unknown; last seen: {disks}"))
+            }
+            number @ 1.. => (Style::red, format!("{number} of {disks} not served")),
+            0 if cluster.is_active(&Entity::IscsiPaths) => (
+                Style::yellow,
+                format!("{disks} served, but on too few paths"),
+            ),
+            0 if self.staleness_warning().is_some() => (Style::dim, format!("{disks} served")),
+            0 => (Style::green, format!("{disks} served")),
+        };
+        self.write_line("iSCSI", paint, &text);
     }
 
     fn write_risks(&mut self) {

@@ -769,7 +769,7 @@ fn failed_job(play: Play, failure: u64) -> Play {
 }
 
 /// Adds two iSCSI disks with two paths each. If `is_served` is false, no node serves them.
-fn iscsi(play: Play, is_served: bool) -> Play {
+pub(crate) fn iscsi(play: Play, is_served: bool) -> Play {
     let paths = ["node1", "node2"].map(|node| IscsiPath {
         node: Some(node.to_owned()),
         is_served,

@@ -284,3 +284,22 @@ fn all_is_not_well_while_copies_are_missing() {
     let data = "33 % of the copies are missing, and Ceph does not restore all of them";
     assert!(screen.contains(data), "{screen}");
 }
+
+#[test]
+fn iscsi_disks_and_the_only_sending_node_have_a_line() {
+    use crate::mail::tests::stories::iscsi;
+    for (is_served, line) in [
+        (true, "iSCSI       2 disks served\n"),
+        (false, "iSCSI       2 of 2 disks not served\n"),
+    ] {
+        let mut state = iscsi(watched(), is_served).told("02:31").state;
+        state.leader =
+            serde_json::from_value(serde_json::json!({"node": "node2", "beat": 1})).unwrap();
+        let screen = drawn(&state, &view(80, false, false));
+        assert!(screen.contains(line), "{screen}");
+        assert!(
+            screen.contains("node2 sends the mail; no other node"),
+            "{screen}"
+        );
+    }
+}
