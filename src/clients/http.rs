@@ -38,6 +38,22 @@ pub(super) const USER_AGENT: &str = concat!("petanotify/", env!("CARGO_PKG_VERSI
 /// of an answer that repeat it.
 const SECRET_CHARS: usize = 8;
 
+/// Parts that the URLs of all customers of a service have, in lower case.
+const PUBLIC_PARTS: [&str; 12] = [
+    "access_token",
+    "api-version",
+    "incomingwebhook",
+    "messages",
+    "messages.json",
+    "open-apis",
+    "sendmessage",
+    "services",
+    "triggers",
+    "webhookb2",
+    "webhooks",
+    "workflows",
+];
+
 /// Creates an HTTP agent, which sends requests. The agent has no time limit, so set one for each
 /// request (`timeout_global`). `tls` is only needed for `https:` URLs.
 pub(crate) fn agent(tls: Option<TlsConfig>, proxy: Option<Proxy>) -> Agent {
@@ -232,7 +248,9 @@ pub(crate) fn percent_encode(text: &str) -> String {
 pub(crate) fn quote_without_secrets(message: &str, secrets: &[&str]) -> String {
     let secrets = secrets.join("/").to_lowercase();
     let parts = secrets.split(['/', '?', '&', '=', '@', ':', ' ']);
-    let parts: Vec<&str> = parts.filter(|it| it.len() >= SECRET_CHARS).collect();
+    let parts: Vec<&str> = parts
+        .filter(|it| it.len() >= SECRET_CHARS && !PUBLIC_PARTS.contains(it))
+        .collect();
     let is_gap = |c: char| c.is_whitespace() || c == '"';
     let words = message.split_inclusive(is_gap).map(|word| {
         let lower = word.to_lowercase();
@@ -353,5 +371,17 @@ impl HttpError {
             fault: HttpErrorKind::Redirected,
             error: ClientError::new(format!("the answer is {}", answer.status()), advice),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn word_that_every_url_has_is_no_secret() {
+        let url = "https://discord.com/api/webhooks/123456789/s3cr3t-t0ken";
+        let quoted = quote_without_secrets("Webhooks are off for s3cr3t-t0ken", &[url]);
+        assert_eq!(quoted, format!("\"Webhooks are off for {SECRET_SHOWN}\""));
     }
 }

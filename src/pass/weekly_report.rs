@@ -37,7 +37,15 @@ pub(crate) fn write_report<'a>(
             Channel::Webhook(..) => RouteKind::Webhook,
             Channel::Fallback(_) => RouteKind::Command,
         };
-        way(kind, channel.name())
+        let status = way(kind, channel.name());
+        match channel {
+            // The beginning of the URL is the same for all webhooks of a service.
+            Channel::Webhook(id, _) => RouteStatus {
+                name: id.to_string(),
+                ..status
+            },
+            Channel::Server(_) | Channel::Fallback(_) => status,
+        }
     });
     let people = routing.recipients.iter();
     let people = people.map(|to| way(RouteKind::Recipient, recipient_key(&to.address)));

@@ -30,8 +30,18 @@ pub(super) const PAGERDUTY: Service = Service {
         target.key.is_none().then_some(lack)
     },
     requests: |alert, target| {
-        let event = |page: &String| pagerduty_event(alert, target, page);
-        alert.pages.iter().map(event).collect()
+        // Nothing else would close the alert of a test.
+        let actions: &[&str] = match alert.priority {
+            Priority::Test => &["trigger", "resolve"],
+            Priority::Solved => &["resolve"],
+            Priority::Now | Priority::Today | Priority::CanWait | Priority::Report => &["trigger"],
+        };
+        let events = alert.pages.iter().flat_map(|page| {
+            actions
+                .iter()
+                .map(move |action| pagerduty_event(alert, target, page, action))
+        });
+        events.collect()
     },
     drops_duplicates: true,
     is_pager: true,
@@ -39,8 +49,7 @@ pub(super) const PAGERDUTY: Service = Service {
 };
 
 /// PagerDuty notifies people only once of all events with the same `dedup_key`.
-fn pagerduty_event(alert: &Alert<'_>, target: &Target<'_>, page: &str) -> Request {
-    let is_solved = alert.priority == Priority::Solved;
+fn pagerduty_event(alert: &Alert<'_>, target: &Target<'_>, page: &str, action: &str) -> Request {
     let severity = match alert.mood() {
         Mood::Neutral | Mood::Good => "info",
         Mood::Critical => "critical",
@@ -48,7 +57,7 @@ fn pagerduty_event(alert: &Alert<'_>, target: &Target<'_>, page: &str) -> Reques
     };
     let event = json!({
         "routing_key": target.key,
-        "event_action": if is_solved { "resolve" } else { "trigger" },
+        "event_action": action,
         "dedup_key": page,
         "client": "petanotify",
         "payload": {

@@ -261,7 +261,12 @@ fn each_format_gets_an_alert_its_end_and_a_test() {
         assert_eq!(all_clear, [read_by_a_person(format, &ends[0]).0]);
 
         cluster.run(&["test-mail"]).exits(0);
-        let tests = service.take();
+        let mut tests = service.take();
+        if format == "pagerduty" {
+            let end = tests.pop().unwrap().json();
+            assert_eq!(end["event_action"], "resolve");
+            assert_eq!(end["dedup_key"], tests[0].json()["dedup_key"]);
+        }
         assert_eq!(tests.len(), 1, "{format}");
         let (title, test) = read_by_a_person(format, &tests[0]);
         assert_eq!(title, "[prod] test mail from petanotify, way 2 of 2");
@@ -647,4 +652,24 @@ fn title_in_another_language_arrives_at_ntfy() {
     let encoded = STANDARD.encode(mails[0].subject());
     let title = &service.take()[0].headers["title"];
     assert_eq!(*title, format!("=?UTF-8?B?{encoded}?="));
+}
+
+#[test]
+fn report_tells_two_webhooks_on_one_host_apart() {
+    let mut cluster = Cluster::new();
+    let service = Service::start("slack");
+    for channel in ["a", "b"] {
+        let url = cluster.file(channel, &format!("{}{channel}", service.url()), 0o600);
+        cluster.recipient_from_toml(&format!("webhook_file = {url:?}\nformat = \"slack\""));
+    }
+    cluster.check().exits(0);
+    let report = cluster.run(&["report"]).stdout;
+    let names = report
+        .split_whitespace()
+        .filter(|it| it.starts_with("slack-"));
+    assert_eq!(
+        names.collect::<std::collections::BTreeSet<_>>().len(),
+        2,
+        "{report}"
+    );
 }
