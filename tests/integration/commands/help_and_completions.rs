@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 use clap::Parser as _;
 use petanotify::cli::Cli;
 
-use crate::support::cli_definition::{commands, mentions, shell_words};
+use crate::support::cli_definition::{CommandDefinition, commands, mentions, shell_words};
 use crate::support::cluster::Cluster;
 
 /// Returns the words of the command in an example, without a leading `watch`, a pipe or a remark.
@@ -126,7 +126,7 @@ fn completed_by_bash(cluster: &Cluster, lines: &[Vec<String>]) -> Vec<BTreeSet<S
         let quoted: Vec<String> = words.iter().map(|word| format!("'{word}'")).collect();
         script.push_str(&format!(
             "COMP_WORDS=({words}); COMP_CWORD={last}; COMPREPLY=()\n\
-             _petanotify petanotify \"${{COMP_WORDS[-1]}}\" \"${{COMP_WORDS[-2]}}\" 2>/dev/null\n\
+             _petanotify_with_hosts petanotify \"${{COMP_WORDS[-1]}}\" \"${{COMP_WORDS[-2]}}\" 2>/dev/null\n\
              printf '%s ' \"${{COMPREPLY[@]}}\"; echo\n",
             words = quoted.join(" "),
             last = words.len() - 1,
@@ -134,6 +134,10 @@ fn completed_by_bash(cluster: &Cluster, lines: &[Vec<String>]) -> Vec<BTreeSet<S
     }
     let mut bash = Command::new("bash");
     bash.args(["--norc", "-c", &script])
+        .env(
+            "HOSTFILE",
+            cluster.file("hosts", "192.0.2.1 petasan1\n", 0o644),
+        )
         .current_dir(cluster.folder());
     bash.stdin(Stdio::null())
         .stdout(Stdio::piped())
@@ -158,7 +162,19 @@ fn bash_completes_what_is_defined() {
             .map(|word| (*word).to_owned())
             .collect()
     };
-    let lines: Vec<Vec<String>> = commands.iter().map(|c| line(&c.arguments(&[""]))).collect();
+    // Host names have the place of the options after `ok-to-stop`.
+    let begin = |it: &CommandDefinition| {
+        if it.name() == "ok-to-stop" {
+            &["-"]
+        } else {
+            &[""]
+        }
+    };
+    let lines: Vec<Vec<String>> = commands
+        .iter()
+        .map(|c| line(&c.arguments(begin(c))))
+        .collect();
+    let incidents = ["capacity", "nodes", "osds", "health", "blind"];
     for (command, offered) in commands.iter().zip(completed_by_bash(&cluster, &lines)) {
         let name = command.name();
         let words = [
@@ -170,7 +186,9 @@ fn bash_completes_what_is_defined() {
             assert!(offered.contains(word), "{name} {word}: {offered:?}");
         }
         for word in offered.iter().filter(|word| *word != "help") {
-            let is_known = command.values.contains(word) || words.iter().any(|w| w.contains(word));
+            let is_known = command.values.contains(word)
+                || (name == "ack" && incidents.contains(&word.as_str()))
+                || words.iter().any(|w| w.contains(word));
             assert!(is_known, "there is no {name} {word}");
         }
     }
@@ -183,6 +201,10 @@ fn bash_completes_what_is_defined() {
         (&["--color", "al"], &["always"]),
         (&["completions", "z"], &["zsh"]),
         (&["--config", "petan"], &[config]),
+        (&["ack", "os"], &["osds"]),
+        (&["silence", "add", "--node", "pet"], &["petasan1"]),
+        (&["ok-to-stop", "node1", "pet"], &["petasan1"]),
+        (&["ok-to-stop", "--config", "petan"], &[config]),
         (&["queue", "list", "--state", "petan"], &[config]),
     ];
     let typed: Vec<Vec<String>> = cases.iter().map(|(words, _)| line(words)).collect();
