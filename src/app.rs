@@ -283,7 +283,7 @@ fn create_context(cli: &Cli, environment: Environment, log: &Log) -> Result<Cont
         if matches!(cli.command, Some(Command::Config(Config::Check(_)))) {
             let reason = describe_other_state(&context, &own_state);
             context.settings.warnings.push(format!(
-                "state.file: {reason}; see SEVERAL CLUSTERS in petanotify(1)"
+                "state.file: {reason}; see SEVERAL CLUSTERS in petanotify-setup(7)"
             ));
         }
         context.use_state_of_other_cluster(own_state);

@@ -32,6 +32,7 @@ use crate::stored::{deserialize_or_default, is_default};
 pub(crate) const RETENTION: Duration = Duration::from_secs(90 * 24 * 3600);
 
 /// The room for all entries as JSON. Every pass reads and writes them, so they must stay small.
+/// It is enough for about 400 incidents.
 const MAX_BYTES: usize = 96 * 1024;
 
 /// This many of the latest entries keep their timelines when room runs out, unless those are large.

@@ -74,7 +74,7 @@
 //!      arm to `titles.rs` and `lines.rs` in [`mail::wording`], and to `mail/alert/steps.rs`. The
 //!      compiler asks for these only for a new `ProblemDetail`. Add the texts to each file in
 //!      `src/i18n/`; an effect needs one in the message `effect`.
-//!   5. Describe it in petanotify(1), and add it to the faults in `tests/system/releases`.
+//!   5. Describe it in petanotify-alerts(7), and add it to the faults in `tests/system/releases`.
 //! * **A reason for urgency**: Add a [`Statement`](monitor::assessment::statement::Statement) with
 //!   its row in the table there, find it in [`monitor::rating`], and word it in
 //!   [`mail::wording::answers`].

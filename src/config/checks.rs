@@ -105,8 +105,8 @@ pub struct Checks {
     /// How long a node that is back has to start its OSDs.
     #[serde(deserialize_with = "duration::or_off")]
     pub return_grace: Option<Duration>,
-    /// While the flag `noout` is set in Ceph, an OSD is reported only when it has been down for
-    /// this long. `None` means that the flag has no effect.
+    /// OSDs that are down are not reported for this long after a pass first saw the flag `noout`.
+    /// `None` means that the flag has no effect.
     #[serde(deserialize_with = "duration::or_off")]
     pub hold_while_noout: Option<Duration>,
     #[serde(skip)]

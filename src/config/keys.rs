@@ -72,13 +72,13 @@ pub const SECTIONS: &[(&str, &str)] = &[
     ("checks.osds", "This check reports OSDs that are down."),
     (
         "checks.health",
-        "This check reports errors from Ceph, and the warnings that HEALTH CODES in petanotify(1) lists. It also reports missing \
+        "This check reports errors from Ceph, and the warnings that HEALTH CODES in petanotify-alerts(7) lists. It also reports missing \
         gateways, disks that may fail soon, and failed replication jobs of PetaSAN. Health checks that are muted in Ceph are not \
         reported. Full OSDs and pools are reported by the check capacity.",
     ),
     (
         "notify",
-        "When mails are sent. See WHEN MAILS ARE SENT in petanotify(1).",
+        "When mails are sent. See WHEN MAILS ARE SENT in petanotify-alerts(7).",
     ),
     (
         "notify.flapping",
@@ -130,8 +130,8 @@ pub const KEYS: &[Key] = keys! {
     "ceph.conf" e.g. "/etc/ceph/ceph.conf", File,
         "The configuration file of Ceph. librados uses it, and the command gets it as --conf.";
     "ceph.name" e.g. "client.petanotify", Parsed(value::parse_ceph_name, "a Ceph user such as \"client.petanotify\""),
-        "The Ceph user. librados uses it, and the command gets it as --name. The default is client.petanotify if the service has \
-        its keyring, or else client.admin.";
+        "The Ceph user. librados uses it, and the command gets it as --name. If the file in keyring has a single key, the default is \
+        its name. Otherwise, it is client.petanotify if the service has its keyring, or else client.admin.";
     "ceph.keyring" e.g. "/etc/ceph/ceph.client.petanotify.keyring", File,
         "The keyring of the Ceph user. librados uses it, and the command gets it as --keyring. The default is the keyring that \
         systemd passes to the service.";
@@ -199,7 +199,8 @@ pub const KEYS: &[Key] = keys! {
     "checks.osds.hosts" = {} e.g. { "ceph-a-ssd" = "node1" }, Names,
         "The node of each CRUSH host that has another name than its node. Domains and capital letters are ignored.";
     "checks.osds.hold_while_noout" = "off", LengthOrOff(WEEK),
-        "While the flag noout is set in Ceph, an OSD is reported only when it has been down for this time.";
+        "After the flag noout was set for the whole cluster, OSDs that are down are not reported for this time. It counts from the \
+        check that first saw the flag, not from the failure, and ends early if the flag is lifted.";
 
     "checks.health.enabled" = true, Flag,
         "Whether this check runs.";
@@ -225,10 +226,10 @@ pub const KEYS: &[Key] = keys! {
         unless this is more than 5m.";
     "notify.report" = "off", Parsed(value::parse_weekly_time, "a day and a time such as \"mon 08:00\", or \"off\""),
         "When the weekly report is sent: a day and a time in mail.time_zone, such as \"mon 08:00\". If none arrives, petanotify has \
-        stopped or cannot send mail. See WEEKLY REPORT in petanotify(1).";
+        stopped or cannot send mail. See WEEKLY REPORT in petanotify-alerts(7).";
     "notify.risks" = true, Flag,
         "With false, the check does not look for what one more failure would do, and no mail, report or status names such risks. \
-        See RISKS in petanotify(1).";
+        See RISKS in petanotify-alerts(7).";
     "notify.flapping.enabled" = true, Flag,
         "With false, a problem that comes back starts a new incident, with mails of its own.";
 
@@ -330,8 +331,8 @@ pub const KEYS: &[Key] = keys! {
     "recipient.severity" = "warning", Word(&["warning warn", "critical crit"]),
         "With \"critical\", the recipient gets a mail only when a problem is critical, and when it is no longer critical.";
     "recipient.quiet_hours" e.g. "22:00-07:00", Parsed(value::parse_quiet_hours, "hours such as \"22:00-07:00\""),
-        "During these hours, only mails for which somebody must act now are sent, and the all-clear of a critical outage. All other \
-        mails are sent when the quiet hours end, as one mail for each incident.";
+        "For the night: during these hours, only mails for which the recipient must act now are sent, and the all-clear of a critical \
+        outage. All other mails are sent when the quiet hours end, as one mail for each incident.";
 
     "metrics.textfile" e.g. "/var/lib/prometheus/node-exporter/petanotify.prom", File,
         "A file for the textfile collector of the node exporter. It is replaced after each check, and its name must end in .prom. The \

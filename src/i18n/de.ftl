@@ -642,7 +642,7 @@ step-iscsi-nodes = { $number ->
 } Läuft er schon, /opt/petasan/log/PetaSAN.log lesen.
 step-fencing = Fencing in der Weboberfläche von PetaSAN einschalten, unter „Maintenance“.
 
-## Was die Health-Checks von Ceph bedeuten. petanotify(1) nennt die Codes.
+## Was die Health-Checks von Ceph bedeuten. petanotify-alerts(7) nennt die Codes.
 
 health-paused = der Cluster ist angehalten
 health-writes-paused = alle Schreibzugriffe sind angehalten

@@ -642,7 +642,7 @@ step-iscsi-nodes = Start the iSCSI service on { $number ->
 }. If it already runs, read /opt/petasan/log/PetaSAN.log.
 step-fencing = Switch fencing on in PetaSAN's web interface, under Maintenance.
 
-## What Ceph's health checks mean. petanotify(1) lists the codes.
+## What Ceph's health checks mean. petanotify-alerts(7) lists the codes.
 
 health-paused = the cluster is paused
 health-writes-paused = all writes are paused

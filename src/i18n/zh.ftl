@@ -600,7 +600,7 @@ step-iscsi-nodes = { $number ->
 }如果服务已在运行，请查看 /opt/petasan/log/PetaSAN.log。
 step-fencing = 在 PetaSAN 的 Web 界面的 Maintenance 中开启 fencing。
 
-## Ceph 健康检查的含义。petanotify(1) 列出了各代码。
+## Ceph 健康检查的含义。petanotify-alerts(7) 列出了各代码。
 
 health-paused = 集群已暂停
 health-writes-paused = 所有写入均已暂停

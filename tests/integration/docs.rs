@@ -126,19 +126,11 @@ fn flags(text: &str) -> BTreeSet<String> {
 #[test]
 fn manual_has_every_command_with_its_options_and_no_other() {
     let mdoc = page("man/petanotify.1");
-    let described: BTreeMap<String, String> = items(section(&mdoc, ".Ss Commands"))
+    let described: BTreeMap<String, String> = items(section(&mdoc, ".Sh COMMANDS"))
         .into_iter()
         .filter_map(|(head, text)| Some((command_words(&head)?, read_mdoc(&text))))
         .collect();
-    let synopsis: BTreeMap<String, String> = section(&mdoc, ".Sh SYNOPSIS")
-        .split("\n.Nm\n")
-        .map(|form| {
-            let command = form.lines().find(|line| line.starts_with(".Cm"));
-            let name = command.and_then(command_words).unwrap_or_default();
-            (name, read_mdoc(form))
-        })
-        .collect();
-    let options: Vec<(String, String)> = items(section(&mdoc, ".Ss Options"));
+    let options: Vec<(String, String)> = items(section(&mdoc, ".Sh OPTIONS"));
     let options: String = options.iter().map(|(_, text)| read_mdoc(text)).collect();
 
     let all = commands();
@@ -155,16 +147,8 @@ fn manual_has_every_command_with_its_options_and_no_other() {
         let item = described
             .get(&name)
             .unwrap_or_else(|| panic!("no item for {name}"));
-        let form = synopsis
-            .get(&name)
-            .unwrap_or_else(|| panic!("no form of {name}"));
         for option in &command.options {
             assert!(mentions(item, option), "{name}: no {option} in\n{item}");
-            let is_long = option.starts_with("--");
-            assert!(
-                !is_long || mentions(form, option),
-                "{name}: no {option} in\n{form}"
-            );
         }
         for value in &command.values {
             let known = mentions(item, value) || mentions(&options, value);
@@ -175,17 +159,15 @@ fn manual_has_every_command_with_its_options_and_no_other() {
             .union(&command.global_options)
             .cloned()
             .collect();
-        for text in [item, form] {
-            let unknown: Vec<String> = flags(text).difference(&known).cloned().collect();
-            assert!(unknown.is_empty(), "{name} has no {unknown:?}:\n{text}");
-        }
+        let unknown: Vec<String> = flags(item).difference(&known).cloned().collect();
+        assert!(unknown.is_empty(), "{name} has no {unknown:?}:\n{item}");
     }
     let known: BTreeSet<String> = all
         .iter()
         .map(CommandDefinition::name)
         .chain(["help".to_owned()])
         .collect();
-    for name in described.keys().chain(synopsis.keys()) {
+    for name in described.keys() {
         assert!(known.contains(name), "there is no command {name}");
     }
     let global = &all[0].global_options;
@@ -527,8 +509,7 @@ fn command_line(text: &str) -> Vec<String> {
 #[test]
 fn every_command_line_of_manual_and_readme_can_be_typed() {
     let mdoc = page("man/petanotify.1");
-    let examples = read_mdoc(section(&mdoc, ".Sh EXAMPLES"))
-        .replace("xargs -r petanotify queue drop", "petanotify queue drop ID");
+    let examples = read_mdoc(mdoc.split_once("\n.Sh EXAMPLES\n").unwrap().1);
     let typed = [
         "\nDl # ", "\nDl $ ", "\n# ", "\n$ ", "&& ", "color ", "    ",
     ]
@@ -563,18 +544,19 @@ fn manuals_have_the_usual_sections() {
     for (name, heads) in [
         (
             "man/petanotify.1",
-            &[
-                "UNDER SYSTEMD",
-                "ENVIRONMENT",
-                "FILES",
-                "EXIT STATUS",
-                "EXAMPLES",
-                "SEE ALSO",
-            ][..],
+            &["ENVIRONMENT", "FILES", "EXIT STATUS", "SEE ALSO"][..],
         ),
         (
             "man/petanotify.toml.5",
             &["ENVIRONMENT", "FILES", "EXAMPLES", "SEE ALSO"],
+        ),
+        (
+            "man/petanotify-alerts.7",
+            &["DESCRIPTION", "HEALTH CODES", "SEE ALSO"],
+        ),
+        (
+            "man/petanotify-setup.7",
+            &["UNDER SYSTEMD", "UPGRADES", "REMOVAL", "SEE ALSO"],
         ),
         (
             "man/petanotify-ha.7",
@@ -588,5 +570,46 @@ fn manuals_have_the_usual_sections() {
                 "{name}: {head}"
             );
         }
+    }
+}
+
+/// Returns each `HEADING in page(N)` of the text, as the heading and the file of the page.
+fn references(text: &str) -> Vec<(String, String)> {
+    let words: Vec<&str> = text.split_whitespace().collect();
+    let is_capitals = |word: &str| {
+        word.chars()
+            .all(|c| c.is_ascii_uppercase() || c.is_ascii_digit())
+    };
+    let mut found = Vec::new();
+    for (at, pair) in words.windows(2).enumerate() {
+        let Some((name, number)) = pair[1].split_once('(') else {
+            continue;
+        };
+        let before = words[..at].iter().rev();
+        let length = before.take_while(|word| is_capitals(word)).count();
+        if pair[0] == "in" && name.starts_with("petanotify") && length > 0 {
+            let file = format!("man/{name}.{}", &number[..1]);
+            found.push((words[at - length..at].join(" "), file));
+        }
+    }
+    found
+}
+
+#[test]
+fn references_name_sections_that_exist() {
+    let mut text = page("README.md") + &page("packaging/debian/changelog");
+    for entry in fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("man")).unwrap() {
+        for line in fs::read_to_string(entry.unwrap().path()).unwrap().lines() {
+            text += &match line.split(' ').collect::<Vec<_>>()[..] {
+                [".Xr", name, number, ..] => format!("{name}({number})\n"),
+                _ => format!("{line}\n"),
+            };
+        }
+    }
+    let found = references(&text);
+    assert!(found.len() > 8, "{found:?}");
+    for (heading, file) in found {
+        let head = format!("\n.Sh {heading}\n");
+        assert!(page(&file).contains(&head), "{file} has no {heading}");
     }
 }

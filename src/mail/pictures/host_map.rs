@@ -84,6 +84,8 @@ fn affected_machines(cluster: &Cluster) -> BTreeMap<&Name, AffectedMachine> {
     machines
 }
 
+/// The cells are only counted, and the crosses of the OSDs that are down are drawn first. So the
+/// place of a cell says nothing about the disk.
 fn cells(catalog: &Catalog, machine: AffectedMachine) -> Option<OsdCells> {
     let AffectedMachine {
         osds_down: down,

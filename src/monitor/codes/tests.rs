@@ -134,7 +134,7 @@ fn manual_list() -> String {
 
 #[test]
 fn the_manual_lists_the_codes_of_the_table() {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/man/petanotify.1");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/man/petanotify-alerts.7");
     let page = fs::read_to_string(path).unwrap();
     let (start, end) = (".Bl -tag -width Ds\n", ".El\n");
     let section = page.find(".Sh HEALTH CODES\n").unwrap();

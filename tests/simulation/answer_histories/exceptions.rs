@@ -108,7 +108,7 @@ const EXCEPTIONS: &[Exception] = &[
         passes: ANY,
     },
     Exception {
-        rule: "petanotify(1): good news that leaves the urgency as it is waits for the next mail",
+        rule: "petanotify-alerts(7): good news that leaves the urgency as it is waits for the next mail",
         applies: |case| case.untruth == Untruth::Trouble && case.is_still_wrong,
         passes: ANY,
     },

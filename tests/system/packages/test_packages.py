@@ -73,7 +73,9 @@ FILES = [
     "/usr/share/fish/vendor_completions.d/petanotify.fish",
     "/usr/share/man/man1/petanotify.1.gz",
     "/usr/share/man/man5/petanotify.toml.5.gz",
+    "/usr/share/man/man7/petanotify-alerts.7.gz",
     "/usr/share/man/man7/petanotify-ha.7.gz",
+    "/usr/share/man/man7/petanotify-setup.7.gz",
     "/usr/share/petanotify/older-than-247.conf",
     "/usr/share/zsh/vendor-completions/_petanotify",
 ]
@@ -131,8 +133,8 @@ def readme_block(text):
 
 
 def manual_script(text):
-    """The block of petanotify(1) that contains this text, as a script that stops at the first error."""
-    blocks = re.findall(r"(?ms)^\.Bd -literal[^\n]*\n(.*?)^\.Ed$", (REPOSITORY / "man/petanotify.1").read_text())
+    """The block of petanotify-setup(7) that contains this text, as a script that stops at the first error."""
+    blocks = re.findall(r"(?ms)^\.Bd -literal[^\n]*\n(.*?)^\.Ed$", (REPOSITORY / "man/petanotify-setup.7").read_text())
     (block,) = [block for block in blocks if text in block]
     return "set -e\n" + block.replace("\\e", "\\")
 

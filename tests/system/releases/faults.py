@@ -8,7 +8,7 @@ from tests.system.parts.outage import Cause
 from . import health
 from .world import CLASSES, GATEWAY_NODES, ISCSI_DISKS, NODES, OSDS, OSDS_WITH_SMART, POOLS, osds_of
 
-# In minutes, on both sides of the delays in petanotify(1).
+# In minutes, on both sides of the delays in petanotify-alerts(7).
 SHORT = (1, 2, 4, 8)
 MEDIUM = (8, 20, 70)
 LONG = (70, 400)
