@@ -94,8 +94,20 @@ pub(super) fn render_mail(notification: &Notification<'_>) -> Mail {
 
 /// Turns each line of the table of what is down into one that has its host and its time.
 fn unfold_table<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<String> {
+    let mut rows: Vec<String> = Vec::new();
+    for line in lines {
+        let text = line.trim();
+        // The last column wraps.
+        let goes_on =
+            !text.contains("  ") && !text.starts_with("osd.") && !text.starts_with("the node");
+        match rows.last_mut().filter(|_| goes_on) {
+            Some(row) => *row = format!("{row} {text}"),
+            None => rows.push(line.to_owned()),
+        }
+    }
     let (mut host, mut since) = ("", "");
-    let unfold = |line: &'a str| {
+    let mut unfolded = Vec::new();
+    for line in &rows {
         let mut cells: Vec<&str> = line
             .split("  ")
             .map(str::trim)
@@ -109,12 +121,12 @@ fn unfold_table<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<String> {
                 &mut host
             }) = cell;
         }
-        match what.strip_prefix("the node") {
+        unfolded.push(match what.strip_prefix("the node") {
             Some(rest) => format!("{host}{rest} {since}"),
             None => format!("{what} on {host} {since}"),
-        }
-    };
-    lines.map(unfold).collect()
+        });
+    }
+    unfolded
 }
 
 /// Returns whether a line without a label goes on with the `previous` one.
