@@ -544,6 +544,10 @@ heading-maintenance = Wartung
 step-own-network = Das Netzwerk von { $node } prüfen. Dieser Knoten hat die Mail gesendet und ist vielleicht selbst abgeschnitten.
 step-shared = Strom und Switch prüfen: { $place }.
 step-shared-by-all = Prüfen, was alle gemeinsam haben: Strom, Switch, eine Änderung.
+step-start-stopped-node = Falls der Stopp nicht geplant war, { $names } starten, wenn { $number ->
+    [one] der Knoten aus ist
+   *[other] die Knoten aus sind
+}.
 step-start-node = { $number ->
     [one] { $names } prüfen: Strom, Konsole, Netzwerk. Den Knoten starten, falls er aus ist.
    *[other] { $names } prüfen: Strom, Konsole, Netzwerk. Starten, was aus ist.
@@ -556,6 +560,7 @@ step-stopped = { $what } starten. Falls das scheitert, { $number ->
 step-start-many-osds = Die OSDs starten, die danach noch fehlen; ceph osd tree down nennt sie.
 step-consul-peers = Die ausgefallenen Consul-Server starten. Das nennt sie: consul operator raft list-peers -stale
 step-start-osd = { $stop ->
+    [Needed] { $what } auf { $host } starten, auch wenn der Stopp geplant war:
     [Orderly] Falls der Stopp nicht geplant war, { $what } auf { $host } starten:
     [Silent] Das Netzwerk von { $host } prüfen. Ist es in Ordnung, { $what } dort neu starten:
     [Ended] { $what } auf { $host } starten; bei erneutem Ausfall { $number ->
@@ -565,6 +570,7 @@ step-start-osd = { $stop ->
    *[Unknown] { $what } auf { $host } starten:
 }
 step-start-osds-of-hosts = { $stop ->
+    [Needed] { $number } OSDs auf { $hosts } Hosts in dieser Reihenfolge starten, auch wenn der Stopp geplant war:
     [Orderly] Falls der Stopp nicht geplant war, { $number } OSDs auf { $hosts } Hosts starten, in dieser Reihenfolge:
     [Silent] Das Netzwerk von { $hosts } Hosts prüfen. Ist es in Ordnung, dort { $number } OSDs neu starten, in dieser Reihenfolge:
    *[Unknown] { $number } OSDs auf { $hosts } Hosts starten, in dieser Reihenfolge. Fällt eines wieder aus, nennt sein Log den Grund.
@@ -587,7 +593,7 @@ step-rescue-disk = Die { $number ->
 step-all-osds-of-node = { $nodes } prüfen: Konsole, Arbeitsspeicher, Plattencontroller, Speichernetz. Dort sind alle OSDs ausgefallen, obwohl die Maschine geantwortet hat.
 step-replace-destroyed = Den Austausch von { $ids } abschließen: Ein zerstörtes OSD lässt sich nicht wieder starten.
 step-unset-noup = Solange noup gesetzt ist, kommt kein OSD hoch: ceph osd unset noup
-step-manager-or-network = Alle OSDs laufen. Das Netzwerk zwischen ihnen prüfen und den aktiven Manager (ceph-mgr) neu starten; seine Zahlen können falsch sein.
+step-manager-or-network = Alle OSDs laufen. Das Netzwerk zwischen ihnen prüfen; ceph osd blocked-by nennt die, die andere aufhalten. Nennt es keine, den aktiven Manager (ceph-mgr) neu starten; seine Zahlen können falsch sein.
 step-min-size = Falls Ceph die Kopien von Pool { $pool } nicht wiederherstellt, ihm mehr OSDs oder Hosts geben. Bis dahin lässt das die Clients weiterarbeiten, mit weniger Sicherheit:
 step-deaf-manager = Den aktiven Manager neu starten. Hört auch der nächste von keinem OSD, die Firewall dazwischen prüfen (Ports 6800-7568).
 step-lost-keys = Prüfen, ob Consul seine Daten verloren hat oder sie nur vor dem Token von petanotify verbirgt. PetaSAN braucht sie für seine Disks.

@@ -544,6 +544,10 @@ heading-maintenance = Maintenance
 step-own-network = Check the network of { $node }, which sent this mail: it may be the one that is cut off.
 step-shared = Check the power and the switch of { $place }.
 step-shared-by-all = Check what they share: power, switch, a recent change.
+step-start-stopped-node = Unless the stop was planned, start { $names } if { $number ->
+    [one] it is
+   *[other] they are
+} off.
 step-start-node = { $number ->
     [one] Check { $names }: power, console, network. Start it if it is off.
    *[other] Check { $names }: power, console, network. Start those that are off.
@@ -556,6 +560,7 @@ step-stopped = Start { $what }. If that fails, check { $number ->
 step-start-many-osds = Start the OSDs that are still down after that; ceph osd tree down lists them.
 step-consul-peers = Start the Consul servers that are down. This lists them: consul operator raft list-peers -stale
 step-start-osd = { $stop ->
+    [Needed] Start { $what } on { $host }, even if the stop was planned:
     [Orderly] Unless the stop was planned, start { $what } on { $host }:
     [Silent] Check the network of { $host }. If it is fine, restart { $what } there:
     [Ended] Start { $what } on { $host }; if { $number ->
@@ -565,6 +570,7 @@ step-start-osd = { $stop ->
    *[Unknown] Start { $what } on { $host }:
 }
 step-start-osds-of-hosts = { $stop ->
+    [Needed] Start { $number } OSDs on { $hosts } hosts in this order, even if the stop was planned:
     [Orderly] Unless the stop was planned, start { $number } OSDs on { $hosts } hosts, in this order:
     [Silent] Check the network of { $hosts } hosts. If it is fine, restart { $number } OSDs there, in this order:
    *[Unknown] Start { $number } OSDs on { $hosts } hosts, in this order. If one stops again, its log says why.
@@ -587,7 +593,7 @@ step-rescue-disk = Check the { $number ->
 step-all-osds-of-node = Check { $nodes }: console, memory, disk controller, storage network. All OSDs there are down, although the machine answered.
 step-replace-destroyed = Finish replacing { $ids }: a destroyed OSD cannot be started again.
 step-unset-noup = No OSD can come up while noup is set: ceph osd unset noup
-step-manager-or-network = All OSDs are up. Check the network between them, and restart the active manager (ceph-mgr), whose figures may be wrong.
+step-manager-or-network = All OSDs are up. Check the network between them; ceph osd blocked-by names those that hold others up. If it names none, restart the active manager (ceph-mgr), whose figures may be wrong.
 step-min-size = Unless Ceph is restoring the copies of pool { $pool }, give it more OSDs or hosts. Until then, this lets clients go on, with less safety:
 step-deaf-manager = Restart the active manager. If the next one hears of no OSD either, check the firewall between them (ports 6800-7568).
 step-lost-keys = See whether Consul has lost its data, or only hides it from petanotify's token. PetaSAN needs that data to serve its disks.

@@ -502,6 +502,10 @@ heading-maintenance = 维护
 step-own-network = 检查 { $node } 的网络：本邮件由该节点发送，断开的可能是它自己。
 step-shared = 检查电源和交换机：{ $place }。
 step-shared-by-all = 检查它们共用的部分：电源、交换机、最近的变更。
+step-start-stopped-node = 如果不是计划内停止，请启动{ $number ->
+    [1] 已关机的
+   *[other] 以下已关机的节点：
+} { $names }。
 step-start-node = { $number ->
     [1] 检查 { $names }：电源、控制台、网络。如已关机，请启动。
    *[other] 检查 { $names }：电源、控制台、网络。启动其中已关机的节点。
@@ -514,6 +518,7 @@ step-stopped = 启动 { $what }。如果失败，检查{ $number ->
 step-start-many-osds = 启动之后仍然离线的 OSD；ceph osd tree down 会列出它们。
 step-consul-peers = 启动离线的 Consul 服务器。此命令会列出它们：consul operator raft list-peers -stale
 step-start-osd = { $stop ->
+    [Needed] 即使是计划内停止，也请在 { $host } 上启动 { $what }：
     [Orderly] 如果不是计划内停止，请在 { $host } 上启动 { $what }：
     [Silent] 检查 { $host } 的网络。如果正常，在其上重启 { $what }：
     [Ended] 在 { $host } 上启动 { $what }；如果再次停止，请检查{ $number ->
@@ -523,6 +528,7 @@ step-start-osd = { $stop ->
    *[Unknown] 在 { $host } 上启动 { $what }：
 }
 step-start-osds-of-hosts = { $stop ->
+    [Needed] 即使是计划内停止，也请按此顺序启动 { $hosts } 台主机上的 { $number } 个 OSD：
     [Orderly] 如果不是计划内停止，请按此顺序启动 { $hosts } 台主机上的 { $number } 个 OSD：
     [Silent] 检查 { $hosts } 台主机的网络。如果正常，按此顺序重启其上的 { $number } 个 OSD：
    *[Unknown] 按此顺序启动 { $hosts } 台主机上的 { $number } 个 OSD。如果再次停止，其日志会说明原因。
@@ -545,7 +551,7 @@ step-rescue-disk = 检查 { $ids } 的{ $number ->
 step-all-osds-of-node = 检查 { $nodes }：控制台、内存、磁盘控制器、存储网络。其上所有 OSD 均已离线，尽管该机器仍有响应。
 step-replace-destroyed = 完成 { $ids } 的更换：已销毁的 OSD 无法再次启动。
 step-unset-noup = 设置 noup 期间任何 OSD 都无法上线：ceph osd unset noup
-step-manager-or-network = 所有 OSD 均在线。检查它们之间的网络，并重启活动的 Manager（ceph-mgr），其统计数据可能有误。
+step-manager-or-network = 所有 OSD 均在线。检查它们之间的网络；ceph osd blocked-by 会列出阻塞其他 OSD 的 OSD。如果没有列出，请重启活动的 Manager（ceph-mgr），其统计数据可能有误。
 step-min-size = 除非 Ceph 正在恢复 Pool { $pool } 的副本，否则请为其增加 OSD 或主机。在此之前，此命令可让客户端继续工作，但安全性降低：
 step-deaf-manager = 重启活动的 Manager。如果下一个仍收不到 OSD 的报告，请检查它们之间的防火墙（端口 6800-7568）。
 step-lost-keys = 查看 Consul 是丢失了数据，还是只对 petanotify 的 token 隐藏了数据。PetaSAN 需要这些数据来提供磁盘服务。

@@ -5,7 +5,7 @@ const PROGRAMS: [&str; 5] = ["ceph ", "consul ", "petanotify ", "rados ", "syste
 
 /// The commands that appear in the middle of a sentence. They are listed because nothing else shows
 /// where they end. `*` stands for the id of a placement group.
-const WITHIN_SENTENCES: [&str; 20] = [
+const WITHIN_SENTENCES: [&str; 21] = [
     "ceph crash ls-new",
     "ceph device ls",
     "ceph df detail",
@@ -14,6 +14,7 @@ const WITHIN_SENTENCES: [&str; 20] = [
     "ceph log last cephadm",
     "ceph orch certmgr cert check",
     "ceph orch ps",
+    "ceph osd blocked-by",
     "ceph osd df tree",
     "ceph osd perf",
     "ceph osd pool set-quota",

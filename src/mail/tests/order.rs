@@ -447,3 +447,17 @@ fn mistyped_limit_is_corrected_and_no_data_is_deleted() {
     assert_in_order(&mail(&play), &["only 9.5 %", "set-full-ratio 0.95"]);
     assert!(!mail(&play).contains("Delete"));
 }
+
+#[test]
+fn stop_that_was_planned_stays_unless_clients_wait_for_it() {
+    let alone = Play::small().stopped("osd.1", Stop::Orderly);
+    assert_in_order(
+        &mail(&alone.clone().pass("02:14")),
+        &["Unless the stop was planned"],
+    );
+    let blocked = alone.stopped("osd.13 osd.25", Stop::Orderly).pass("02:14");
+    assert_in_order(
+        &mail(&blocked),
+        &["cannot reach", "even if the stop was planned"],
+    );
+}

@@ -158,7 +158,20 @@ impl ContentBuilder<'_> {
             return Vec::new();
         };
         let (number, names) = self.count_and_list(lost.iter().filter_map(|it| it.name));
-        let check = tr!(self.sender.catalog, "step-start-node", number, names);
+        let may_be_planned = |machine: &Machine<'_>| {
+            let mut osds = machine.osds.iter();
+            osds.all(|it| stop_of(it) == Some(Stop::Orderly)) && !self.is_needed(machine)
+        };
+        let check = if lost.iter().all(may_be_planned) {
+            tr!(
+                self.sender.catalog,
+                "step-start-stopped-node",
+                number,
+                names
+            )
+        } else {
+            tr!(self.sender.catalog, "step-start-node", number, names)
+        };
         // A silent machine must come back first. With one OSD, either may be at fault.
         let startable = lost.iter().flat_map(|machine| {
             let osds = machine.osds.iter();
@@ -167,6 +180,19 @@ impl ContentBuilder<'_> {
         let mut starts = vec![(last_failure(&latest.osds), check.into())];
         starts.extend(self.steps_to_start(startable.copied()));
         starts
+    }
+
+    /// Returns whether blocked data may wait for one of these OSDs.
+    fn is_needed(&self, machine: &Machine<'_>) -> bool {
+        let awaited = &self
+            .notification
+            .cluster
+            .assessment()
+            .consequences
+            .pools
+            .awaited;
+        let mut ids = machine.osds.iter().filter_map(|(it, _)| it.osd());
+        self.are_pools_blocked() && (awaited.is_empty() || ids.any(|id| awaited.contains(&id)))
     }
 
     fn step_to_unset_noup(&self) -> Option<String> {
@@ -273,7 +299,10 @@ impl ContentBuilder<'_> {
         let on_each_host = tr!(catalog, "on-each-host");
         let commands = shell::start_osds(self.usable_deployment()?, &named, stop, &on_each_host)?;
         let number: usize = named.iter().map(|(_, ids)| ids.len()).sum();
-        let stop = stop.map_or("Unknown", Stop::selector);
+        let stop = match stop {
+            Some(Stop::Orderly) if machines.iter().any(|it| self.is_needed(it)) => "Needed",
+            _ => stop.map_or("Unknown", Stop::selector),
+        };
         let text = match &named[..] {
             [(host, ids)] => {
                 let what = phrases::format_osd_ids(catalog, ids);
