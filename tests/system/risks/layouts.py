@@ -92,6 +92,10 @@ class LayoutStage(Stage):
         def is_known():
             osdmap, view = oracle.look(self)
             clean = {"active+clean": sum(pool["pg_num"] for pool in osdmap["pools"])}
-            return view and view.states == clean and not any(code.startswith(("PG_", "OSD_")) for code in view.health)
+            if not view or view.states != clean or any(code.startswith(("PG_", "OSD_")) for code in view.health):
+                return False
+            # For a moment, the manager may still show a group as it was before its pool got more copies.
+            copies = sum(pool["pg_num"] * pool["size"] for pool in osdmap["pools"])
+            return sum(len(group["acting"]) for group in self.json("pg", "ls")["pg_stats"]) == copies
 
         wait_until(lambda: is_known() and self.is_healed(), "the cluster to heal", log=self.folder / "cluster.log")
