@@ -88,8 +88,8 @@ fn look(context: &Context, cluster: &Cluster, nodes: &[String], limit: Duration)
     }
 }
 
-/// Logs what is known to stand against stopping these nodes. It looks only once, and does not warn
-/// of what it cannot know, because a silence promises nothing.
+/// Logs what stands against stopping these nodes, after one look. `silence add` has its own words for
+/// a name that is unknown.
 pub(crate) fn warn_before_stop(context: &Context, cluster: &Cluster, nodes: &[String]) {
     let verdict = look(
         context,
@@ -97,18 +97,13 @@ pub(crate) fn warn_before_stop(context: &Context, cluster: &Cluster, nodes: &[St
         nodes,
         WARNING_LIMIT.min(context.settings.ceph.timeout),
     );
-    for obstacle in verdict.obstacles().filter(|_| !verdict.is_already_down) {
+    let is_news =
+        |it: &&Obstacle| !verdict.is_already_down && !matches!(it, Obstacle::UnknownNode { .. });
+    for obstacle in verdict.obstacles().filter(is_news) {
         let text = describe(obstacle, &context.english);
-        if matches!(
-            obstacle,
-            Obstacle::Unknown(..) | Obstacle::UnknownNode { .. }
-        ) {
-            context.log.info(text);
-        } else {
-            context
-                .log
-                .warning(format!("not ok to stop {}: {text}", name_nodes(nodes)));
-        }
+        context
+            .log
+            .warning(format!("not ok to stop {}: {text}", name_nodes(nodes)));
     }
 }
 

@@ -244,7 +244,6 @@ pub(crate) fn survey_now(
     thread::scope(|scope| {
         // PetaSAN's clients need Consul even if petanotify's checks do not.
         let has_consul = settings.checks.nodes.is_some()
-            || settings.needs_import()
             || settings.ha.mode == HaMode::Consul
             || Path::new(petasan::FOLDER).exists();
         let of_consul = has_consul.then(|| scope.spawn(ask));

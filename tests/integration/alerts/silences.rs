@@ -38,7 +38,12 @@ fn one_line(text: &str) -> String {
 fn silence(cluster: &Cluster, options: &[&str]) -> String {
     let words = [&["silence", "add"], options].concat();
     let run = cluster.run(&words);
-    assert_eq!(run.exits(0).stderr, "");
+    // The stand-in for Ceph cannot tell whether a node may stop.
+    let said = &run.exits(0).stderr;
+    assert!(
+        said.lines().all(|it| it.contains(": cannot tell: ")),
+        "{said}"
+    );
     run.stdout
 }
 
@@ -301,13 +306,17 @@ fn silence_for_an_unknown_entity_causes_a_warning() {
         run
     };
     let nothing_known = add(&["--node", "nod3", "--osd", "99"]);
-    assert_eq!(nothing_known.stderr, "");
+    assert_eq!(nothing_known.line_with(&["is called"]), None);
     cluster.pass(0);
     let run = add(&["--osd", "2-5", "--osd", "99"]);
     run.logs(&["warning", "the cluster has no osd.4-5, osd.99"]);
     assert_eq!(run.stderr.lines().count(), 1, "{}", run.stderr);
     for known in [["--node", "node5"], ["--osd", "0-3"]] {
-        assert_eq!(add(&known).stderr, "", "{known:?}");
+        let said = add(&known).stderr;
+        assert!(
+            said.lines().all(|it| it.contains("cannot tell")),
+            "{known:?}: {said}"
+        );
     }
     assert_eq!(silences(&cluster).len(), 4);
 }

@@ -367,4 +367,8 @@ fn silence_warns_of_a_node_that_may_not_stop() {
         .logs(&["not ok to stop node1: the clients of pool scans would stop"]);
     answer_as(&cluster, &three_hosts());
     assert_eq!(silence().exits(0).stderr, "");
+    cluster.ceph.fails(1, "timed out");
+    silence()
+        .exits(0)
+        .logs(&["not ok to stop node1: cannot tell"]);
 }
