@@ -28,6 +28,9 @@ const SERVICE: &str = "petanotify.service";
 
 pub(crate) const SERVICE_CONFIG: &str = "/etc/petanotify/petanotify.toml";
 
+/// The first release of systemd with `StandardOutput=file:`, which the temporary unit needs.
+const FIRST_SYSTEMD_FOR_UNITS: u32 = 236;
+
 const LIMITS: RunLimits = RunLimits::quick(1024 * 1024);
 
 /// The permissions with which a command runs.
@@ -115,6 +118,14 @@ fn is_systemd_running() -> bool {
     Path::new("/run/systemd/system").is_dir()
 }
 
+/// Returns the release of systemd, from an answer such as `systemd 237`.
+fn systemd_release() -> Option<u32> {
+    let mut command = Command::new("systemctl");
+    let shown = process::run(command.arg("--version"), None, LIMITS, |_| true).ok()?;
+    let text = String::from_utf8_lossy(&shown.stdout);
+    text.split_whitespace().nth(1)?.parse().ok()
+}
+
 /// Prepares a command that runs as root to work with the files of the service.
 ///
 /// Adds variables such as `PETANOTIFY_CONFIG` from the unit of the service, unless root has set
@@ -162,9 +173,11 @@ fn variables_of_service() -> Environment {
         return Environment::default();
     }
     let mut command = Command::new("systemctl");
-    command.args(["show", "--value", "--property=Environment", SERVICE]);
+    // systemd 229 lacks the option `--value`.
+    command.args(["show", "--property=Environment", SERVICE]);
     let shown = process::run(&mut command, None, LIMITS, |_| true).map(|shown| shown.stdout);
     let variables = String::from_utf8_lossy(&shown.unwrap_or_default())
+        .trim_start_matches("Environment=")
         .split_whitespace()
         .filter_map(|assignment| assignment.split_once('='))
         .filter(|(name, _)| is_our_variable(name))
@@ -229,6 +242,11 @@ pub(crate) fn choose_runner(cli: &Cli, environment: &Environment) -> Runner {
     };
     if need == ServiceNeed::Secrets && !service.has_secrets_that_root_lacks() {
         return own("root has all of its secrets");
+    }
+    if let Some(release) = systemd_release().filter(|it| *it < FIRST_SYSTEMD_FOR_UNITS) {
+        return own(&format!(
+            "that needs systemd {FIRST_SYSTEMD_FOR_UNITS}, and this is {release}"
+        ));
     }
     match &cli.command {
         Some(cli::Command::OkToStop(options)) => {

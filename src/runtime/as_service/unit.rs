@@ -10,6 +10,14 @@ use crate::config::secret::CREDENTIAL_FOLDERS;
 /// The time limit for a command. It is long, because `test-mail` may have many recipients.
 const LONGEST: Duration = Duration::from_secs(600);
 
+/// What the drop-ins `older-than-*.conf` set in place of systemd.
+const VARIABLES_OF_SYSTEMD: [&str; 4] = [
+    "CREDENTIALS_DIRECTORY=/run/%N-credentials",
+    "INVOCATION_ID=unknown",
+    "RUNTIME_DIRECTORY=/run/petanotify",
+    "STATE_DIRECTORY=/var/lib/petanotify",
+];
+
 /// The settings of `[Service]` in the unit of the service and its drop-ins, as keys and values.
 ///
 /// Of the commands, only `ExecStartPre=` is among them, because it may provide credentials. Another
@@ -75,8 +83,7 @@ impl ServiceUnit {
                     .any(|folder| Path::new(folder).join(name) == Path::new(path)),
                 // The unit replaces each missing file by an empty line.
                 ("SetCredential", Some((_, content))) => content != "\\n",
-                // `older-than-247.conf` sets this variable in place of systemd.
-                ("Environment", _) => value != "CREDENTIALS_DIRECTORY=/run/%N-credentials",
+                ("Environment", _) => !VARIABLES_OF_SYSTEMD.contains(&value.as_str()),
                 _ => key.contains("Credential") || key == "EnvironmentFile",
             })
     }
@@ -180,6 +187,8 @@ mod tests {
 
     const PACKAGED: &str = include_str!("../../../packaging/systemd/petanotify.service");
     const OLDER: &str = include_str!("../../../packaging/systemd/older-than-247.conf");
+    const OLDER_240: &str = include_str!("../../../packaging/systemd/older-than-240.conf");
+    const OLDER_236: &str = include_str!("../../../packaging/systemd/older-than-236.conf");
     const OWN_KEY: &str = include_str!("../../../packaging/examples/own-key-only.conf");
 
     #[test]
@@ -206,7 +215,7 @@ mod tests {
         assert_eq!(last("User="), Some("User=petanotify"));
         assert_eq!(last("UMask="), Some("UMask=0027"));
         assert_eq!(last("Environment="), Some(r#"Environment="SUDO_USER=a$b""#));
-        assert!(last("ExecStartPre=").is_some_and(|line| line.ends_with(" done'")));
+        assert!(last("ExecStartPre=").is_some_and(|line| line.ends_with("%N-credentials")));
         assert_eq!(
             last("ExecStart="),
             Some(r#"ExecStart="/usr/bin/petanotify" "test-mail" "50%% \"off\"\x0a$$HOME \\ ü""#)
@@ -220,6 +229,8 @@ mod tests {
         for (drop_in, has_more) in [
             ("", false),
             (OLDER, false),
+            (OLDER_240, false),
+            (OLDER_236, false),
             (OWN_KEY, false),
             ("LoadCredential=hook:/etc/petanotify/hook", false),
             ("LoadCredential=smtp-password:/srv/vault/smtp", true),
