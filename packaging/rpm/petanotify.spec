@@ -17,7 +17,7 @@ Release: 1
 Summary: E-mail alerts for PetaSAN and Ceph clusters: storage full, nodes or disks down
 License: MIT OR Apache-2.0
 AutoReqProv: no
-Requires: /usr/sbin/useradd, ca-certificates, glibc >= 2.31
+Requires: /usr/sbin/useradd, ca-certificates, glibc >= 2.17
 
 %description
 A timer starts petanotify every minute. It asks Ceph and Consul, compares with
