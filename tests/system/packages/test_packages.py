@@ -1,13 +1,16 @@
 """The packages: what is in them, their life on clean machines, a real pass in the service's sandbox.
 
-Needs root, the packages that tests/system/install names, and both packages built by
-packaging/build-deb and packaging/build-rpm. Run as a program it prints one line per
+Needs root, the packages that tests/system/install names, and the release built by
+packaging/build-release. Run as a program it prints one line per
 test, everything it knows about one that failed, and the count in the last line.
 
     python3 -m tests.system.packages.test_packages [NAME…]     all tests, or those whose name contains one of these
 
+The tests have no network. If the last release is not built yet, first run
+`python3 -m tests.system.parts.last_release`, which may download crates.
+
 The environment may ask for more:
-    PETANOTIFY_CLEAN_SUITES="…"     clean machines of these Debian suites instead of the oldest one
+    PETANOTIFY_CLEAN_SUITES="…"     clean machines of these suites instead of the three oldest
     PETANOTIFY_REBUILD=1            compiles everything a second time, elsewhere, and compares
     PETANOTIFY_CEPH_SUITES="…"      the sandbox with the Ceph of these Debian suites as well
 """
@@ -28,9 +31,9 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from tests.system.parts import REPOSITORY
+from tests.system.parts import REPOSITORY, last_release
 from tests.system.parts.cluster import Cluster
-from tests.system.parts.machines import BUILD, Machine, into_private_network, make_root
+from tests.system.parts.machines import BUILD, UBUNTU, Machine, into_private_network, make_root
 from tests.system.parts.petanotify import to_toml
 from tests.system.parts.processes import (
     PartFailed,
@@ -41,7 +44,9 @@ from tests.system.parts.processes import (
 )
 
 PACKAGES = REPOSITORY / "target/package"
-CLEAN_SUITES = os.environ.get("PETANOTIFY_CLEAN_SUITES", "bullseye").split()
+DIST = REPOSITORY / "target/dist"
+OLD_C_LIBRARY = BUILD / "real-parts/sysroot_linux-64-2.17/x86_64-conda-linux-gnu/sysroot/lib64"
+CLEAN_SUITES = os.environ.get("PETANOTIFY_CLEAN_SUITES", "xenial bionic bullseye").split()
 CEPH_SUITES = os.environ.get("PETANOTIFY_CEPH_SUITES", "").split()
 
 SERVICE = "petanotify.service"
@@ -51,16 +56,25 @@ PASSWORD = "/etc/petanotify/smtp-password"
 STATE = "/var/lib/petanotify"
 OWN_KEYRING = "/etc/ceph/ceph.client.petanotify.keyring"
 ADMIN_KEYRING = "/etc/ceph/ceph.client.admin.keyring"
+PETASAN = "petasan-notification.service"
+LEADER_KEY = "PetaSAN/Services/ClusterLeader"
 
 # The exposure that `systemd-analyze security` may find, in tenths.
 EXPOSURE_LIMIT = 15
 
 UNITS_LEFT = "ls /run/systemd/system /run/credentials; systemctl list-units --all"
 
-FILES = [
-    "/etc/petanotify/petanotify.toml",
+PAGES = [f"/usr/share/man/man{page.suffix[1:]}/{page.name}.gz" for page in (REPOSITORY / "man").iterdir()]
+PROGRAMS = [
     "/usr/bin/petanotify",
     "/usr/lib/systemd/system-generators/petanotify-generator",
+    "/usr/share/petanotify/copy-credentials",
+    "/usr/share/petanotify/give-back",
+]
+FILES = [
+    *PAGES,
+    *PROGRAMS,
+    "/etc/petanotify/petanotify.toml",
     "/usr/lib/systemd/system/petanotify.service",
     "/usr/lib/systemd/system/petanotify.timer",
     "/usr/share/bash-completion/completions/petanotify",
@@ -71,10 +85,10 @@ FILES = [
     "/usr/share/doc/petanotify/examples/petasan-notification.conf",
     "/usr/share/doc/petanotify/examples/sendmail-fallback.conf",
     "/usr/share/fish/vendor_completions.d/petanotify.fish",
-    "/usr/share/man/man1/petanotify.1.gz",
-    "/usr/share/man/man5/petanotify.toml.5.gz",
-    "/usr/share/man/man7/petanotify-ha.7.gz",
+    "/usr/share/petanotify/older-than-236.conf",
+    "/usr/share/petanotify/older-than-240.conf",
     "/usr/share/petanotify/older-than-247.conf",
+    "/usr/share/petanotify/petanotify-prepare.service",
     "/usr/share/zsh/vendor-completions/_petanotify",
 ]
 LICENCE_OF_DEB = "/usr/share/doc/petanotify/copyright"
@@ -103,7 +117,7 @@ def package(pattern):
     """The one package of that name that is built."""
     found = list(PACKAGES.glob(pattern))
     if len(found) != 1:
-        raise PartFailed(f"{len(found)} files like {PACKAGES}/{pattern}: run packaging/build-deb and build-rpm")
+        raise PartFailed(f"{len(found)} files like {PACKAGES}/{pattern}: run packaging/build-release")
     return found[0]
 
 
@@ -121,6 +135,28 @@ def field(name):
 
 def digest(path):
     return hashlib.sha256(path.read_bytes()).hexdigest()
+
+
+@functools.cache
+def packaged_program():
+    """The program in the .deb."""
+    run(["dpkg-deb", "--extract", deb(), folder / "unpacked"])
+    return folder / "unpacked/usr/bin/petanotify"
+
+
+def deb_of_last_release():
+    """The .deb that the last release's own scripts make of its program."""
+    source = folder / "last-release"
+    source.mkdir()
+    run(["git", "-C", REPOSITORY, "archive", "--output", source / "source.tar", last_release.LAST_RELEASE])
+    run(["tar", "--extract", "--file", source / "source.tar", "--directory", source])
+    program = source / f"target/{os.uname().machine}-unknown-linux-gnu/release/petanotify"
+    program.parent.mkdir(parents=True)
+    run(["strip", "-o", program, last_release.built()])
+    environment = {**os.environ, "CARGO_TARGET_DIR": str(source / "target"), "DPKG_DEB_COMPRESSOR_LEVEL": "0"}
+    run([source / "packaging/build-deb", "--no-build"], environment=environment, limit=300)
+    (made,) = source.glob("target/package/*.deb")
+    return made
 
 
 def readme_block(text):
@@ -152,7 +188,7 @@ class Contents(unittest.TestCase):
             members = {member.name.removeprefix("."): member for member in archive if member.isfile()}
         self.assertEqual(sorted(members), sorted([*FILES, LICENCE_OF_DEB]))
         for name, member in members.items():
-            mode = 0o755 if name.endswith(("/bin/petanotify", "-generator")) and "/share/" not in name else 0o644
+            mode = 0o755 if name in PROGRAMS else 0o644
             self.assertEqual((oct(member.mode), member.uid, member.gid), (oct(mode), 0, 0), name)
         self.assertEqual(run(["dpkg-deb", "--info", deb(), "conffiles"]).split(), [CONFIG])
 
@@ -176,16 +212,58 @@ class Contents(unittest.TestCase):
         self.assertEqual(found, "")
 
     def test_binary(self):
-        """the program needs no C library newer than 2.31 and names no folder of this machine"""
-        unpacked = folder / "unpacked"
-        run(["dpkg-deb", "--extract", deb(), unpacked])
-        binary = unpacked / "usr/bin/petanotify"
+        """the program needs no C library newer than 2.17 and names no folder of this machine"""
+        binary = packaged_program()
         symbols = run(["objdump", "--dynamic-syms", binary])
         releases = {tuple(map(int, found.split("."))) for found in re.findall(r"GLIBC_([\d.]+)", symbols)}
-        self.assertLessEqual(max(releases), (2, 31))
+        self.assertLessEqual(max(releases), (2, 17))
+        self.assertIn("libc6 (>= 2.17)", field("Depends"))
+        self.assertIn("glibc >= 2.17", run(["rpm", "-qp", "--requires", rpm()]))
         content = binary.read_bytes()
         for place in (REPOSITORY, BUILD, Path.home() / ".cargo"):
             self.assertFalse(bytes(place) in content, place)
+
+    def test_old_c_library(self):
+        """with glibc 2.17, the program plays its demo, and mails of a real OSD that is down"""
+        loader = [OLD_C_LIBRARY / "ld-linux-x86-64.so.2", "--inhibit-cache", "--library-path", OLD_C_LIBRARY]
+        loaded = re.findall(r"=> (/\S+)", run([*loader, "--list", packaged_program()]))
+        self.assertEqual({Path(library).parent for library in loaded}, {OLD_C_LIBRARY})
+        self.assertIn("version 2.17", run([*loader, OLD_C_LIBRARY / "libc.so.6"]))
+        program = [*loader, packaged_program()]
+        self.assertIn(field("Version"), run([*program, "--version"]))
+        self.assertIn("A mail arrives", run([*program, "demo"]))
+
+        work = folder / "old-c-library"
+        work.mkdir()
+        (work / "password").touch(mode=0o600)
+        (work / "password").write_text(cluster().password)
+        settings = cluster().settings("ops")
+        # The librados of this machine needs its own C library.
+        settings["ceph"]["via"] = "cli"
+        settings["smtp"]["password_file"] = "password"
+        (work / "petanotify.toml").write_text(to_toml(settings))
+        self.addCleanup(cluster().ceph.heal)
+        cluster().ceph.kill_osd(2)
+        # The mail may wait for the second pass.
+        for _ in range(2):
+            run([*program, "--config", work / "petanotify.toml", "--state", work / "state.json", "check"])
+        (mail,) = cluster().mail.read("ops")
+        self.assertIn("osd.2", mail.get_body(("plain",)).get_content())
+
+    def test_release(self):
+        """the release has both packages, a tarball with the same program and all manuals, and their checksums"""
+        name = f"petanotify-{field('Version')}"
+        tarball = DIST / f"{name}-{os.uname().machine}-linux.tar.gz"
+        sums = dict(line.split()[::-1] for line in (DIST / "SHA256SUMS").read_text().splitlines())
+        self.assertEqual(sums, {made.name: digest(made) for made in (deb(), rpm(), tarball)})
+        self.assertEqual(sums, {made.name: digest(made) for made in DIST.iterdir() if made.name != "SHA256SUMS"})
+        local = folder / "local"
+        local.mkdir()
+        run(["tar", "-xf", tarball, "--strip-components=1", "-C", local])
+        self.assertEqual(digest(local / "bin/petanotify"), digest(packaged_program()))
+        self.assertIn(field("Version"), run([local / "bin/petanotify", "--version"]))
+        for page in PAGES:
+            self.assertTrue((local / page.removeprefix("/usr/")).is_file(), page)
 
     def test_reproducible(self):
         """packed in another folder, by somebody with other habits, they are the same to the byte"""
@@ -207,10 +285,9 @@ class Contents(unittest.TestCase):
             options = ["--no-build"]
         environment = {**os.environ, "TZ": "Pacific/Auckland", "LC_ALL": "C", "CARGO_NET_OFFLINE": "true"}
         environment.pop("CARGO_TARGET_DIR", None)
-        for script, made in (("build-deb", deb()), ("build-rpm", rpm())):
-            command = ["sh", "-c", 'umask 077; exec "$@"', "sh", again / "packaging" / script, *options]
-            run(command, environment=environment, limit=1200)
-            self.assertEqual(digest(made), digest(again / "target/package" / made.name), script)
+        command = ["sh", "-c", 'umask 077; exec "$@"', "sh", again / "packaging/build-release", *options]
+        run(command, environment=environment, limit=1200)
+        self.assertEqual((again / "target/dist/SHA256SUMS").read_text(), (DIST / "SHA256SUMS").read_text())
 
     def test_exposure(self):
         """systemd finds little that the service could do beyond its work"""
@@ -256,7 +333,46 @@ class OnMachine(unittest.TestCase):
         return after
 
     def show(self, unit, name):
-        return self.machine.run("systemctl", "show", "--value", "--property", name, unit).stdout.strip()
+        # systemd 229 lacks the option --value.
+        shown = self.machine.run("systemctl", "show", "--property", name, unit).stdout
+        return shown.strip().removeprefix(f"{name}=")
+
+    def drop_in(self, text):
+        self.machine.write(f"/etc/systemd/system/{SERVICE}.d/test.conf", f"[Service]\n{text}")
+        self.machine.run("systemctl", "daemon-reload")
+
+    def put_ceph(self, situation):
+        answers = REPOSITORY / "tests/fixtures/ceph/16.2.15"
+        self.machine.write("/usr/bin/ceph", CEPH_STANDIN, mode=0o755)
+        for question in ("status", "osd-tree"):
+            self.machine.write(f"/srv/{question}.json", (answers / f"{question}.{situation}.json").read_text())
+
+    def start_petasan(self):
+        """Starts a stand-in for PetaSAN's notification service, as PetaSAN does on its leader."""
+        self.machine.write(f"/lib/systemd/system/{PETASAN}", "[Service]\nExecStart=/bin/sleep infinity\n")
+        self.machine.run("systemctl", "daemon-reload")
+        self.machine.run("systemctl", "start", PETASAN)
+
+    def replace_petasan(self):
+        self.machine.shell(manual_script("systemctl stop petasan-notification"))
+
+    def senders(self):
+        """Who would send an alert now."""
+        units = {"petanotify": TIMER, "PetaSAN": PETASAN}
+        return [name for name, unit in units.items() if self.show(unit, "ActiveState") == "active"]
+
+    def remove(self, *command, leader="node1"):
+        """Runs the command on node1, while this node leads PetaSAN. Returns the one line of petanotify."""
+        consul = cluster().consul
+        consul.delete(LEADER_KEY)
+        self.addCleanup(consul.delete, LEADER_KEY)
+        if leader:
+            session = consul.json("/v1/session/create", method="PUT", body=json.dumps({"Node": leader}).encode())
+            consul.put(f"{LEADER_KEY}?acquire={session['ID']}", b"")
+            wait_until(lambda: consul.json(f"/v1/kv/{LEADER_KEY}?stale"), "node1 to know the leader")
+        said = self.machine.run("env", f"CONSUL_HTTP_ADDR={consul.url()}", *command).stdout
+        (line,) = re.findall(r"(?m)^petanotify: .*", said)
+        return line
 
     def subjects(self):
         """The subjects of all mails to ops since the last look."""
@@ -389,14 +505,8 @@ class Life(OnMachine):
         control.write_text(re.sub(r"^Version: .*", version, control.read_text(), flags=re.MULTILINE))
         made.parent.mkdir(exist_ok=True)
         self.addCleanup(shutil.rmtree, made.parent, ignore_errors=True)
-        run(["dpkg-deb", "--build", work, made])
+        run(["dpkg-deb", "-Znone", "--build", work, made])
         return made
-
-    def put_ceph(self, situation):
-        answers = REPOSITORY / "tests/fixtures/ceph/16.2.15"
-        self.machine.write("/usr/bin/ceph", CEPH_STANDIN, mode=0o755)
-        for question in ("status", "osd-tree"):
-            self.machine.write(f"/srv/{question}.json", (answers / f"{question}.{situation}.json").read_text())
 
     def read_kept(self):
         """What stays; a package that goes marks the state as version 1, so that earlier releases read it."""
@@ -435,6 +545,120 @@ def life_on(suite, description):
     return type(f"Life_{suite}", (Life,), {"suite": suite, "test_life": test})
 
 
+# Answers only with the administrator's key, as a monitor would.
+CEPH_WITH_KEY = """\
+#!/bin/sh
+for word; do
+    ! grep -qs "key = secret" "${word#--keyring=}" || exec /usr/bin/ceph "$@"
+done
+echo "[errno 13] RADOS permission denied" >&2
+exit 13
+"""
+
+# Prints what the service can do, in its place.
+PROBE = """\
+#!/bin/sh
+exec >/var/lib/petanotify/probed 2>/dev/null
+id -un
+grep -E '^(CapBnd|NoNewPrivs|Seccomp):' /proc/self/status | tr -d '\\t'
+for file in /etc/shadow /etc/petanotify/unlisted /home/open "$CREDENTIALS_DIRECTORY"/*; do
+    ! cat "$file" >/dev/null || echo "reads ${file##*/}"
+done
+for folder in /etc/open /run/open /srv/open /usr/open /var/open /run/lock /var/lib/prometheus/node-exporter \\
+    "$STATE_DIRECTORY" "$RUNTIME_DIRECTORY" /tmp; do
+    ! touch "$folder/touched" || echo "writes $folder"
+done
+! unshare --user true || echo "makes namespaces"
+! chrt --batch 0 true || echo "changes its scheduling"
+"""
+
+
+class OldSystemd(OnMachine):
+    """The service on a systemd that lacks many of the unit's settings."""
+
+    suite = None
+    release = None
+
+    @classmethod
+    def setUpClass(cls):
+        cls.root = make_root(cls.suite)
+
+    def shortDescription(self):
+        return f"systemd {self.release}: {super().shortDescription()}"
+
+    def setUp(self):
+        super().setUp()
+        self.assertEqual(self.machine.run("systemctl", "--version").stdout.split()[1], str(self.release))
+        self.machine.run("dpkg", "--force-depends", "--install", deb())
+        self.put_ceph("one-osd-down")
+        self.machine.write("/usr/local/bin/ceph", CEPH_WITH_KEY, mode=0o755)
+        self.machine.write("/etc/ceph/ceph.conf", "[global]\n")
+        self.machine.write(ADMIN_KEYRING, "[client.admin]\nkey = secret\n", mode=0o600)
+        self.configure(self.settings(**{"checks.nodes": {"enabled": False}}))
+
+    def test_secrets(self):
+        """the service gets Ceph's key and the password, and root's commands work"""
+        self.assertIn(": 250", self.expect_mail("osd."))
+        self.assertEqual(self.owners(STATE), {"petanotify:petanotify"})
+        self.assertTrue(self.machine.path("/run/petanotify/verdict.json").exists())
+        copies = self.machine.path("/run/petanotify-credentials")
+        wait_until(lambda: not copies.exists(), "the copies to go with the pass")
+        self.assertEqual(self.start(), "")
+        self.assertIn("osd.", self.machine.run("petanotify", "status").stdout)
+        self.assertIn("accepted", self.machine.run("petanotify", "test-mail").stdout)
+        said = self.machine.shell("petanotify config check --json 2>/dev/null", check=False).stdout
+        self.assertEqual([found for found in json.loads(said)["checks"] if found["outcome"] == "failed"], [])
+        self.assertIn("with the user and the sandbox" if self.release >= 236 else "that needs systemd 236", said)
+        self.assertNotIn("by-hand", self.machine.run("ls", "/run", "/run/systemd/system").stdout)
+
+        self.machine.run("mv", CONFIG, "/etc/petanotify/other.toml")
+        self.drop_in("Environment=PETANOTIFY_CONFIG=/etc/petanotify/other.toml\n")
+        self.assertIn("accepted", self.machine.run("petanotify", "test-mail").stdout)
+
+    def test_sandbox(self):
+        """the service reads and writes no more than the manual says"""
+        machine = self.machine
+        machine.shell("mkdir -p -m 777 /etc/open /run/open /srv/open /usr/open /var/open")
+        machine.shell("mkdir -p -m 777 /var/lib/prometheus/node-exporter")
+        machine.write("/home/open", "")
+        for name in ("unlisted", "webhook-telegram"):
+            machine.write(f"/etc/petanotify/{name}", "secret", mode=0o600)
+        machine.write("/usr/local/bin/probe", PROBE, mode=0o755)
+        self.drop_in("ExecStart=\nExecStart=/usr/local/bin/probe\n")
+        self.start()
+        expected = ["petanotify", "CapBnd:0000000000000000", "NoNewPrivs:1", "Seccomp:2"]
+        expected += [f"reads {name}" for name in ("ceph.client.admin.keyring", "ceph.conf", "smtp-password")]
+        expected += ["reads webhook-telegram", "writes /var/lib/prometheus/node-exporter"]
+        expected += [f"writes {STATE}", "writes /run/petanotify", "writes /tmp"]
+        self.assertEqual(machine.path(f"{STATE}/probed").read_text().splitlines(), expected)
+        self.assertFalse(machine.path("/tmp/touched").exists())
+        self.assertEqual(machine.run("stat", "--format=%a", STATE, "/run/petanotify").stdout.split(), ["700", "711"])
+
+        machine.write(OWN_KEYRING, "[client.petanotify]\nkey = secret\n", mode=0o600)
+        for line in commands_of("own-key-only.conf"):
+            machine.shell(line)
+        self.start()
+        self.assertEqual(re.findall(r"client\.\w+", machine.path(f"{STATE}/probed").read_text()), ["client.petanotify"])
+
+    def test_in_petasans_place(self):
+        """on a PetaSAN node the timer starts and keeps mailing, and the purge gives PetaSAN's service back"""
+        machine = self.machine
+        self.start_petasan()
+        machine.run("cp", "--archive", "/etc/petanotify", "/root/kept")
+        machine.run("dpkg", "--purge", "petanotify")
+        machine.shell("cp --archive /root/kept/. /etc/petanotify")
+        machine.write(f"/etc/systemd/system/{TIMER}.d/test.conf", "[Timer]\nOnBootSec=1s\nOnUnitActiveSec=3s\n")
+        said = machine.run("dpkg", "--force-depends", "--force-confold", "--install", deb()).stdout
+        self.assertIn("the timer is started", said)
+        wait_until(lambda: self.mail.read("ops"), "a mail of the timer")
+        began = self.show(SERVICE, "InactiveExitTimestampMonotonic")
+        wait_until(lambda: self.show(SERVICE, "InactiveExitTimestampMonotonic") != began, "a further pass")
+        self.replace_petasan()
+        self.assertEqual(self.senders(), ["petanotify"])
+        self.assertIn("its leader", self.remove("dpkg", "--purge", "petanotify"))
+        self.assertEqual(self.senders(), ["PetaSAN"])
+
+
 class Service(OnMachine):
     """The service in its sandbox, with a real Ceph, on a copy of this machine."""
 
@@ -453,10 +677,6 @@ class Service(OnMachine):
 
     def put_keyring(self, path, keyring):
         self.machine.write(path, keyring.read_text(), mode=0o600)
-
-    def drop_in(self, text):
-        self.machine.write(f"/etc/systemd/system/{SERVICE}.d/test.conf", f"[Service]\n{text}")
-        self.machine.run("systemctl", "daemon-reload")
 
     def test_real_pass(self):
         """a real pass in the sandbox: silent, mail, and no call refused"""
@@ -801,31 +1021,87 @@ class Service(OnMachine):
 
     def test_in_petasans_place(self):
         """PetaSAN's own service stays silent while the drop-in is there, and nobody is told of an error"""
-        unit = "[Service]\nExecStart=/bin/sleep infinity\n"
-        self.machine.write("/etc/systemd/system/petasan-notification.service", unit)
-
-        def speaks():
-            return self.show("petasan-notification", "ActiveState") == "active"
-
-        def start():
-            self.machine.run("systemctl", "start", "petasan-notification")
-
-        self.machine.run("systemctl", "daemon-reload")
-        start()
-        self.assertTrue(speaks())
-        self.machine.shell(manual_script("systemctl stop petasan-notification"))
-        self.assertFalse(speaks())
-        start()
-        self.assertFalse(speaks())
+        self.start_petasan()
+        self.assertEqual(self.senders(), ["PetaSAN"])
+        self.replace_petasan()
+        self.assertEqual(self.senders(), [])
+        self.machine.run("systemctl", "start", PETASAN)
+        self.assertEqual(self.senders(), [])
         self.machine.shell(manual_script("systemctl start petasan-notification"))
-        self.assertTrue(speaks())
+        self.assertEqual(self.senders(), ["PetaSAN"])
+
+
+class Removal(OnMachine):
+    """Who sends alerts when petanotify has replaced PetaSAN's service, and goes."""
+
+    root = "/"
+
+    def setUp(self):
+        super().setUp()
+        self.machine.shell("rm -rf /etc/ceph /etc/petanotify /var/lib/petanotify /usr/sbin/policy-rc.d")
+        self.start_petasan()
+
+    def expect_senders(self, step, *names):
+        print(f"who sends after {step}: {' and '.join(self.senders()) or 'nobody'}")
+        self.assertEqual(self.senders(), list(names))
+
+    def test_from_last_release(self):
+        """install the last release, replace PetaSAN's service, upgrade and purge: somebody always sends"""
+        machine, ceph = self.machine, cluster().ceph
+        machine.write("/etc/ceph/ceph.conf", re.sub(r"(?m)^keyring = .*\n", "", ceph.conf.read_text()))
+        machine.write(OWN_KEYRING, ceph.readonly_keyring.read_text(), mode=0o600)
+        self.configure(self.settings())
+        shutil.copy(deb_of_last_release(), machine.path("/root/last.deb"))
+        install = ["dpkg", "--no-triggers", "--force-confold", "--install"]
+        machine.run(*install, "/root/last.deb")
+        self.expect_senders(f"installing {last_release.LAST_RELEASE}", "petanotify", "PetaSAN")
+        self.replace_petasan()
+        self.expect_senders("replacing PetaSAN's service", "petanotify")
+        self.assertNotIn("PetaSAN", machine.run(*install, deb()).stdout)
+        machine.run("systemctl", "start", PETASAN)
+        self.expect_senders(f"the upgrade to {field('Version')}", "petanotify")
+        ceph.kill_osd(2)
+        self.expect_mail("osd.2")
+        said = self.remove("dpkg", "--no-triggers", "--purge", "petanotify")
+        self.expect_senders(f"the purge ({said})", "PetaSAN")
+        self.assertFalse(machine.path(f"/etc/systemd/system/{PETASAN}.d").exists())
+
+    def test_rpm(self):
+        """the .rpm gives PetaSAN's service back when it goes, and not when it is replaced"""
+        self.machine.run("rpm", "--nodeps", "--install", rpm())
+        self.replace_petasan()
+        self.machine.run("rpm", "--nodeps", "--reinstall", rpm())
+        self.machine.run("systemctl", "start", PETASAN)
+        self.assertNotIn("PetaSAN", self.senders())
+        self.assertIn("its leader", self.remove("rpm", "--nodeps", "--erase", "petanotify"))
+        self.assertEqual(self.senders(), ["PetaSAN"])
+
+    def test_other_nodes(self):
+        """PetaSAN's service is started unless another node leads, and one that is masked is named"""
+        install = ["dpkg", "--no-triggers", "--install", deb()]
+        remove = ["dpkg", "--no-triggers", "--remove", "petanotify"]
+        for leader, said, senders in (("node2", "its leader node2", []), (None, "leader is unknown", ["PetaSAN"])):
+            self.machine.run(*install)
+            self.replace_petasan()
+            self.assertIn(said, self.remove(*remove, leader=leader))
+            self.assertEqual(self.senders(), senders)
+            self.machine.run("systemctl", "start", PETASAN)
+            self.assertEqual(self.senders(), ["PetaSAN"], "once this node leads")
+        self.machine.run(*install)
+        self.assertNotIn("PetaSAN", self.machine.run(*remove).stdout, "it was never replaced")
+        self.machine.run(*install)
+        self.machine.run("systemctl", "mask", "--now", PETASAN)
+        self.assertIn("systemctl unmask", self.remove(*remove))
 
 
 def load_tests(loader, standard, _pattern):
     """All tests, each machine's in its place."""
     suite = unittest.TestSuite()
     classes = [Contents, *(life_on(suite, f"from install to purge on a clean {suite}") for suite in CLEAN_SUITES)]
-    classes.append(Service)
+    for name, release in zip(UBUNTU, (229, 237), strict=True):
+        classes.append(type(f"OldSystemd_{name}", (OldSystemd,), {"suite": name, "release": release}))
+    # Removal comes last, because it may have to wait for the build of the last release.
+    classes += [Service, Removal]
     for name in CEPH_SUITES:
         # No Postfix there.
         there = {"root": make_root(name, "ceph-common"), "test_fallback": None}
@@ -877,7 +1153,7 @@ def main(names):
     if not os.environ.get("PETANOTIFY_NETWORK"):
         # The last that needs the network.
         with ThreadPoolExecutor() as pool:
-            wanted = [pool.submit(make_root, suite) for suite in CLEAN_SUITES]
+            wanted = [pool.submit(make_root, suite) for suite in {*CLEAN_SUITES, *UBUNTU}]
             wanted += [pool.submit(make_root, suite, "ceph-common") for suite in CEPH_SUITES]
             for root in wanted:
                 root.result()

@@ -1,6 +1,6 @@
-"""Debian machines to install packages in: a real systemd boots in a root of its own.
+"""Debian and Ubuntu machines to install packages in: a real systemd boots in a root of its own.
 
-python3 -m tests.system.parts.machines SUITE…     makes the roots of clean machines of these Debian suites
+python3 -m tests.system.parts.machines SUITE…     makes the roots of clean machines of these suites
 """
 
 import os
@@ -15,6 +15,8 @@ from .processes import DaemonEnded, PartFailed, run, tail, wait_until
 
 BUILD = Path(os.environ.get("CARGO_TARGET_DIR", REPOSITORY / "target"))
 ROOTS = BUILD / "real-parts/roots"
+# 16.04 with systemd 229, and 18.04 with 237, on which PetaSAN 2.4 is built.
+UBUNTU = ("xenial", "bionic")
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 
@@ -26,11 +28,24 @@ def into_private_network():
         os.execvp("unshare", ["unshare", "--net", *with_loopback, sys.executable, *sys.orig_argv[1:]])
 
 
-def make_root(suite, *packages):
-    """The folder of a minimal Debian of that suite with systemd, and with these packages.
+def _source(suite, folder):
+    """The arguments with which debootstrap puts this suite into the folder."""
+    if suite in UBUNTU:
+        # debootstrap knows Ubuntu's mirror. As in a real installation, /lib is no link to /usr/lib.
+        return [f"--keyring={BUILD}/real-parts/ubuntu-archive-keyring.gpg", "--no-merged-usr", suite, folder]
+    template = ["apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages"]
+    mirrors = [uri for uri in run(template).split() if "security" not in uri]
+    if not mirrors:
+        raise PartFailed("apt knows no Debian mirror: is there a sources.list?")
+    # All Debian suites share this script, but debootstrap does not know the names of newer ones.
+    return [suite, folder, mirrors[0], "sid"]
 
-    Made by debootstrap from the mirror that this machine uses, and kept below cargo's
-    build folder. What `apt install` of a package recommends lies in its cache, so that
+
+def make_root(suite, *packages):
+    """The folder of a minimal Debian or Ubuntu of that suite with systemd, and with these packages.
+
+    Made by debootstrap, Debian from the mirror that this machine uses, and kept below
+    cargo's build folder. What `apt install` of a package recommends lies in its cache, so that
     installing needs no network.
     """
     root = ROOTS / "-".join([suite, *packages])
@@ -39,13 +54,7 @@ def make_root(suite, *packages):
     new = root.with_suffix(".new")
     shutil.rmtree(new, ignore_errors=True)
     ROOTS.mkdir(parents=True, exist_ok=True)
-    template = ["apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages"]
-    mirrors = [uri for uri in run(template).split() if "security" not in uri]
-    if not mirrors:
-        raise PartFailed("apt knows no Debian mirror: is there a sources.list?")
-    include = "--include=systemd,systemd-sysv"
-    # All Debian suites share this script, but debootstrap does not know the names of newer ones.
-    run(["debootstrap", "--variant=minbase", include, suite, new, mirrors[0], "sid"], limit=600)
+    run(["debootstrap", "--variant=minbase", "--include=systemd,systemd-sysv", *_source(suite, new)], limit=900)
     for name in ("resolv.conf", "hosts"):
         shutil.copy(Path("/etc") / name, new / "etc" / name)
     # No daemon shall be started from within a chroot.
@@ -201,6 +210,9 @@ class Machine:
         )
         for group, _, _ in os.walk(groups, topdown=False):
             os.rmdir(group)
+        if (self.folder / "work/old-group").exists():
+            remove = 'mount -t cgroup -o none,name=systemd cgroup "$1"; find "$1/$2" -type d -delete'
+            run(["unshare", "--mount", "sh", "-ec", remove, "sh", self.folder / "work", groups.name])
 
 
 if __name__ == "__main__":
