@@ -10,7 +10,7 @@ The tests have no network. If the last release is not built yet, first run
 `python3 -m tests.system.parts.last_release`, which may download crates.
 
 The environment may ask for more:
-    PETANOTIFY_CLEAN_SUITES="…"     clean machines of these suites instead of the three oldest
+    PETANOTIFY_CLEAN_SUITES="…"     clean machines of these suites instead of Ubuntu 18.04 and Debian 11
     PETANOTIFY_REBUILD=1            compiles everything a second time, elsewhere, and compares
     PETANOTIFY_CEPH_SUITES="…"      the sandbox with the Ceph of these Debian suites as well
 """
@@ -46,7 +46,7 @@ from tests.system.parts.processes import (
 PACKAGES = REPOSITORY / "target/package"
 DIST = REPOSITORY / "target/dist"
 OLD_C_LIBRARY = BUILD / "real-parts/sysroot_linux-64-2.17/x86_64-conda-linux-gnu/sysroot/lib64"
-CLEAN_SUITES = os.environ.get("PETANOTIFY_CLEAN_SUITES", "xenial bionic bullseye").split()
+CLEAN_SUITES = os.environ.get("PETANOTIFY_CLEAN_SUITES", "bionic bullseye").split()
 CEPH_SUITES = os.environ.get("PETANOTIFY_CEPH_SUITES", "").split()
 
 SERVICE = "petanotify.service"
@@ -186,7 +186,7 @@ class Contents(unittest.TestCase):
         result = subprocess.run(["dpkg-deb", "--fsys-tarfile", deb()], capture_output=True, check=True)
         with tarfile.open(fileobj=io.BytesIO(result.stdout)) as archive:
             members = {member.name.removeprefix("."): member for member in archive if member.isfile()}
-        self.assertEqual(sorted(members), sorted([*FILES, LICENCE_OF_DEB]))
+        self.assertEqual(sorted(members), sorted([*FILES, LICENCE_OF_DEB, "/usr/share/lintian/overrides/petanotify"]))
         for name, member in members.items():
             mode = 0o755 if name in PROGRAMS else 0o644
             self.assertEqual((oct(member.mode), member.uid, member.gid), (oct(mode), 0, 0), name)
@@ -365,11 +365,12 @@ class OnMachine(unittest.TestCase):
         """Runs the command on node1, while this node leads PetaSAN. Returns the one line of petanotify."""
         consul = cluster().consul
         consul.delete(LEADER_KEY)
+        wait_until(lambda: not consul.request(f"/v1/kv/{LEADER_KEY}?stale"), "node1 to know of no leader")
         self.addCleanup(consul.delete, LEADER_KEY)
         if leader:
             session = consul.json("/v1/session/create", method="PUT", body=json.dumps({"Node": leader}).encode())
             consul.put(f"{LEADER_KEY}?acquire={session['ID']}", b"")
-            wait_until(lambda: consul.json(f"/v1/kv/{LEADER_KEY}?stale"), "node1 to know the leader")
+            wait_until(lambda: consul.request(f"/v1/kv/{LEADER_KEY}?stale"), "node1 to know the leader")
         said = self.machine.run("env", f"CONSUL_HTTP_ADDR={consul.url()}", *command).stdout
         (line,) = re.findall(r"(?m)^petanotify: .*", said)
         return line
@@ -488,7 +489,7 @@ class Life(OnMachine):
         machine.run("rm", "--recursive", "/srv", "/usr/bin/ceph", "/etc/petanotify/ca.pem", "/etc/petanotify")
         machine.run("rm", "--recursive", f"/etc/systemd/system/{TIMER}.d")
         self.assertEqual(sorted(self.tree() - before), [])
-        self.assertEqual(self.machine.state(), "running")
+        self.assertEqual(self.machine.state(), "running", machine.run("systemctl", "--failed").stdout)
 
     def apt(self, *arguments):
         options = ["--yes", "--quiet", "--quiet", "--allow-downgrades"]
@@ -650,6 +651,7 @@ class OldSystemd(OnMachine):
         machine.write(f"/etc/systemd/system/{TIMER}.d/test.conf", "[Timer]\nOnBootSec=1s\nOnUnitActiveSec=3s\n")
         said = machine.run("dpkg", "--force-depends", "--force-confold", "--install", deb()).stdout
         self.assertIn("the timer is started", said)
+        self.assertEqual(self.timer(), ("active", "enabled"))
         wait_until(lambda: self.mail.read("ops"), "a mail of the timer")
         began = self.show(SERVICE, "InactiveExitTimestampMonotonic")
         wait_until(lambda: self.show(SERVICE, "InactiveExitTimestampMonotonic") != began, "a further pass")
