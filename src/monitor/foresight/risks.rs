@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::machines::Loss;
-use super::services::ServiceKind;
+use super::machines::{Loss, Machine};
+use super::services::{ServiceKind, ServiceLoss};
 use super::{Layout, PoolLoss, Starting, is_settled};
 use crate::facts::{Part, Pool, Presence};
 use crate::monitor::diagnosis::placement;
@@ -204,101 +204,131 @@ impl Collector {
     }
 }
 
-impl Layout<'_> {
-    pub fn risks(&self, worn: &WornDisks) -> Findings {
-        let map = &self.survey.osd_map;
-        let mut findings = self.count_parts();
-        findings.unjudged = self.unjudged_for_risks();
-        let builds = self.pool_builds();
-        let pool_danger = |lost: &PoolLoss<'_>| {
-            let build = builds.get(lost.pool.name.as_str())?.clone();
-            let left = lost.margin.left;
-            lost.stops_clients().then_some(Danger::Pool { build, left })
-        };
-        let mut found = Collector::default();
-        let mut shared: BTreeMap<&str, usize> = BTreeMap::new();
-        let is_room_known = !findings.unjudged.contains_key(&Part::Room);
-        for (id, machine) in self.machines.all.iter().enumerate() {
-            let after = self.without(&self.machines.loss_of([id].into()), Starting::Healed);
+/// The state of one look for risks.
+struct Search<'a> {
+    layout: &'a Layout<'a>,
+    builds: BTreeMap<&'a str, PoolBuild>,
+    /// The most copies of each pool that one machine has.
+    shared: BTreeMap<&'a str, usize>,
+    unjudged: BTreeMap<Part, String>,
+    found: Collector,
+}
+
+impl Search<'_> {
+    fn lose_each_machine(&mut self) {
+        let (layout, machines) = (self.layout, &self.layout.machines);
+        for (id, Machine { name, .. }) in machines.all.iter().enumerate() {
+            let after = layout.without(&machines.loss_of([id].into()), Starting::Healed);
             for lost in &after.pools {
-                let most = shared.entry(&lost.pool.name).or_default();
+                let most = self.shared.entry(&lost.pool.name).or_default();
                 *most = lost.pool.size.saturating_sub(lost.margin.left).max(*most);
-                if let Some(danger) = pool_danger(lost) {
-                    found.add(&lost.margin.pool, danger, &machine.name);
-                } else if lost.is_uncertain() {
-                    let why = format!(
-                        "{} has several copies of pool {}, for which counting them is not enough",
-                        machine.name, lost.margin.pool
-                    );
-                    findings.unjudged.entry(Part::Placement).or_insert(why);
-                }
+                self.add_pool(lost, name);
             }
-            for lost in after.services {
-                let (kind, left, all) = (lost.kind, lost.left, lost.all);
-                if !findings.unjudged.contains_key(&kind.part()) {
-                    found.add(
-                        &lost.subject,
-                        Danger::Service { kind, left, all },
-                        &machine.name,
-                    );
-                }
+            for ServiceLoss {
+                kind,
+                subject,
+                left,
+                all,
+            } in after.services
+            {
+                self.add_if_judged(&subject, Danger::Service { kind, left, all }, name);
             }
-            for shortage in after.shortages.into_iter().filter(|_| is_room_known) {
-                found.add(
-                    &shortage.root.clone(),
-                    Danger::HostRoom(shortage),
-                    &machine.name,
-                );
+            for shortage in after.shortages {
+                self.add_if_judged(&shortage.root.clone(), Danger::HostRoom(shortage), name);
             }
         }
-        let machines = self.machines.all.iter();
-        let placed = machines.flat_map(|it| it.osds.iter().map(|id| (id, it.osds.len() == 1)));
-        // With whether each is all that its machine has.
-        let placed: BTreeMap<_, _> = placed.collect();
-        for id in map.osds.keys() {
+    }
+
+    /// Leaves out what the failure of an OSD's machine already says.
+    fn lose_each_osd(&mut self) {
+        let layout = self.layout;
+        let machines = layout.machines.all.iter();
+        let sizes = machines.flat_map(|it| it.osds.iter().map(|id| (id, it.osds.len())));
+        let size_of_machine: BTreeMap<_, _> = sizes.collect();
+        for id in layout.survey.osd_map.osds.keys() {
             let loss = Loss {
                 osds: [*id].into(),
                 ..Loss::default()
             };
-            let (after, name) = (self.without(&loss, Starting::Healed), id.to_string().into());
-            // Otherwise the failure of its machine says it all.
-            for lost in after.pools.iter().filter(|_| !placed.contains_key(id)) {
-                if let Some(danger) = pool_danger(lost) {
-                    found.add(&lost.margin.pool, danger, &name);
-                }
+            let (after, name) = (
+                layout.without(&loss, Starting::Healed),
+                id.to_string().into(),
+            );
+            let size = size_of_machine.get(id);
+            for lost in after.pools.iter().filter(|_| size.is_none()) {
+                self.add_pool(lost, &name);
             }
-            for shortage in after.shortages {
-                if is_room_known && placed.get(id) != Some(&true) {
-                    found.add(&shortage.root.clone(), Danger::OsdRoom(shortage), &name);
-                }
+            for shortage in after.shortages.into_iter().filter(|_| size != Some(&1)) {
+                self.add_if_judged(&shortage.root.clone(), Danger::OsdRoom(shortage), &name);
             }
         }
-        let without_spare = builds.iter().filter(|(name, it)| {
-            it.min_size <= it.needed
-                && it.needed < it.size
-                && !found.has("pool-lost", &(**name).into())
-        });
-        let untriggered = |subject: Name, danger| Risk {
-            subject,
-            danger,
-            trigger: Trigger::default(),
+    }
+
+    fn add_pool(&mut self, lost: &PoolLoss<'_>, failing: &Name) {
+        let (pool, left) = (&lost.margin.pool, lost.margin.left);
+        if let Some(build) = self
+            .builds
+            .get(pool.0.as_str())
+            .filter(|_| lost.stops_clients())
+        {
+            let build = build.clone();
+            self.found.add(pool, Danger::Pool { build, left }, failing);
+        } else if lost.is_uncertain() {
+            let why = format!(
+                "{failing} has several copies of pool {pool}, for which counting them is not enough"
+            );
+            self.unjudged.entry(Part::Placement).or_insert(why);
+        }
+    }
+
+    fn add_if_judged(&mut self, subject: &Name, danger: Danger, failing: &Name) {
+        if danger
+            .part()
+            .is_none_or(|it| !self.unjudged.contains_key(&it))
+        {
+            self.found.add(subject, danger, failing);
+        }
+    }
+
+    fn pools_without_spare(&self) -> impl Iterator<Item = (Name, Danger)> {
+        self.builds.iter().filter_map(|(name, build)| {
+            let shared = self.shared.get(name).copied().unwrap_or(1);
+            let (pool, build) = (Name::from(*name), build.clone());
+            let lacks_spare = build.min_size <= build.needed && build.needed < build.size;
+            (lacks_spare && !self.found.has("pool-lost", &pool))
+                .then_some((pool, Danger::NoSpareCopy { build, shared }))
+        })
+    }
+}
+
+impl Layout<'_> {
+    pub fn risks(&self, worn: &WornDisks) -> Findings {
+        let mut search = Search {
+            layout: self,
+            builds: self.pool_builds(),
+            shared: BTreeMap::new(),
+            unjudged: self.unjudged_for_risks(),
+            found: Collector::default(),
         };
-        let risks = &mut findings.risks;
-        risks.extend(without_spare.map(|(name, it)| {
-            untriggered(
-                (*name).into(),
-                Danger::NoSpareCopy {
-                    build: it.clone(),
-                    shared: shared.get(name).copied().unwrap_or(1),
-                },
-            )
-        }));
-        risks.extend(worn.iter().map(|(id, it)| {
+        search.lose_each_machine();
+        search.lose_each_osd();
+        let of_disks = worn.iter().map(|(id, it)| {
             let (percent, place) = (it.percent, it.place.clone());
-            untriggered(id.clone(), Danger::Worn { percent, place })
-        }));
-        risks.extend(found.into_risks(&self.hosts().cloned().collect()));
-        findings
+            (id.clone(), Danger::Worn { percent, place })
+        });
+        let mut risks: Vec<Risk> = (search.pools_without_spare().chain(of_disks))
+            .map(|(subject, danger)| Risk {
+                subject,
+                danger,
+                trigger: Trigger::default(),
+            })
+            .collect();
+        risks.extend(search.found.into_risks(&self.hosts().cloned().collect()));
+        Findings {
+            risks,
+            unjudged: search.unjudged,
+            ..self.count_parts()
+        }
     }
 
     fn hosts(&self) -> impl Iterator<Item = &Name> {
