@@ -54,6 +54,9 @@ pub enum Part {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Space {
     pub used: u64,
+    /// The part of `used` that is not copies, and so never moves to another OSD. BlueStore counts
+    /// its database as used, and a separate DB volume in full.
+    pub overhead: u64,
     pub total: u64,
 }
 

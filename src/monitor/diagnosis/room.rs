@@ -104,7 +104,8 @@ impl Room {
         }
         for (spread, density) in spreads.iter_mut().zip(densities) {
             for (id, (domain, bytes)) in &mut spread.osds {
-                bytes.own = bytes.used * density / sums[id];
+                let copies = space[id].used.saturating_sub(space[id].overhead);
+                bytes.own = copies as f64 * density / sums[id];
                 spread.domains[*domain].bytes += *bytes;
                 spread.whole += *bytes;
             }
@@ -288,7 +289,14 @@ pub(super) fn estimate_space(
         let (used, total) = of_class.or(answers.usage.map(|it| (it.used_bytes, it.total_bytes)))?;
         let used = (u128::from(used) * u128::from(TOTAL)).checked_div(total.into())?;
         let used = used.try_into().ok()?;
-        Some((*id, Space { used, total: TOTAL }))
+        Some((
+            *id,
+            Space {
+                used,
+                overhead: 0,
+                total: TOTAL,
+            },
+        ))
     });
     estimates.collect()
 }

@@ -115,6 +115,7 @@ impl Built {
     fn filled(mut self, percent: u64) -> Self {
         let space = Space {
             used: percent << 30,
+            overhead: 0,
             total: 100 << 30,
         };
         let ids = self.survey.osd_map.osds.keys();
@@ -429,6 +430,20 @@ fn room_follows_a_rule_with_two_steps() {
     };
     assert_eq!(at(67), [""; 0]);
     assert_eq!(at(68), ["osd-room:default"]);
+}
+
+#[test]
+fn only_copies_need_room_elsewhere() {
+    let with_overhead = |percent: u64| {
+        let built = Built::sound().filled(60).with(|it| {
+            for space in it.osd_space.iter_mut().flat_map(|it| it.values_mut()) {
+                space.overhead = percent << 30;
+            }
+        });
+        built.ids()
+    };
+    assert_eq!(with_overhead(31), [""; 0]);
+    assert_eq!(with_overhead(30), ["osd-room:default"]);
 }
 
 #[test]

@@ -191,11 +191,29 @@ pub fn parse_space(printed: &[u8]) -> anyhow::Result<BTreeMap<OsdId, Space>> {
         id: OsdId,
         kb: u64,
         kb_used: u64,
+        #[serde(default)]
+        kb_used_data: u64,
+        #[serde(default)]
+        kb_used_omap: u64,
+        #[serde(default)]
+        kb_used_meta: u64,
     }
     let Answer { nodes } = parse_json(printed)?;
     let osds = nodes.into_iter().filter(|it| it.kb > 0).map(|it| {
-        let [used, total] = [it.kb_used, it.kb].map(|kb| kb.saturating_mul(1024));
-        (it.id, Space { used, total })
+        let copies = it.kb_used_data.saturating_add(it.kb_used_omap);
+        // Only BlueStore tells what it uses the space for.
+        let copies = if copies > 0 || it.kb_used_meta > 0 {
+            copies
+        } else {
+            it.kb_used
+        };
+        let bytes = |kb: u64| kb.saturating_mul(1024);
+        let space = Space {
+            used: bytes(it.kb_used),
+            overhead: bytes(it.kb_used.saturating_sub(copies)),
+            total: bytes(it.kb),
+        };
+        (it.id, space)
     });
     Ok(osds.collect())
 }

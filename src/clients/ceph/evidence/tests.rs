@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::answer::{parse_groups, parse_health_detail};
-use super::osds::{crashes_in_details, parse_crashes, parse_log, parse_metadata};
+use super::osds::{crashes_in_details, parse_crashes, parse_log, parse_metadata, parse_space};
 use crate::facts::{DiskRole, OsdId};
 
 const RELEASES: [&str; 4] = ["14.2.21", "16.2.15", "18.2.7", "20.2.4"];
@@ -159,4 +159,17 @@ fn chunk_without_an_osd_is_no_copy() {
         (groups[0].pool, &groups[0].acting[..]),
         (2, &[OsdId(3), OsdId(1)][..])
     );
+}
+
+#[test]
+fn overhead_of_an_osd_is_what_it_uses_beside_data_and_omap() {
+    let printed = br#"{"nodes": [
+        {"id": 0, "kb": 100, "kb_used": 70, "kb_used_data": 8, "kb_used_omap": 2, "kb_used_meta": 1},
+        {"id": 1, "kb": 100, "kb_used": 60, "kb_used_data": 0, "kb_used_omap": 0, "kb_used_meta": 1},
+        {"id": 2, "kb": 100, "kb_used": 50, "kb_used_data": 0, "kb_used_omap": 0, "kb_used_meta": 0},
+        {"id": 3, "kb": 100, "kb_used": 40}
+    ]}"#;
+    let space = parse_space(printed).unwrap();
+    let overheads: Vec<_> = space.values().map(|it| it.overhead / 1024).collect();
+    assert_eq!(overheads, [60, 60, 0, 0]);
 }
