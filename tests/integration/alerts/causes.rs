@@ -472,7 +472,9 @@ fn mail_leaves_whatever_becomes_of_the_further_questions() {
 
 #[test]
 fn healthy_pass_asks_no_further_question() {
-    let cluster = failed(&[]);
+    let mut cluster = failed(&[]);
+    // The daily look for risks asks some of the same questions, on its own schedule.
+    cluster.set("notify.risks", "false");
     cluster.ceph.capacity(Status::healthy().into());
     let asked = cluster.folder().join("asked");
     // The check of the disks has its own schedule for `device ls`.
