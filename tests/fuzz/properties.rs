@@ -240,6 +240,7 @@ fn observed(
             nodes,
             unreadable: BTreeMap::new(),
             leaderless: None,
+            servers: BTreeMap::new(),
         })),
         osds: Some(Ok(tree)),
         health: Some(Ok(health)),
