@@ -114,6 +114,12 @@ pub struct Checks {
 }
 
 impl Checks {
+    /// Returns whether `checks.health.ignore` has this code.
+    pub(crate) fn ignores(&self, code: &str) -> bool {
+        let rules = self.health.as_ref();
+        rules.is_some_and(|rules| rules.scope.ignore.contains(code))
+    }
+
     pub(crate) fn is_enabled(&self, check: CheckName) -> bool {
         match check {
             CheckName::Capacity => self.capacity.is_some(),

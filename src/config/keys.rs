@@ -142,7 +142,7 @@ pub const KEYS: &[Key] = keys! {
         through ssh or sudo.";
     "ceph.settle_timeout" = "15s", LengthOrOff("30s"),
         "Ceph's figures show a failure only after some seconds. A check that finds a new failure waits at most this long for them, \
-        so that its mail can say whether clients and data are affected.";
+        so that its mail can say whether clients and data are affected. It waits as long for the pause after a restart to end.";
     "ceph.timeout" = "20s", Length(HOUR),
         "How long petanotify waits for Ceph's answers. systemd ends a check after 270 seconds. If you set a longer timeout, also increase \
         TimeoutStartSec= of the service.";

@@ -36,13 +36,6 @@ pub struct EvaluationRules<'a> {
     pub nodes_prefix: &'a str,
 }
 
-impl EvaluationRules<'_> {
-    pub(super) fn ignores(&self, code: &str) -> bool {
-        let rules = self.checks.health.as_ref();
-        rules.is_some_and(|rules| rules.scope.ignore.contains(code))
-    }
-}
-
 pub(super) struct Evaluation<'a> {
     pub(super) before: BTreeMap<CheckName, CheckResult>,
     pub(super) cluster: &'a mut Cluster,

@@ -122,7 +122,7 @@ impl Cluster {
         let is_asked = observed.capacity.is_some() || observed.health.is_some();
         self.update_maintenance(observed.maintenance, is_asked, now);
         let had_stranded_data = self.consequences.stranded_groups > 0;
-        let ignores = |code: &str| rules.ignores(code);
+        let ignores = |code: &str| rules.checks.ignores(code);
         self.read_figures(observed.health.as_ref(), osds, ignores, now);
         // With the flag `nodown`, Ceph reports dead OSDs as up. Single OSDs or hosts may have flags
         // that the status does not name, so assume that these include `nodown`.

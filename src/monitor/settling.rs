@@ -3,22 +3,44 @@
 //! The monitors know at once that an OSD is down. But the states of placement groups come from the
 //! other OSDs through the manager, and lag behind. A pass that finds a new failure asks again until
 //! they have caught up, so that its mail can say what the failure means for clients and data.
+//!
+//! It also waits out the pause that follows any restart. Otherwise the passes that happen to meet
+//! such pauses would take them for one lasting problem, or for one that keeps returning.
 
 use std::time::Duration;
 
 use jiff::Timestamp;
 
-use super::age;
 use super::cluster::Cluster;
-use super::diagnosis::pg_states::{has_missing_copies, is_in_transition, missing_percent};
+use super::diagnosis::pg_states::{
+    self, STUCK, has_missing_copies, is_in_transition, missing_percent,
+};
 use super::memory::impact::{DataRedundancy, Impact};
 use super::memory::topology::OsdLiveness;
 use super::problems::entity::{Entity, Name};
+use super::{age, codes};
 use crate::config::Hosts;
 use crate::facts::{Health, Membership, OsdTree, Presence};
 
 /// Figures this much younger than a change show it. They lag up to 8 s (measured on Ceph 16.2).
 pub(crate) const PG_STATS_LAG: Duration = Duration::from_secs(10);
+
+/// Returns whether Ceph has begun, since the last pass, to report a pause that usually ends within
+/// seconds.
+pub(crate) fn has_just_paused(
+    before: &Cluster,
+    health: &Health,
+    ignores: impl Fn(&str) -> bool,
+) -> bool {
+    let was_fine = before.impact.is_some_and(|it| it.clients.seems_fine());
+    let may_end = !health.is_stale && !pg_states::any(health, &[&STUCK]);
+    let is_new_pause = health.checks.iter().any(|(code, check)| {
+        codes::find(code, check).is_some_and(|row| row.is_transient)
+            && health.is_wanted(code, &ignores)
+            && !before.is_active(&Entity::Health(code.into()))
+    });
+    was_fine && may_end && is_new_pause
+}
 
 /// A failure that the last pass did not know, and what that pass knew.
 #[derive(Debug)]
@@ -110,7 +132,7 @@ mod tests {
     use jiff::SignedDuration;
 
     use super::*;
-    use crate::facts::{Absence, DownOsd, Host, OsdId};
+    use crate::facts::{Absence, DownOsd, HealthCheck, HealthSeverity, Host, OsdId};
 
     const NOW: Timestamp = Timestamp::constant(1_800_000_000, 0);
 
@@ -221,6 +243,35 @@ mod tests {
             let failure = NewFailure::find(&before, &tree, Some(&membership), &hosts).unwrap();
             assert_eq!(failure.has_settled(&health, &tree), has_settled);
         }
+    }
+
+    #[test]
+    fn only_a_new_pause_that_counts_and_may_end_is_waited_for() {
+        let with = |groups| {
+            let check = HealthCheck {
+                severity: HealthSeverity::Warning,
+                summary: "Reduced data availability: 1 pg inactive".to_owned(),
+            };
+            Health {
+                checks: [(codes::PG_AVAILABILITY.to_owned(), check)].into(),
+                ..figures(groups)
+            }
+        };
+        let (fine, peering) = (healthy_a_minute_ago(), with("peering"));
+        assert!(has_just_paused(&fine, &peering, |_| false));
+        assert!(!has_just_paused(&fine, &peering, |_| true));
+        let without_manager = Health {
+            is_stale: true,
+            ..peering.clone()
+        };
+        for health in [figures("peering"), with("peering down"), without_manager] {
+            assert!(!has_just_paused(&fine, &health, |_| false), "{health:?}");
+        }
+        let paused = Cluster {
+            impact: Some(Impact::from_health(&peering, |_| false, fine.impact)),
+            ..fine
+        };
+        assert!(!has_just_paused(&paused, &peering, |_| false));
     }
 
     #[test]

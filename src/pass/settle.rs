@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use crate::clients::ceph::{self, Answers, Session, Wanted};
 use crate::facts::Membership;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::settling::NewFailure;
+use crate::monitor::settling::{NewFailure, has_just_paused};
 use crate::runtime::context::Context;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -16,7 +16,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 pub(super) const POLL_TIME_LIMIT: Duration = Duration::from_secs(3);
 
 /// Replaces `answers` by newer ones until the failure has settled, or until `deadline`. Returns at
-/// once if nothing has failed since the last pass. Returns whether it has waited.
+/// once if nothing has failed or paused since the last pass. Returns whether it has waited.
 pub(super) fn settle(
     context: &Context,
     session: &Session,
@@ -25,16 +25,19 @@ pub(super) fn settle(
     answers: &mut Answers,
     deadline: Instant,
 ) -> bool {
-    let hosts = &context.settings.checks.hosts;
+    let checks = &context.settings.checks;
     let mut changed = Instant::now();
     let mut has_waited = false;
-    while let (Some(Ok(health)), Some(Ok(tree))) = (&mut answers.health, &answers.osd_tree)
-        && let Some(failure) = NewFailure::find(before, tree, membership, hosts)
-    {
-        health.is_current =
-            failure.is_reflected_in_pg_stats(health, changed.elapsed(), answers.received_at);
+    while let (Some(Ok(health)), Some(Ok(tree))) = (&mut answers.health, &answers.osd_tree) {
+        let failure = NewFailure::find(before, tree, membership, &checks.hosts);
+        if let Some(failure) = &failure {
+            health.is_current =
+                failure.is_reflected_in_pg_stats(health, changed.elapsed(), answers.received_at);
+        }
+        let has_settled = failure.is_none_or(|it| it.has_settled(health, tree))
+            && !has_just_paused(before, health, |code| checks.ignores(code));
         let left = deadline.saturating_duration_since(Instant::now());
-        if failure.has_settled(health, tree) || left.is_zero() {
+        if has_settled || left.is_zero() {
             break;
         }
         if !has_waited {

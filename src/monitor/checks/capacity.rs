@@ -37,7 +37,7 @@ fn full_problems(
     diagnosis: &Diagnosis,
 ) -> BTreeMap<Entity, ProblemDetail> {
     let said = |code: &str| {
-        let counts = health.is_wanted(code, |it| rules.ignores(it));
+        let counts = health.is_wanted(code, |it| rules.checks.ignores(it));
         let check = health.checks.get(code).filter(|_| counts)?;
         let urgency = codes::find(code, check).map_or(Urgency::No, |row| row.urgency);
         let details = diagnosis.details.get(code).cloned().unwrap_or_default();
@@ -120,7 +120,7 @@ impl Evaluation<'_> {
             wrong.extend(self.full_pools(space));
         }
         let is_unwanted = |code: &str| {
-            let ignores = |it: &str| self.rules.ignores(it);
+            let ignores = |it: &str| self.rules.checks.ignores(it);
             health.map_or(ignores(code), |it| !it.is_wanted(code, ignores))
         };
         let sees_quotas = read.is_ok() && space.is_ok();

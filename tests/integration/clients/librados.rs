@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
 
-use crate::support::ceph::{Behaviour, recorded, tree};
+use crate::support::ceph::{Behaviour, Status, recorded, tree};
 use crate::support::cluster::{Cluster, LIMIT, Run, Running};
 use crate::support::consul::Fault;
 
@@ -497,6 +497,62 @@ fn first_mail_has_the_known_facts_if_the_figures_stay_stale() {
     let text = cluster.relay.take_mails()[0].text();
     for answer in ["Urgent:  no", "may be unable to reach part of the data"] {
         assert!(text.contains(answer), "{text}");
+    }
+}
+
+/// Returns what Ceph may say for a moment after any restart.
+fn pauses() -> [Vec<u8>; 2] {
+    let peering = Status::healthy().groups(&[("active+clean", 29), ("peering", 3)]);
+    [
+        peering.warning(
+            "PG_AVAILABILITY",
+            "Reduced data availability: 3 pgs peering",
+        ),
+        Status::healthy().warning("FS_DEGRADED", "1 filesystem is degraded"),
+    ]
+    .map(Vec::from)
+}
+
+fn healthy_with_patience(patience: &str) -> Cluster {
+    let mut cluster = asked_via("librados");
+    cluster.set("ceph.settle_timeout", &format!("{patience:?}"));
+    does(&cluster, "status", Vec::from(Status::healthy()));
+    assert!(cluster.pass(0).is_empty());
+    cluster
+}
+
+#[test]
+fn pauses_of_a_rolling_restart_that_end_within_the_pass_get_no_mail() {
+    for pause in pauses() {
+        let cluster = healthy_with_patience("30s");
+        let log = library_folder(&cluster).join("calls");
+        // The third time would count as flapping.
+        for _ in 0..3 {
+            calls(&cluster);
+            does(&cluster, "status", &pause);
+            let pass = cluster.start(&["check"]);
+            wait_until("Ceph is asked again", || {
+                let asked = fs::read_to_string(&log).unwrap_or_default();
+                asked.matches("\"status\"").count() > 1
+            });
+            does(&cluster, "status", Vec::from(Status::healthy()));
+            pass.wait().exits(0);
+            assert!(cluster.relay.take_mails().is_empty());
+            assert!(cluster.pass(0).is_empty());
+        }
+    }
+}
+
+#[test]
+fn pause_that_outlasts_the_pass_is_reported_by_the_next_without_waiting() {
+    for pause in pauses() {
+        let cluster = healthy_with_patience("1s");
+        does(&cluster, "status", pause);
+        assert!(cluster.pass(0).is_empty());
+        let run = cluster.run(&["--verbose", "check"]);
+        assert!(!run.exits(0).stderr.contains("waiting"), "{}", run.stderr);
+        let text = cluster.relay.take_mails()[0].text();
+        assert!(text.contains("Urgent:  yes, now"), "{text}");
     }
 }
 

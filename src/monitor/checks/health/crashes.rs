@@ -21,7 +21,8 @@ impl Evaluation<'_> {
         evidence: &Evidence,
         is_left_out: bool,
     ) -> Option<Finding> {
-        let is_wanted = is_left_out && health.is_wanted(RECENT_CRASH, |it| self.rules.ignores(it));
+        let is_wanted =
+            is_left_out && health.is_wanted(RECENT_CRASH, |it| self.rules.checks.ignores(it));
         let check = health.checks.get(RECENT_CRASH).filter(|_| is_wanted);
         // The manager keeps the crash reports.
         if check.is_none() && health.is_stale {

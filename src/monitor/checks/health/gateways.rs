@@ -22,7 +22,7 @@ impl Evaluation<'_> {
     pub(super) fn update_gateways(&mut self, health: &Health) -> BTreeSet<Entity> {
         let cluster = &mut *self.cluster;
         let mut retired = BTreeSet::new();
-        let is_ignored = self.rules.ignores(GATEWAYS);
+        let is_ignored = self.rules.checks.ignores(GATEWAYS);
         // Without a manager, nobody updates the service map.
         if let Some(running) = health.gateways.clone().filter(|_| !health.is_stale) {
             gateways::observe(&mut cluster.gateways, running, self.now);
