@@ -219,7 +219,7 @@ pub struct Ceph {
     /// The time limit for the questions that every pass asks.
     #[serde(with = "duration")]
     pub timeout: Duration,
-    /// How long a pass that finds a new failure waits for Ceph's figures to show it.
+    /// How long a pass that finds a new failure or restart waits for Ceph's figures to show it.
     #[serde(deserialize_with = "duration::or_off")]
     pub settle_timeout: Option<Duration>,
 }

@@ -4,7 +4,7 @@
 //! other OSDs through the manager, and lag behind. A pass that finds a new failure asks again until
 //! they have caught up, so that its mail can say what the failure means for clients and data.
 //!
-//! It also waits out the pause that follows any restart. Otherwise the passes that happen to meet
+//! It also waits out the pause that follows a restart. Otherwise the passes that happen to meet
 //! such pauses would take them for one lasting problem, or for one that keeps returning.
 
 use std::time::Duration;
@@ -18,28 +18,46 @@ use super::diagnosis::pg_states::{
 use super::memory::impact::{DataRedundancy, Impact};
 use super::memory::topology::OsdLiveness;
 use super::problems::entity::{Entity, Name};
-use super::{age, codes};
+use super::{Category, age, codes};
 use crate::config::Hosts;
 use crate::facts::{Health, Membership, OsdTree, Presence};
 
 /// Figures this much younger than a change show it. They lag up to 8 s (measured on Ceph 16.2).
 pub(crate) const PG_STATS_LAG: Duration = Duration::from_secs(10);
 
-/// Returns whether Ceph has begun, since the last pass, to report a pause that usually ends within
-/// seconds.
-pub(crate) fn has_just_paused(
+/// For this long after an OSD or a node has gone or returned, that explains a pause.
+const RESTART_TIME: Duration = Duration::from_secs(180);
+
+/// Returns whether Ceph reports a new pause that a restart explains, and that may end within seconds.
+///
+/// Any other pause counts however short it is, because it may be the only sign of a daemon that
+/// keeps failing.
+pub(crate) fn is_paused_by_restart(
     before: &Cluster,
     health: &Health,
     ignores: impl Fn(&str) -> bool,
+    now: Timestamp,
 ) -> bool {
-    let was_fine = before.impact.is_some_and(|it| it.clients.seems_fine());
-    let may_end = !health.is_stale && !pg_states::any(health, &[&STUCK]);
     let is_new_pause = health.checks.iter().any(|(code, check)| {
+        let known = before.problem(&Entity::Health(code.into()));
         codes::find(code, check).is_some_and(|row| row.is_transient)
             && health.is_wanted(code, &ignores)
-            && !before.is_active(&Entity::Health(code.into()))
+            && !known.is_some_and(|it| it.is_active() || it.is_announced())
     });
-    was_fine && may_end && is_new_pause
+    let may_end =
+        !health.is_stale && !pg_states::any(health, &[&STUCK]) && !before.have_clients_suffered();
+    is_new_pause && may_end && has_seen_restart(before, health, now)
+}
+
+fn has_seen_restart(before: &Cluster, health: &Health, now: Timestamp) -> bool {
+    let outage = before.topic(Category::Osds.topic());
+    let mut problems = outage.into_iter().flat_map(|it| &it.problems);
+    (before.impact).is_some_and(|it| it.awaited_osds != health.awaited_osds)
+        || problems.any(|(entity, it)| {
+            let changed = it.recovered_at().unwrap_or(it.last_onset());
+            matches!(entity.category(), Category::Osds | Category::Nodes)
+                && age(changed, now) < RESTART_TIME
+        })
 }
 
 /// A failure that the last pass did not know, and what that pass knew.
@@ -246,32 +264,41 @@ mod tests {
     }
 
     #[test]
-    fn only_a_new_pause_that_counts_and_may_end_is_waited_for() {
-        let with = |groups| {
+    fn only_a_pause_that_follows_a_restart_and_may_end_is_waited_for() {
+        let with = |groups, awaited_osds| {
             let check = HealthCheck {
                 severity: HealthSeverity::Warning,
                 summary: "Reduced data availability: 1 pg inactive".to_owned(),
             };
             Health {
                 checks: [(codes::PG_AVAILABILITY.to_owned(), check)].into(),
+                awaited_osds,
                 ..figures(groups)
             }
         };
-        let (fine, peering) = (healthy_a_minute_ago(), with("peering"));
-        assert!(has_just_paused(&fine, &peering, |_| false));
-        assert!(!has_just_paused(&fine, &peering, |_| true));
+        let waits = |before: &Cluster, health: &Health| {
+            is_paused_by_restart(before, health, |_| false, NOW)
+        };
+        let (fine, peering) = (healthy_a_minute_ago(), with("peering", 1));
+        assert!(waits(&fine, &peering));
+        assert!(!is_paused_by_restart(&fine, &peering, |_| true, NOW));
         let without_manager = Health {
             is_stale: true,
             ..peering.clone()
         };
-        for health in [figures("peering"), with("peering down"), without_manager] {
-            assert!(!has_just_paused(&fine, &health, |_| false), "{health:?}");
+        for health in [with("peering", 0), with("peering down", 1), without_manager] {
+            assert!(!waits(&fine, &health), "{health:?}");
         }
-        let paused = Cluster {
-            impact: Some(Impact::from_health(&peering, |_| false, fine.impact)),
-            ..fine
+        let after = |groups| Cluster {
+            impact: Some(Impact::from_health(
+                &with(groups, 2),
+                |_| false,
+                fine.impact,
+            )),
+            ..healthy_a_minute_ago()
         };
-        assert!(!has_just_paused(&paused, &peering, |_| false));
+        assert!(waits(&after("active+wait"), &peering));
+        assert!(!waits(&after("down"), &peering));
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Asks Ceph again until its figures show the effects of a new failure, see
+//! Asks Ceph again until its figures show the effects of a failure or restart, see
 //! [`settling`](crate::monitor::settling).
 
 use std::thread;
@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use crate::clients::ceph::{self, Answers, Session, Wanted};
 use crate::facts::Membership;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::settling::{NewFailure, has_just_paused};
+use crate::monitor::settling::{NewFailure, is_paused_by_restart};
 use crate::runtime::context::Context;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -16,7 +16,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 pub(super) const POLL_TIME_LIMIT: Duration = Duration::from_secs(3);
 
 /// Replaces `answers` by newer ones until the failure has settled, or until `deadline`. Returns at
-/// once if nothing has failed or paused since the last pass. Returns whether it has waited.
+/// once if nothing has failed or restarted since the last pass. Returns whether it has waited.
 pub(super) fn settle(
     context: &Context,
     session: &Session,
@@ -35,13 +35,14 @@ pub(super) fn settle(
                 failure.is_reflected_in_pg_stats(health, changed.elapsed(), answers.received_at);
         }
         let has_settled = failure.is_none_or(|it| it.has_settled(health, tree))
-            && !has_just_paused(before, health, |code| checks.ignores(code));
+            && !is_paused_by_restart(before, health, |code| checks.ignores(code), context.now);
         let left = deadline.saturating_duration_since(Instant::now());
         if has_settled || left.is_zero() {
             break;
         }
         if !has_waited {
-            let message = "something has failed: waiting for Ceph's figures to show the effects";
+            let message =
+                "something has failed or restarted: waiting for Ceph's figures to show the effects";
             context.log.info(message);
             has_waited = true;
         }

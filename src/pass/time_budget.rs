@@ -5,7 +5,7 @@
 //! | waiting for another pass to end | 10 s | [`LOCK_TIMEOUT`](crate::state::file::LOCK_TIMEOUT) |
 //! | all questions to Consul together | 10 s | `consul.timeout` |
 //! | Ceph | 20 s | `ceph.timeout` |
-//! | Ceph's figures after a new failure, errands, and quotas | 15 s, if the pass has that left | [`second_round_budget`] |
+//! | Ceph's figures after a failure or restart, errands, and quotas | 15 s, if the pass has that left | [`second_round_budget`] |
 //! | further questions about what is wrong | 7 s, if the pass has that left | [`second_round_budget`] |
 //! | waiting for a Ceph command that was killed | 2 s | [`REAP_TIMEOUT`] |
 //! | mail, through all servers and the fallback together | 10 s | [`MIN_MAIL_TIME`] |

@@ -516,15 +516,35 @@ fn pauses() -> [Vec<u8>; 2] {
 fn healthy_with_patience(patience: &str) -> Cluster {
     let mut cluster = asked_via("librados");
     cluster.set("ceph.settle_timeout", &format!("{patience:?}"));
+    cluster.set("checks.osds.hold_passes", "2");
     does(&cluster, "status", Vec::from(Status::healthy()));
     assert!(cluster.pass(0).is_empty());
     cluster
 }
 
+/// Lets one pass see an OSD down, and the next one see it up.
+fn restart_osd(cluster: &Cluster) {
+    does(
+        cluster,
+        "status",
+        recorded("18.2.7/impact.one-copy-missing"),
+    );
+    does(
+        cluster,
+        "osd tree",
+        recorded("18.2.7/osd-tree.one-osd-down"),
+    );
+    assert!(cluster.pass(0).is_empty());
+    does(cluster, "status", Vec::from(Status::healthy()));
+    does(cluster, "osd tree", recorded("18.2.7/osd-tree.healthy"));
+    assert!(cluster.pass(0).is_empty());
+}
+
 #[test]
-fn pauses_of_a_rolling_restart_that_end_within_the_pass_get_no_mail() {
+fn pauses_after_a_restart_that_end_within_the_pass_get_no_mail() {
     for pause in pauses() {
         let cluster = healthy_with_patience("30s");
+        restart_osd(&cluster);
         let log = library_folder(&cluster).join("calls");
         // The third time would count as flapping.
         for _ in 0..3 {
@@ -547,12 +567,40 @@ fn pauses_of_a_rolling_restart_that_end_within_the_pass_get_no_mail() {
 fn pause_that_outlasts_the_pass_is_reported_by_the_next_without_waiting() {
     for pause in pauses() {
         let cluster = healthy_with_patience("1s");
+        restart_osd(&cluster);
         does(&cluster, "status", pause);
         assert!(cluster.pass(0).is_empty());
         let run = cluster.run(&["--verbose", "check"]);
-        assert!(!run.exits(0).stderr.contains("waiting"), "{}", run.stderr);
+        assert!(
+            !run.exits(0).stderr.contains("waiting for Ceph"),
+            "{}",
+            run.stderr
+        );
         let text = cluster.relay.take_mails()[0].text();
         assert!(text.contains("Urgent:  yes, now"), "{text}");
+    }
+}
+
+#[test]
+fn pauses_that_no_recent_restart_explains_are_not_waited_out() {
+    for pause in pauses() {
+        let cluster = healthy_with_patience("30s");
+        restart_osd(&cluster);
+        assert!(cluster.run_minutes(4).is_empty());
+        let mut mails = Vec::new();
+        for _ in 0..3 {
+            does(&cluster, "status", &pause);
+            let run = cluster.run(&["--verbose", "check"]);
+            assert!(
+                !run.exits(0).stderr.contains("waiting for Ceph"),
+                "{}",
+                run.stderr
+            );
+            mails.extend(cluster.relay.take_mails());
+            does(&cluster, "status", Vec::from(Status::healthy()));
+            mails.extend(cluster.pass(0));
+        }
+        assert_eq!(mails.len(), 1);
     }
 }
 
