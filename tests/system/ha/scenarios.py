@@ -455,6 +455,9 @@ def cut_in_two(folder, mode, seed, *, majority):
         # If Consul's leader is cut off as well the others choose one of theirs. What it costs when a pass falls into these
         # seconds is the matter of consul_leader_dies.
         wait_until(lambda: cluster.consul.leader("node1") in ("node1", "node2"), "a new leader")
+        # An agent can hang for 20 s after the cut. One that does not answer is the matter of agent_is_dead.
+        for node in sides[0]:
+            wait_until(lambda n=node: cluster.consul.request("/v1/agent/self", node=n), f"the agent of {node}")
         # Each side tells of the other.
         for name in cluster.nodes:
             cluster.ledger.owe_down(name)
