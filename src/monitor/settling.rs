@@ -15,9 +15,11 @@ use super::cluster::Cluster;
 use super::diagnosis::pg_states::{
     self, STUCK, has_missing_copies, is_in_transition, missing_percent,
 };
+use super::harm::Harm;
 use super::memory::impact::{DataRedundancy, Impact};
 use super::memory::topology::OsdLiveness;
 use super::problems::entity::{Entity, Name};
+use super::problems::problem::Problem;
 use super::{Category, age, codes};
 use crate::config::Hosts;
 use crate::facts::{Health, Membership, OsdTree, Presence};
@@ -38,26 +40,34 @@ pub(crate) fn is_paused_by_restart(
     ignores: impl Fn(&str) -> bool,
     now: Timestamp,
 ) -> bool {
-    let is_new_pause = health.checks.iter().any(|(code, check)| {
-        let known = before.problem(&Entity::Health(code.into()));
-        codes::find(code, check).is_some_and(|row| row.is_transient)
-            && health.is_wanted(code, &ignores)
-            && !known.is_some_and(|it| it.is_active() || it.is_announced())
-    });
-    let may_end =
-        !health.is_stale && !pg_states::any(health, &[&STUCK]) && !before.have_clients_suffered();
+    let (mut is_new_pause, mut is_harmed) = (false, before.have_clients_suffered());
+    for (code, check) in &health.checks {
+        let row = codes::find(code, check).filter(|_| health.is_wanted(code, &ignores));
+        let Some(row) = row else { continue };
+        if row.is_transient {
+            let known = before.problem(&Entity::Health(code.into()));
+            is_new_pause |= !known.is_some_and(|it| it.is_active() || it.is_announced());
+        } else {
+            is_harmed |= row
+                .effect(check)
+                .is_some_and(|it| it.harm() >= Harm::Waiting);
+        }
+    }
+    let may_end = !is_harmed && !health.is_stale && !pg_states::any(health, &[&STUCK]);
     is_new_pause && may_end && has_seen_restart(before, health, now)
 }
 
+/// What flaps is not being restarted, and its pauses are the harm that it does.
 fn has_seen_restart(before: &Cluster, health: &Health, now: Timestamp) -> bool {
     let outage = before.topic(Category::Osds.topic());
-    let mut problems = outage.into_iter().flat_map(|it| &it.problems);
-    (before.impact).is_some_and(|it| it.awaited_osds != health.awaited_osds)
-        || problems.any(|(entity, it)| {
-            let changed = it.recovered_at().unwrap_or(it.last_onset());
-            matches!(entity.category(), Category::Osds | Category::Nodes)
-                && age(changed, now) < RESTART_TIME
-        })
+    let problems = outage.into_iter().flat_map(|it| &it.problems);
+    let mut stops = problems
+        .filter(|(entity, _)| matches!(entity.category(), Category::Osds | Category::Nodes))
+        .map(|(_, it)| it);
+    let is_recent =
+        |it: &Problem| age(it.recovered_at().unwrap_or(it.last_onset()), now) < RESTART_TIME;
+    let has_changed = (before.impact).is_some_and(|it| it.awaited_osds != health.awaited_osds);
+    (has_changed || stops.clone().any(is_recent)) && stops.all(|it| it.flap_count().is_none())
 }
 
 /// A failure that the last pass did not know, and what that pass knew.

@@ -522,8 +522,8 @@ fn healthy_with_patience(patience: &str) -> Cluster {
     cluster
 }
 
-/// Lets one pass see an OSD down, and the next one see it up.
-fn restart_osd(cluster: &Cluster) {
+/// Lets one pass see an OSD down, and the next one see it up. Returns the number of mails.
+fn restart_osd(cluster: &Cluster) -> usize {
     does(
         cluster,
         "status",
@@ -534,17 +534,17 @@ fn restart_osd(cluster: &Cluster) {
         "osd tree",
         recorded("18.2.7/osd-tree.one-osd-down"),
     );
-    assert!(cluster.pass(0).is_empty());
+    let while_down = cluster.pass(0).len();
     does(cluster, "status", Vec::from(Status::healthy()));
     does(cluster, "osd tree", recorded("18.2.7/osd-tree.healthy"));
-    assert!(cluster.pass(0).is_empty());
+    while_down + cluster.pass(0).len()
 }
 
 #[test]
 fn pauses_after_a_restart_that_end_within_the_pass_get_no_mail() {
     for pause in pauses() {
         let cluster = healthy_with_patience("30s");
-        restart_osd(&cluster);
+        assert_eq!(restart_osd(&cluster), 0);
         let log = library_folder(&cluster).join("calls");
         // The third time would count as flapping.
         for _ in 0..3 {
@@ -567,7 +567,7 @@ fn pauses_after_a_restart_that_end_within_the_pass_get_no_mail() {
 fn pause_that_outlasts_the_pass_is_reported_by_the_next_without_waiting() {
     for pause in pauses() {
         let cluster = healthy_with_patience("1s");
-        restart_osd(&cluster);
+        assert_eq!(restart_osd(&cluster), 0);
         does(&cluster, "status", pause);
         assert!(cluster.pass(0).is_empty());
         let run = cluster.run(&["--verbose", "check"]);
@@ -585,7 +585,7 @@ fn pause_that_outlasts_the_pass_is_reported_by_the_next_without_waiting() {
 fn pauses_that_no_recent_restart_explains_are_not_waited_out() {
     for pause in pauses() {
         let cluster = healthy_with_patience("30s");
-        restart_osd(&cluster);
+        assert_eq!(restart_osd(&cluster), 0);
         assert!(cluster.run_minutes(4).is_empty());
         let mut mails = Vec::new();
         for _ in 0..3 {
@@ -601,6 +601,25 @@ fn pauses_that_no_recent_restart_explains_are_not_waited_out() {
             mails.extend(cluster.pass(0));
         }
         assert_eq!(mails.len(), 1);
+    }
+}
+
+#[test]
+fn neither_a_flapping_osd_nor_a_restart_beside_other_harm_excuses_a_pause() {
+    let [peering, _] = pauses();
+    let offline = Status::healthy()
+        .warning("FS_DEGRADED", "1 filesystem is degraded")
+        .warning("MDS_ALL_DOWN", "1 filesystem is offline");
+    for (restarts, status) in [(3, peering), (1, offline.into())] {
+        let mut cluster = healthy_with_patience("off");
+        for _ in 0..restarts {
+            restart_osd(&cluster);
+        }
+        cluster.set("ceph.settle_timeout", "\"1s\"");
+        does(&cluster, "status", status);
+        let run = cluster.run(&["--verbose", "check"]);
+        let has_waited = run.exits(0).stderr.contains("waiting for Ceph");
+        assert!(!has_waited, "{restarts}: {}", run.stderr);
     }
 }
 
