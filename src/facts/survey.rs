@@ -54,8 +54,8 @@ pub enum Part {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Space {
     pub used: u64,
-    /// The part of `used` that is not copies, and so never moves to another OSD. BlueStore counts
-    /// its database as used, and a separate DB volume in full.
+    /// The part of `used` that is neither data nor omap: BlueStore's database, or all of a separate
+    /// DB volume. It is assumed to need no room on other OSDs, although objects' metadata does.
     pub overhead: u64,
     pub total: u64,
 }

@@ -57,7 +57,7 @@ pub(crate) fn is_paused_by_restart(
     is_new_pause && may_end && has_seen_restart(before, health, now)
 }
 
-/// What flaps is not being restarted, and its pauses are the harm that it does.
+/// Returns `false` while an OSD or a node flaps, because that would explain every pause.
 fn has_seen_restart(before: &Cluster, health: &Health, now: Timestamp) -> bool {
     let outage = before.topic(Category::Osds.topic());
     let problems = outage.into_iter().flat_map(|it| &it.problems);

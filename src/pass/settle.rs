@@ -16,7 +16,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 pub(super) const POLL_TIME_LIMIT: Duration = Duration::from_secs(3);
 
 /// Replaces `answers` by newer ones until the failure has settled, or until `deadline`. Returns at
-/// once if nothing has failed or restarted since the last pass. Returns whether it has waited.
+/// once if there is no new failure and no pause after a restart. Returns whether it has waited.
 pub(super) fn settle(
     context: &Context,
     session: &Session,
