@@ -152,7 +152,7 @@ title-and-rest = { $title }; { $number ->
     [one] { $number } Problem bleibt
    *[other] { $number } Probleme bleiben
 }
-title-also = { $first }; zudem { $title }
+title-also = { $first }; zudem: { $title }
 title-still = noch: { $title }
 title-disk-error = { $title }, Plattenfehler
 disk-error-title = { $osd } ist mit einem Plattenfehler abgestürzt und läuft wieder
@@ -406,7 +406,7 @@ cause-also-down = Auch { $ids } { $number ->
 cause-silenced-osds = Auch { $ids } { $number ->
     [one] fehlt
    *[other] fehlen
-}, während einer Wartung
+} (stummgeschaltet)
 two-causes = zwei Probleme. (1) { $first }. (2) { $then }
 cause-min-size = Pool { $pool } hat min_size { $least }, aber nur { $left } seiner Kopien
 cause-removed-osds = { $ids } { $number ->
@@ -428,7 +428,7 @@ cause-monitors = Monitor { $names } { $silenced ->
    *[most] , und Ceph braucht { $needed } seiner { $all } Monitore
 }
 cause-beyond-title = { $kind ->
-    [very] { $names } liegt { $since } über Cephs Grenze für das Verschieben von Daten. Nach einem Ausfall kann Ceph dort keine Kopien ablegen
+    [very] { $names } liegt { $since } über Cephs Grenze für das Verschieben von Daten. Ceph kann dort keine Kopien wiederherstellen
     [nearly] { $names } liegt { $since } über Cephs Warngrenze
     [pool] Pool { $names } hat { $since } wenig freien Platz
    *[forgotten] PetaSAN hat seine Liste der laufenden Disks verloren. Aus { $since }: { $names }
@@ -513,7 +513,10 @@ data = { $data ->
     [Damaged] ein Teil ist vielleicht beschädigt
    *[Unknown] unbekannt
 }
-data-complete-elsewhere = { $data }, auf den OSDs, die noch laufen
+data-complete-elsewhere = { $data }, obwohl { $ids } { $number ->
+    [one] fehlt
+   *[other] fehlen
+}
 data-restored-in = { $copies } fehlen; Ceph stellt sie wieder her und sollte in etwa { $range } fertig sein
 margin = Pool { $pool } hat noch { $left } von { $size } { $coded ->
     [true] Chunks
@@ -736,7 +739,10 @@ step-start-osds-of-hosts = { $stop ->
    *[Unknown] { $number } OSDs auf { $hosts } Hosts starten, in dieser Reihenfolge. Fällt eines wieder aus, nennt sein Log den Grund.
 }
 step-start-all-osds = Die OSDs auf jedem Host starten, auf dem welche fehlen; ceph osd tree down nennt sie.
-step-hangs-again = Antwortet ein OSD wieder nicht, seine Platte und das Speichernetz prüfen.
+step-hangs-again = Fällt { $number ->
+    [one] { $ids }
+   *[other] eines von { $ids }
+} wieder aus, seine Platte und das Speichernetz prüfen.
 step-look-up-crash = Den Fehler unten auf tracker.ceph.com suchen: Es kann ein bekannter Bug sein, der bei jedem Start wiederkehrt. Das zeigt mehr dazu:
 step-mark-out = { $number ->
     [one] Falls { $ids } nicht bald zurückkommt, Ceph die Kopien anderswo wiederherstellen lassen:
@@ -844,11 +850,14 @@ step-known-manager = Den Manager (ceph-mgr) auf { $number ->
    *[other] einem von { $names }
 } starten.
 step-consul-leader = Die Platte des Consul-Leaders prüfen. Hängt sie, Consul dort stoppen, damit ein anderer Server übernimmt. Das nennt den Leader: consul operator raft list-peers -stale
-step-consul-servers = Die Consul-Server auf { $nodes } starten.{ $iscsi ->
+step-consul-servers = Consul auf { $nodes } starten.{ $iscsi ->
     [true] { "" }
    *[false] { " " }Bis dahin speichert Consul keine Änderung; Ceph hängt nicht davon ab.
 }
-step-consul-machines = Consul braucht { $nodes }. Erst anrufen, wer dort arbeitet, dann einschalten. { $number ->
+step-consul-machines = Consul braucht { $nodes }. { $silenced ->
+    [true] Erst anrufen, wer dort arbeitet, dann einschalten.
+   *[false] Einschalten, was aus ist.
+} { $number ->
     [one] Läuft die Maschine
    *[other] Laufen die Maschinen
 } wieder, Consul dort prüfen und nötigenfalls neu starten.

@@ -440,7 +440,7 @@ cause-monitors = { $number ->
    *[most] , and Ceph needs { $needed } of its { $all } monitors
 }
 cause-beyond-title = { $kind ->
-    [very] { $names } has been over Ceph's backfill limit { $since }. If another OSD fails, Ceph cannot use this one for new copies
+    [very] { $names } has been over Ceph's backfill limit { $since }. Ceph cannot use it for recovery
     [nearly] { $names } has been over Ceph's warning limit { $since }
     [pool] pool { $names } has had little free space { $since }
    *[forgotten] PetaSAN has lost its list of running disks. Off { $since }: { $names }
@@ -526,7 +526,10 @@ data = { $data ->
     [Damaged] some may be damaged
    *[Unknown] unknown
 }
-data-complete-elsewhere = { $data }, on the OSDs that are still up
+data-complete-elsewhere = { $data }, although { $ids } { $number ->
+    [one] is
+   *[other] are
+} down
 data-restored-in = { $copies } are missing; Ceph is restoring them, and should be done in about { $range }
 margin = pool { $pool } has { $left } of { $size } { $coded ->
     [true] chunks
@@ -563,7 +566,7 @@ data-unrepaired = the repair of { $number ->
 data-place-unknown = { $copies } are missing; whether Ceph has a place to restore them is unknown
 data-may-lack-room = { $copies } are missing; Ceph may have no room to restore them
 data-will-not-fit = { $copies } are missing, and will not fit { $place }
-data-overdue = { $copies } are missing, and their restoring has not begun after { $length }
+data-overdue = { $copies } are missing, and the recovery has not begun after { $length }
 data-flagged = { $copies } are missing. Ceph does not restore them fully, because somebody has set { $flags }
 data-partly-restoring = { $copies } are missing; Ceph is restoring some of them
 data-not-restored = { $copies } are missing{ $outlook ->
@@ -623,7 +626,7 @@ osds-stopped = { $stop ->
     [Ended] The { $number ->
         [one] process of { $ids } ended
        *[other] processes of { $ids } ended
-    }.
+    }. The reason is not known.
    *[Silent] { $ids } stopped answering. { $number ->
         [one] The fault may be in the host, the network or the OSD.
        *[other] Perhaps a host is off, hangs, or has lost its network.
@@ -682,8 +685,8 @@ ceph-moves-data = Ceph is moving the data of { $number ->
 more-lines = and { $number } more: petanotify status --json
 more-details = and { $number } more: ceph health detail
 untold = You got no mail when this began, because none could be delivered.
-restless = There were several failures in the last two hours. So you get the "solved" mail only after { $calm } without a new one.
-back-once = { $what }: the last failure ended at { $time }
+restless = There were several failures in the last two hours. The "solved" mail comes after { $calm } with no failure.
+back-once = { $what }: there was an earlier failure, until { $time }
 back-often = { $what }: { $number } times since { $time }
 
 ## Headings.
@@ -707,7 +710,7 @@ heading-maintenance = Maintenance
 ## What to do first.
 
 # $node is the node that sends the mail.
-step-own-network = Check the network of host { $node }, which sent this mail. Perhaps only that host is cut off:
+step-own-network = Check the network of host { $node }, where petanotify runs. Perhaps only that host is cut off:
 step-shared = Check the power and the switch of { $place }.
 step-shared-by-all = Check what they share: power, switch, a recent change.
 step-start-stopped-node = Power on { $names }, unless somebody has stopped { $number ->
@@ -752,7 +755,10 @@ step-start-osds-of-hosts = { $stop ->
    *[Unknown] Start { $number } OSDs on { $hosts } hosts, in this order. If one stops again, its log says why.
 }
 step-start-all-osds = Start the OSDs on each host where some are down; ceph osd tree down lists them.
-step-hangs-again = If an OSD stops answering again, check its disk and the storage network.
+step-hangs-again = If { $number ->
+    [one] { $ids }
+   *[other] one of { $ids }
+} goes down again, check its disk and the storage network.
 step-look-up-crash = Search tracker.ceph.com for the error of the crash (see below). It may be a known bug that returns at each start. To read the whole log:
 step-mark-out = { $number ->
     [one] If { $ids } will not be back soon, let Ceph restore its copies elsewhere:
@@ -861,11 +867,14 @@ step-known-manager = Start the manager (ceph-mgr) on { $number ->
    *[other] one of { $names }
 }.
 step-consul-leader = Check the disk of Consul's leader. If it hangs, stop Consul there, so that another server leads. This names the leader: consul operator raft list-peers -stale
-step-consul-servers = Restart the Consul servers on { $nodes }.{ $iscsi ->
+step-consul-servers = Restart Consul on { $nodes }.{ $iscsi ->
     [true] { "" }
    *[false] { " " }Until then, Consul stores no change; Ceph does not depend on it.
 }
-step-consul-machines = Consul needs { $nodes }. Call anyone who is working there. Then power { $number ->
+step-consul-machines = Consul needs { $nodes }. { $silenced ->
+    [true] Call anyone who is working there. Then power
+   *[false] Power
+} { $number ->
     [one] it
    *[other] them
 } on. If Consul does not come up by itself, restart it there.

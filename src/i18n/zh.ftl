@@ -371,7 +371,7 @@ cause-also-down = { $ids } { $number ->
 cause-silenced-osds = { $ids } { $number ->
     [1] 也
    *[other] 也都
-}在维护期间离线
+}已离线（已静默）
 two-causes = 两个问题。（1）{ $first }。（2）{ $then }
 cause-min-size = Pool { $pool } 的 min_size 为 { $least }，但只有 { $left } 份副本
 cause-removed-osds = { $ids } { $number ->
@@ -390,7 +390,7 @@ cause-monitors = Monitor { $names } { $number ->
    *[most] ，而 Ceph 需要 { $all } 个 Monitor 中的 { $needed } 个
 }
 cause-beyond-title = { $kind ->
-    [very] { $since } { $names } 超过 Ceph 的数据迁移上限。发生故障后，Ceph 无法在其上存放副本
+    [very] { $since } { $names } 超过 Ceph 的数据迁移上限。Ceph 无法在其上恢复副本
     [nearly] { $since } { $names } 超过 Ceph 的警告阈值
     [pool] { $since } Pool { $names } 的剩余空间不足
    *[forgotten] PetaSAN 丢失了运行中磁盘的列表。{ $since }处于停止状态：{ $names }
@@ -473,7 +473,10 @@ data = { $data ->
     [Damaged] 部分数据可能已损坏
    *[Unknown] 未知
 }
-data-complete-elsewhere = { $data }，位于仍在线的 OSD 上
+data-complete-elsewhere = { $data }（尽管 { $ids } { $number ->
+    [1] 已
+   *[other] 均已
+}离线）
 data-restored-in = 缺少{ $copies }；Ceph 正在恢复，预计约 { $range }后完成
 margin = Pool { $pool } 的 { $size } 个{ $coded ->
     [true] 分片
@@ -674,7 +677,10 @@ step-start-osds-of-hosts = { $stop ->
    *[Unknown] 按此顺序启动 { $hosts } 台主机上的 { $number } 个 OSD。如果再次停止，其日志会说明原因。
 }
 step-start-all-osds = 在每台有 OSD 离线的主机上启动 OSD；ceph osd tree down 会列出它们。
-step-hangs-again = 如果 OSD 再次停止响应，请检查其磁盘和存储网络。
+step-hangs-again = 如果 { $ids } { $number ->
+    [1] 再次
+   *[other] 中有 OSD 再次
+}停止响应，请检查其磁盘和存储网络。
 step-look-up-crash = 在 tracker.ceph.com 中查找下面的错误：它可能是每次启动都会重现的已知缺陷。此命令会显示更多信息：
 step-mark-out = { $number ->
     [1] 如果 { $ids } 短期内无法恢复，让 Ceph 在别处恢复其副本：
@@ -786,7 +792,10 @@ step-consul-servers = 启动 { $nodes } 上的 Consul 服务器。{ $iscsi ->
     [true] { "" }
    *[false] 在此之前 Consul 无法保存更改；Ceph 不依赖于它。
 }
-step-consul-machines = Consul 需要 { $nodes } 恢复运行。如有人正在操作，请先联系。{ $number ->
+step-consul-machines = Consul 需要 { $nodes } 恢复运行。{ $silenced ->
+    [true] 如有人正在操作，请先联系。
+   *[false] { "" }
+}{ $number ->
     [1] 该机器
    *[other] 这些机器
 }开机后，如果 Consul 未运行，请重启它。

@@ -84,6 +84,10 @@ impl<'a> ContentBuilder<'a> {
             .unwrap_or_default();
         // Unless the weightier problem is named, the reader blames this mail's problem for all harm.
         let weightier = self.weightier_cause(main.as_ref());
+        let is_main_first = main
+            .as_ref()
+            .zip(weightier.as_ref())
+            .is_some_and(|(it, other)| self.is_mended_before(it, other));
         let is_main_urgent = main
             .as_ref()
             .is_some_and(|it| it.gives_the_urgency(cluster));
@@ -110,6 +114,9 @@ impl<'a> ContentBuilder<'a> {
         let own =
             (cause.text).or_else(|| cause_titles(catalog, cluster, failure?).into_iter().next());
         cause.text = match (other, own.filter(|_| !is_left_to_reason)) {
+            (Some(then), Some(first)) if is_main_first => {
+                Some(tr!(catalog, "two-causes", first, then))
+            }
             (Some(first), Some(then)) => Some(tr!(catalog, "two-causes", first, then)),
             (first, then) => first.or(then),
         };

@@ -54,17 +54,13 @@ enum Purpose {
 #[derive(Default)]
 struct Steps {
     listed: Vec<Step>,
-    /// These wait until all steps that bring clients back are listed.
+    /// These can take days, so they follow the steps for all that is broken.
     deferred: Vec<Step>,
 }
 
 impl Steps {
     fn push(&mut self, step: impl Into<Step>) {
         self.listed.push(step.into());
-    }
-
-    fn list_deferred(&mut self) {
-        self.listed.append(&mut self.deferred);
     }
 
     fn extend(&mut self, steps: impl IntoIterator<Item: Into<Step>>) {
@@ -107,12 +103,9 @@ impl<'a> ContentBuilder<'a> {
             .into_iter()
             .partition(|it| self.purpose(it) == Purpose::CanWait);
         for cause in &first {
-            if self.purpose(cause) > Purpose::Restore {
-                steps.list_deferred();
-            }
             self.add_steps(cause, &mut steps);
         }
-        steps.list_deferred();
+        steps.listed.append(&mut steps.deferred);
         steps.extend(likely_and_not.flatten().map(|it| self.step_against(it)));
         steps.extend(of_stranded_data(cluster).map(|it| self.step_against(&it)));
         if !self.is_all_clear() && cluster.has_no_manager() {
@@ -195,6 +188,21 @@ impl<'a> ContentBuilder<'a> {
         weighty.chain(no_manager).find(|it| !is_main(it))
     }
 
+    /// Returns whether both have steps, and those for `one` come first.
+    pub(super) fn is_mended_before(&self, one: &CauseGroup<'_>, other: &CauseGroup<'_>) -> bool {
+        let causes = self.causes_to_mend();
+        let place = |cause: &CauseGroup<'_>| {
+            causes.iter().position(|it| {
+                it.entities
+                    .iter()
+                    .any(|(entity, _)| *entity == cause.entity)
+            })
+        };
+        place(one)
+            .zip(place(other))
+            .is_some_and(|(first, then)| first < then)
+    }
+
     /// Returns the causes in the order of their steps. Besides those of this mail, it has whatever
     /// keeps clients from working, even if that is silenced or has another thread.
     fn causes_to_mend(&self) -> Vec<CauseGroup<'a>> {
@@ -218,7 +226,8 @@ impl<'a> ContentBuilder<'a> {
             }
             // The problem that makes the mail urgent needs a step, even if it has another thread or none.
             let is_taken_care_of = problem.is_acknowledged() || problem.suppressed == Some(Suppression::Silenced);
-            if Some(*entity) == urgent_problem && !is_taken_care_of && !self.is_all_clear() {
+            let is_reason = Some(*entity) == urgent_problem || self.ends_iscsi(entity);
+            if is_reason && !is_taken_care_of && !self.is_all_clear() {
                 return true;
             }
             let is_elsewhere = entity.topic() != notification.queued.topic();
@@ -288,6 +297,16 @@ impl<'a> ContentBuilder<'a> {
         causes
     }
 
+    /// Returns whether PetaSAN is about to stop its disks because of this problem.
+    fn ends_iscsi(&self, entity: &Entity) -> bool {
+        *entity == Entity::ConsulLeader
+            && self
+                .notification
+                .cluster
+                .assessment()
+                .has_harm(HarmKind::IscsiEnding)
+    }
+
     fn purpose(&self, cause: &CauseGroup<'_>) -> Purpose {
         let is_any =
             |is: fn(&ProblemDetail) -> bool| cause.entities.iter().any(|(_, it)| is(&it.detail));
@@ -310,7 +329,7 @@ impl<'a> ContentBuilder<'a> {
             ProblemDetail::Osd(_) => self.are_pools_blocked(),
             ProblemDetail::Health(finding) => finding.blocks_clients(),
             ProblemDetail::Iscsi(fault) => fault.is_outage(),
-            ProblemDetail::CheckFailed(_) => cause.is_symptom(),
+            ProblemDetail::CheckFailed(_) => cause.is_symptom() || self.ends_iscsi(cause.entity),
             ProblemDetail::Storage(_) | ProblemDetail::Full(_) => is_full,
             ProblemDetail::Filling(filling) => filling.urgency == Urgency::Now,
             ProblemDetail::Lost(_) => false,
@@ -402,6 +421,7 @@ impl<'a> ContentBuilder<'a> {
             steps.push(self.step_to_start_consul(tr!(
                 catalog,
                 "step-consul-machines",
+                silenced = self.silence_of_failure().is_some().selector(),
                 number,
                 nodes
             )));

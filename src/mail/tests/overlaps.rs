@@ -4,10 +4,11 @@ use super::order::{assert_in_order, mail};
 use super::play::Play;
 use super::stories::{iscsi, no_leader};
 use super::suspects::{
-    assert_lacks, mail_after, with_full_monitor_disk, with_monitors, without_monitor_of_node2,
+    OF_CEPH, assert_lacks, mail_after, with_full_monitor_disk, with_monitors,
+    without_monitor_of_node2,
 };
 use crate::facts::HealthSeverity::{Error, Warning};
-use crate::facts::{DiskRole, Stop};
+use crate::facts::{DiskRole, NO_MONITOR, Stop};
 
 fn without_file_system(play: Play) -> Play {
     play.reports(Error, "MDS_ALL_DOWN", "1 filesystem is offline")
@@ -61,7 +62,12 @@ fn step_for_the_other_topic_is_there_and_making_room_comes_last() {
     let of_osd = mail_after(|it| it.used(860), |it| it.stopped("osd.50", Stop::Ended));
     assert_in_order(
         &of_osd,
-        &["] 1 OSD down", "1. Start osd.50", "2. Delete data"],
+        &[
+            "] 1 OSD down",
+            "(2) storage 86 % full",
+            "1. Start osd.50",
+            "2. Delete data",
+        ],
     );
 }
 
@@ -107,10 +113,7 @@ fn faulty_disk_is_kept_while_pools_are_blocked() {
 fn consul_is_not_restarted_on_a_node_that_is_off() {
     let at_work = |it: Play| it.silence("node3", "04:00", None).down("node3 osd.24-35");
     let text = mail_after(at_work, |it| no_leader(it).down("osd.24-35"));
-    assert_in_order(
-        &text,
-        &["Restart the Consul servers on node2.", "Consul needs node3"],
-    );
+    assert_in_order(&text, &["Restart Consul on node2.", "Consul needs node3"]);
 }
 
 #[test]
@@ -118,7 +121,10 @@ fn consul_is_blamed_for_stopped_disks_and_for_nothing_in_ceph() {
     let text = mail_after(|it| without_file_system(iscsi(it, true)), no_leader);
     assert_in_order(
         &text,
-        &["(1) a file system is offline. (2) Consul is down on node2, node3"],
+        &[
+            "(1) Consul is down on node2, node3",
+            "(2) a file system is offline",
+        ],
     );
 }
 
@@ -169,4 +175,27 @@ fn all_clients_are_brought_back_before_room_is_made() {
             "set the limit back",
         ],
     );
+}
+
+#[test]
+fn lost_leader_that_will_stop_iscsi_leads_from_its_first_mail() {
+    let one = iscsi(with_monitors(3), true)
+        .stopped("osd.50", Stop::Ended)
+        .told("02:01");
+    let text = mail(&no_leader(one).pass("02:05"));
+    assert_in_order(
+        &text,
+        &[
+            "] Consul has no leader; also 1 OSD down",
+            "1. Restart Consul",
+        ],
+    );
+}
+
+#[test]
+fn dead_nodes_stay_the_cause_when_consul_loses_its_leader_too() {
+    let dead = |it: Play| it.down("node2 node3 osd.12-35").blind(&OF_CEPH, NO_MONITOR);
+    let text = mail_after(dead, |play| play.with(|it| it.is_leaderless = true));
+    assert_in_order(&text, &["] 2 nodes down"]);
+    assert_lacks(&text, &["Cause: Consul", "Call anyone"]);
 }

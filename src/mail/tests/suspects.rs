@@ -7,7 +7,8 @@ use crate::config::{CheckName, Language};
 use crate::facts::HealthSeverity::{Error, Warning};
 use crate::facts::{Balancer, DiskRole, NO_MONITOR, OsdId, Stop};
 
-const OF_CEPH: [CheckName; 3] = [CheckName::Capacity, CheckName::Osds, CheckName::Health];
+pub(super) const OF_CEPH: [CheckName; 3] =
+    [CheckName::Capacity, CheckName::Osds, CheckName::Health];
 
 #[track_caller]
 pub(super) fn assert_lacks(text: &str, words: &[&str]) {

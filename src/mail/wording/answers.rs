@@ -9,7 +9,8 @@ use super::findings::{
     describe_finding, describe_gateways, describe_last_monitors, file_system_names, list_zones,
 };
 use super::phrases::{
-    format_duration, format_estimate, list, list_iscsi_disks, quote_word, storage_name,
+    format_duration, format_estimate, format_osd_ranges, list, list_iscsi_disks, quote_word,
+    storage_name,
 };
 use super::selector::Selector as _;
 use super::titles::cause_titles;
@@ -274,15 +275,20 @@ fn describe_data(catalog: &Catalog, cluster: &Cluster, data: &Data) -> String {
             describe_repair(catalog, repair, &copies)
         }
         Data::Unknown => plain(DataRedundancy::Unknown),
-        Data::Complete if cluster.active(Category::Osds).next().is_some() => {
-            tr!(
-                catalog,
-                "data-complete-elsewhere",
-                data = plain(DataRedundancy::Complete)
-            )
-        }
-        Data::Complete => plain(DataRedundancy::Complete),
+        Data::Complete => despite_down_osds(catalog, cluster, plain(DataRedundancy::Complete)),
     }
+}
+
+/// Without this addition, "all copies are there" seems to overlook the OSDs that are down.
+fn despite_down_osds(catalog: &Catalog, cluster: &Cluster, data: String) -> String {
+    let down: Vec<_> = cluster.active(Category::Osds).collect();
+    let number = down.len();
+    let ids = match number {
+        0 => return data,
+        1 => format_osd_ranges(catalog, &down),
+        _ => tr!(catalog, "counted-osds", number),
+    };
+    tr!(catalog, "data-complete-elsewhere", data, ids, number)
 }
 
 fn capitalize(text: &str) -> String {

@@ -180,7 +180,11 @@ impl<'a> CauseGroup<'a> {
         let reasons = cluster.assessment().reasons().into_iter();
         let mut harms = reasons
             .filter_map(|it| match &it.statement {
-                Statement::Clients(harm) if harm.harm() >= Harm::Waiting => Some((harm, it.since)),
+                Statement::Clients(harm)
+                    if harm.harm() >= Harm::Waiting || *harm == Clients::IscsiEnding =>
+                {
+                    Some((harm, it.since))
+                }
                 _ => None,
             })
             .peekable();

@@ -187,6 +187,12 @@ impl<'a> Headline<'a> {
         let (mut new, _) = partition_active(new);
         new.retain(is_current);
         wrong.retain(is_current);
+        // News that follows from a known problem would sound milder than the last mail.
+        let have_nodes_ended_quorum = is_silent && wrong.iter().any(|(it, _)| it.node().is_some());
+        new.retain(|(entity, _)| match entity {
+            Entity::ConsulLeader => !have_nodes_ended_quorum,
+            _ => !is_included(entity, &wrong),
+        });
         let mut all = CauseGroup::group(&wrong);
         let new = CauseGroup::group(&new);
         // A symptom leads only if no failure explains it, and a mere warning only if nothing harms.
@@ -303,7 +309,7 @@ pub(super) fn active_headlines(
     if is_beside
         && matches!(
             cluster.assessment().newest_harm_to_clients(),
-            Some(Clients::IscsiUnreachable(_))
+            Some(Clients::IscsiUnreachable(_)) | None
         )
     {
         headline
@@ -372,6 +378,9 @@ fn effect_clause(
     }
     let plain = |harm: Harm| tr!(catalog, "effect", effect = harm.selector());
     let Some(harm) = assessment.newest_harm_to_clients() else {
+        if assessment.has_harm(HarmKind::IscsiEnding) && main.is_beside_the_harm(cluster) {
+            return Some(tr!(catalog, "no-leader-title"));
+        }
         let stuck = assessment.repair_stuck_since().zip(cluster.last_evaluated);
         let is_stuck = stuck.is_some_and(|(since, now)| age(since, now) >= FOLLOW_UP_HOLD);
         // What one more failure would do stays out of the subject: it would get people out of bed.

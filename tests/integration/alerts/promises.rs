@@ -153,7 +153,7 @@ fn failure_that_comes_back_continues_its_thread() {
         assert_eq!(one == other, is_continued, "{pause} min, osd.{osd}");
         assert_ne!(first.header("Message-ID"), second.header("Message-ID"));
         let is_back = one_line(&second.text())
-            .contains("The problem is back: osd.4: the last failure ended at");
+            .contains("The problem is back: osd.4: there was an earlier failure, until");
         assert_eq!(is_back, osd == 4, "{}", second.text());
     }
 }

@@ -161,25 +161,10 @@ impl ContentBuilder<'_> {
             .flatten()
             .collect();
 
-        let has_hung = |machine: &Machine<'_>| {
-            machine
-                .name
-                .is_some_and(|it| self.notification.cluster.does_machine_answer(it))
-                && machine
-                    .osds
-                    .iter()
-                    .any(|it| stop_of(it) == Some(Stop::Silent))
-        };
         // The step for a machine that runs already names its disks and its network.
-        let if_again = (number == 0 && others.iter().any(has_hung)).then(|| Step {
-            text: tr!(catalog, "step-hangs-again"),
-            commands: shell::kernel_logs(
-                others
-                    .iter()
-                    .filter(|it| has_hung(it))
-                    .filter_map(|it| it.name),
-            ),
-        });
+        let if_again = self
+            .step_if_osds_hang_again(&others)
+            .filter(|_| number == 0);
         let mut starts = self.steps_for_lost_machines(&lost);
         starts.extend(self.steps_to_start(others.iter().flat_map(|it| &it.osds).copied()));
         // While clients wait, an OSD that can be started helps sooner than the search for a cause.
@@ -195,6 +180,22 @@ impl ContentBuilder<'_> {
             let ids = format_osd_ranges(catalog, &destroyed);
             steps.push(tr!(catalog, "step-replace-destroyed", ids));
         }
+    }
+
+    fn step_if_osds_hang_again(&self, machines: &[Machine<'_>]) -> Option<Step> {
+        let (catalog, cluster) = (&self.sender.catalog, self.notification.cluster);
+        let running = machines.iter().filter(|it| {
+            it.name
+                .is_some_and(|name| cluster.does_machine_answer(name))
+        });
+        let mut hung: Vec<ProblemRef<'_>> = running.flat_map(|it| &it.osds).copied().collect();
+        hung.retain(|it| stop_of(it) == Some(Stop::Silent));
+        hung.sort_by_key(|(entity, _)| *entity);
+        let (number, ids) = (hung.len(), format_osd_ranges(catalog, &hung));
+        (number > 0).then(|| Step {
+            text: tr!(catalog, "step-hangs-again", number, ids),
+            commands: shell::kernel_logs(hung.iter().filter_map(|(_, it)| it.machine.as_ref())),
+        })
     }
 
     fn step_to_look_up_crash(&self, (entity, osd): &ProblemRef<'_>) -> Step {

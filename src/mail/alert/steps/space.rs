@@ -74,7 +74,7 @@ impl ContentBuilder<'_> {
         }
         for_room.extend(for_limit);
         match raise {
-            // Clients can then write again, so whatever else blocks them is next.
+            // Clients can then write again, so whatever else is broken is next.
             Some(step) => {
                 steps.push(step);
                 steps.deferred.extend(for_room.listed);
