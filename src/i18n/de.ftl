@@ -406,7 +406,7 @@ cause-also-down = Auch { $ids } { $number ->
 cause-silenced-osds = Auch { $ids } { $number ->
     [one] fehlt
    *[other] fehlen
-} (stummgeschaltet)
+}, wohl zur Wartung
 two-causes = zwei Probleme. (1) { $first }. (2) { $then }
 cause-min-size = Pool { $pool } hat min_size { $least }, aber nur { $left } seiner Kopien
 cause-removed-osds = { $ids } { $number ->
@@ -606,32 +606,34 @@ not-back-line = noout wurde aufgehoben, aber { $ids } { $number ->
    *[other] sind
 } nach der Wartung nicht zurückgekommen.
 osds-stopped = { $stop ->
-    [Orderly] { $ids } { $number ->
+    [Orderly] { $ids }{ $place } { $number ->
         [one] wurde
        *[other] wurden
     } sauber beendet, von jemandem oder beim Herunterfahren.
     [Ended] { $number ->
-        [one] Der Prozess von { $ids } hat geendet
-       *[other] Die Prozesse von { $ids } haben geendet
+        [one] Der Prozess von { $ids }{ $place } hat geendet
+       *[other] Die Prozesse von { $ids }{ $place } haben geendet
     }.
-   *[Silent] Von { $ids } kam keine Antwort mehr: Maschine, Netzwerk oder ein Hänger.
+    [SilentHost] Von { $ids } kam keine Antwort mehr. Vielleicht ist { $host } aus, hängt oder hat kein Netzwerk.
+   *[Silent] Von { $ids }{ $place } kam keine Antwort mehr: Maschine, Netzwerk oder ein Hänger.
 }
-osds-hang = Von { $ids } kam keine Antwort mehr, obwohl { $number ->
+osds-place = { " " }auf { $host }
+osds-hang = Von { $ids }{ $place } kam keine Antwort mehr, obwohl { $number ->
     [one] seine Maschine läuft
    *[other] die Maschine noch läuft
 }.
-osds-crashed = { $ids } { $number ->
+osds-crashed = { $ids }{ $place } { $number ->
     [one] ist um { $time }
    *[other] sind ab { $time }
 } abgestürzt.
-osd-crashed-repeatedly = { $ids } ist { $times }-mal mit demselben Fehler abgestürzt, zuletzt um { $time }.
+osd-crashed-repeatedly = { $ids }{ $place } ist { $times }-mal mit demselben Fehler abgestürzt, zuletzt um { $time }.
 osds-crashed-alike = { $number } OSDs { $place } sind ab { $time } abgestürzt, alle mit demselben Fehler.
 crash-line = { $times ->
     [1] Absturz
    *[other] Absturz, { $times }-mal
 }: { $error }
 more-crashes = und { $number } weitere: ceph crash ls-new
-osds-disk-error = { $ids } { $number ->
+osds-disk-error = { $ids }{ $place } { $number ->
     [one] ist um { $time }
    *[other] sind ab { $time } jeweils
 } mit einem I/O-Fehler auf der { $disk } abgestürzt.
@@ -801,6 +803,7 @@ step-balance = Die Daten gleichmäßiger auf die OSDs verteilen: ceph balancer o
 step-balancer-is-on = Der Balancer ist an, aber die OSDs sind ungleich gefüllt. Nachsehen, was ihn aufhält: ceph balancer status
 step-balance-if-off = Falls der Balancer aus ist, ihn die Daten gleichmäßiger verteilen lassen: ceph balancer on
 step-balancer-unknown = Den Balancer die Daten gleichmäßiger verteilen lassen. Er muss an sein und einen Modus haben; das zeigt beides: ceph balancer status
+step-balancer-waits = Cephs Balancer kann Daten auf die leereren OSDs verschieben, aber erst, wenn die fehlenden Kopien wieder da sind. Das zeigt, ob er an ist: ceph balancer status
 step-osd-use = Fehlt auch den leereren OSDs Platz, Daten löschen oder OSDs hinzufügen. Das zeigt, wie voll jedes ist: ceph osd df tree
 step-full-ratio = Die Grenze um 0.01 zu erhöhen (ceph osd set-full-ratio, standardmäßig 0.95) lässt Clients für kurze Zeit wieder schreiben. Später zurücksetzen.
 step-raise-full-ratio = Die Grenze etwas anheben, damit Clients wieder schreiben können: ceph osd set-full-ratio { $raised }
@@ -818,9 +821,10 @@ step-repair = Die Platten { $number ->
    *[other] von { $osds }
 } auf Lesefehler prüfen. Das zeigt, welche Kopie abweicht: rados list-inconsistent-obj { $group }
 step-unreadable-copies = Die { $number ->
-    [one] Platte von { $ids } prüfen und sie tauschen, falls sie defekt ist
-   *[other] Platten von { $ids } prüfen und die defekten tauschen
-}.
+    [one] Platte
+   *[other] Platten
+} von { $ids } prüfen.
+step-replace-unreadable = Eine defekte Platte erst nach der Reparatur tauschen, wenn alle Kopien da sind. Das sagt, ob ihr OSD anhalten darf: petanotify ok-to-stop { $osd }
 step-repair-copy = Dann, falls eine gute Kopie übrig ist: ceph pg repair { $group }
 step-rewrite-copy = Ceph die unlesbaren Daten aus einer anderen Kopie neu schreiben lassen: ceph pg repair { $group }
 step-replace-disk = Die Platte tauschen, solange die anderen Kopien da sind.{ $number ->
@@ -973,7 +977,7 @@ step-crashes = Die Absturzberichte lesen. Ist die Ursache bekannt, sie archivier
 step-cache-pool = Den Cache-Pool früher leeren lassen (cache_target_dirty_ratio) oder sein target_max_bytes erhöhen.
 step-ratio-order = Die Grenzen so setzen, dass nearfull unter backfillfull liegt und backfillfull unter full.
 step-failing-disks = Die Platten einzeln tauschen, solange die anderen Kopien da sind. Das listet sie auf: ceph device ls
-step-check-disk = Die Platte von osd.{ $osd } (smartctl, Kernel-Log) und ihr Kabel prüfen und sie tauschen, falls sie defekt ist. Das nennt die Platte und ihren Host: ceph device ls-by-daemon osd.{ $osd }
+step-check-disk = Die Platte von osd.{ $osd } (smartctl, Kernel-Log) und ihr Kabel prüfen. Ist sie defekt, sie tauschen, wenn alle Kopien da sind. Das nennt die Platte und ihren Host: ceph device ls-by-daemon osd.{ $osd }
 step-rebuild-osd = Dieses OSD als out markieren, warten, bis seine Daten verschoben sind, und es neu einrichten. Immer nur ein OSD.
 step-hardware = Das Teil in der Management-Konsole der Maschine ansehen und tauschen, falls es defekt ist.
 step-nvmeof = Die ausgefallenen NVMe-oF-Gateways oder ihre Maschinen neu starten.
@@ -1031,6 +1035,10 @@ heading-unanswered = Noch hat niemand übernommen
 step-take-over = Wer übernimmt, bestätigt das auf einem Knoten. Das beendet die Wiederholungen und informiert die anderen:
 silenced-until = bis { $time }: { $what }{ $why }
 silenced-briefly = Alarme zu { $what } sind bis { $time } stummgeschaltet{ $why }
+silenced-and-down = { $what } { $number ->
+    [one] fehlt
+   *[other] fehlen
+}; Alarme dazu sind bis { $time } stummgeschaltet{ $why }
 silenced-everything = alles
 silenced-all-nodes = alle Knoten mit ihren OSDs
 held-by-silence = Stummschaltung { $id } hat dies zurückgehalten und ist zu Ende: { $what }{ $why }.

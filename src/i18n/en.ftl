@@ -415,7 +415,7 @@ cause-also-down = { $ids } { $number ->
 cause-silenced-osds = { $ids } { $number ->
     [one] is
    *[other] are
-} also down (silenced)
+} also down, probably for maintenance
 two-causes = two problems. (1) { $first }. (2) { $then }
 cause-min-size = pool { $pool } has min_size { $least }, but only { $left } of its copies
 cause-removed-osds = { $ids } { $number ->
@@ -436,7 +436,7 @@ cause-monitors = { $number ->
     } already down
 }{ $needs ->
     [both] , and Ceph needs both monitors
-    [more] . Probably one more monitor has failed now
+    [more] . That alone does not stop Ceph, so another monitor seems to be down too
    *[most] , and Ceph needs { $needed } of its { $all } monitors
 }
 cause-beyond-title = { $kind ->
@@ -508,7 +508,7 @@ clients-no-gateway = cannot use { $kind ->
 clients-fewer-gateways = are served, unless they depend on a gateway that is missing ({ $what })
 clients-failed-daemon = are served, unless they depend on a failed daemon or gateway
 clients-iscsi-unreachable = cannot reach { $disks }
-clients-iscsi-ending = will lose their iSCSI disks within minutes, because PetaSAN stops them without Consul
+clients-iscsi-ending = will lose their iSCSI disks within minutes: PetaSAN stops the disks when Consul has no leader
 clients-iscsi-moving = are served, unless they use { $disks }, which no node serves at the moment
 clients-iscsi-unknown = Ceph serves everything; iSCSI disks are not checked
 copies-some = some copies
@@ -523,7 +523,7 @@ data = { $data ->
     [Restoring] { $copies } are missing; Ceph is restoring them
     [Missing] { $copies } are missing, and Ceph does not restore all of them by itself
     [NoRoom] { $copies } are missing, and Ceph has no room to restore them
-    [Damaged] some may be damaged
+    [Damaged] some data may be damaged
    *[Unknown] unknown
 }
 data-complete-elsewhere = { $data }, although { $ids } { $number ->
@@ -567,7 +567,7 @@ data-place-unknown = { $copies } are missing; whether Ceph has a place to restor
 data-may-lack-room = { $copies } are missing; Ceph may have no room to restore them
 data-will-not-fit = { $copies } are missing, and will not fit { $place }
 data-overdue = { $copies } are missing, and the recovery has not begun after { $length }
-data-flagged = { $copies } are missing. Ceph does not restore them fully, because somebody has set { $flags }
+data-flagged = { $copies } are missing. With { $flags } set, Ceph does not restore them all
 data-partly-restoring = { $copies } are missing; Ceph is restoring some of them
 data-not-restored = { $copies } are missing{ $outlook ->
     [NoPlace] , and Ceph has no place to restore them: too few { $domain ->
@@ -622,32 +622,35 @@ osds-stopped = { $stop ->
     [Orderly] { $ids } { $number ->
         [one] was
        *[other] were
-    } shut down cleanly, for example for a reboot.
+    } shut down cleanly{ $place }, for example for a reboot.
     [Ended] The { $number ->
         [one] process of { $ids } ended
        *[other] processes of { $ids } ended
-    }. The reason is not known.
-   *[Silent] { $ids } stopped answering. { $number ->
+    }{ $place }. The reason is not known.
+    [SilentHost] { $ids } stopped answering. Perhaps { $host } is off, hangs, or has lost its network.
+   *[Silent] { $ids } stopped answering{ $place }. { $number ->
         [one] The fault may be in the host, the network or the OSD.
-       *[other] Perhaps a host is off, hangs, or has lost its network.
+       *[other] Perhaps their hosts are off, hang, or have lost their network.
     }
 }
-osds-hang = { $ids } stopped answering, although { $number ->
+# $place in the sentences about OSDs that are down. It is empty if the subject names the host.
+osds-place = { " " }on { $host }
+osds-hang = { $ids } stopped answering{ $place }, although { $number ->
     [one] its host is up
    *[other] their host is up
 }.
-osds-crashed = { $ids } crashed { $number ->
+osds-crashed = { $ids }{ $place } crashed { $number ->
     [one] at { $time }
    *[other] from { $time } on
 }.
-osd-crashed-repeatedly = { $ids } crashed { $times } times with the same error, last at { $time }.
+osd-crashed-repeatedly = { $ids }{ $place } crashed { $times } times with the same error, last at { $time }.
 osds-crashed-alike = { $number } OSDs { $place } crashed from { $time } on, all with the same error.
 crash-line = { $times ->
     [1] Crash
    *[other] Crash, { $times } times
 }: { $error }
 more-crashes = and { $number } more: ceph crash ls-new
-osds-disk-error = { $ids } crashed { $number ->
+osds-disk-error = { $ids }{ $place } crashed { $number ->
     [one] at { $time } with an I/O error on its
    *[other] from { $time } on, each with an I/O error on its
 } { $disk }.
@@ -660,7 +663,7 @@ awaited-line = The blocked data waits for { $vague ->
 }.
 all-awaited-line = The blocked data needs some or all of these OSDs.
 fullest-osd-line = One full OSD can stop writes, even if the others have free space.
-gateways-line = Down { $since }: { $names }. Now { $what }.
+gateways-line = Gateway { $names }: down { $since }. Now { $what }.
 earlier-gateways-line = Gateways down { $since }: { $names }.
 lost-line = No answer from Consul on { $nodes } { $since }. The OSDs there still run.
 iscsi-unserved-line = { $disks } { $number ->
@@ -717,7 +720,7 @@ step-start-stopped-node = Power on { $names }, unless somebody has stopped { $nu
     [one] it
    *[other] them
 } on purpose.
-step-start-needed-node = Clients need { $names }, even if the stop was planned. Call anyone who is working there. Then power { $number ->
+step-start-needed-node = Clients need { $names } now. Call anyone who is working there. Then power { $number ->
     [one] it on, if it is
    *[other] them on, if they are
 } off.
@@ -736,10 +739,10 @@ step-start-osd = { $stop ->
     [Needed] Start { $what } on { $host }, even if the stop was planned:
     [Orderly] If the stop was not planned, start { $what } on { $host }:
     [Silent] Check the network of { $host }. If it is fine, restart { $what } there:
-    [Ended] Start { $what } on { $host }; if { $number ->
+    [Ended] Start { $what } on { $host }. If { $number ->
         [one] it stops again, check its log and disk
        *[other] they stop again, check their logs and disks
-    }:
+    }.
     [Hangs] Restart { $what } on { $host }:
     [Looping] When the cause is fixed, start { $what } on { $host }:
     [Off] If { $host } is already on, start { $what } there:
@@ -796,7 +799,10 @@ step-restart-none = { $number ->
     [0] Restart no other node that has a monitor
    *[other] Do not restart { $names } meanwhile
 }: the cluster stops if one more monitor fails.
-step-restart-no-other = Do not reboot { $names } while { $down } { $gone ->
+step-restart-no-other = Do not reboot { $number ->
+    [one] { $names }
+   *[other] any of { $names }
+} while { $down } { $gone ->
     [one] is
    *[other] are
 } down. That would stop Ceph, which needs { $number ->
@@ -818,6 +824,7 @@ step-balance = Spread the data more evenly over the OSDs: ceph balancer on
 step-balancer-is-on = The balancer is on, but some OSDs are much fuller than others. Find out why: ceph balancer status
 step-balance-if-off = If the balancer is off, let it spread the data more evenly: ceph balancer on
 step-balancer-unknown = Let the balancer spread the data more evenly. It must be on and have a mode; this shows both: ceph balancer status
+step-balancer-waits = Ceph's balancer can move data to the emptier OSDs, but only after the missing copies are back. See whether it is on: ceph balancer status
 step-osd-use = See how full each OSD is. If most are nearly full, delete data or add OSDs: ceph osd df tree
 step-full-ratio = Raising the limit by 0.01 (ceph osd set-full-ratio, by default 0.95) lets clients write again for a short time. Set it back later.
 step-raise-full-ratio = Raise the limit a little, so that clients can write again: ceph osd set-full-ratio { $raised }
@@ -835,9 +842,10 @@ step-repair = Check the disks of { $number ->
    *[other] { $osds }
 } for read errors. This shows which copy differs: rados list-inconsistent-obj { $group }
 step-unreadable-copies = Check the { $number ->
-    [one] disk of { $ids }, and replace it if it is
-   *[other] disks of { $ids }, and replace those that are
-} faulty.
+    [one] disk
+   *[other] disks
+} of { $ids }.
+step-replace-unreadable = Replace a faulty disk only after the repair, and when all copies are there. This says whether its OSD can stop: petanotify ok-to-stop { $osd }
 step-repair-copy = Then, if a good copy is left: ceph pg repair { $group }
 step-rewrite-copy = Let Ceph write the unreadable data again, from another copy: ceph pg repair { $group }
 step-replace-disk = Replace the disk while the other copies are there.{ $number ->
@@ -869,7 +877,7 @@ step-known-manager = Start the manager (ceph-mgr) on { $number ->
 step-consul-leader = Check the disk of Consul's leader. If it hangs, stop Consul there, so that another server leads. This names the leader: consul operator raft list-peers -stale
 step-consul-servers = Restart Consul on { $nodes }.{ $iscsi ->
     [true] { "" }
-   *[false] { " " }Until then, Consul stores no change; Ceph does not depend on it.
+   *[false] { " " }Until then, nothing can be saved in Consul. Ceph itself does not need Consul.
 }
 step-consul-machines = Consul needs { $nodes }. { $silenced ->
     [true] Call anyone who is working there. Then power
@@ -993,7 +1001,7 @@ step-crashes = Read the crash reports. Once you know the cause, archive them (ce
 step-cache-pool = Let the cache pool flush earlier (cache_target_dirty_ratio), or raise its target_max_bytes.
 step-ratio-order = Set the ratios so that nearfull is below backfillfull, and backfillfull below full.
 step-failing-disks = Replace the disks one at a time, while the other copies are there. This lists them: ceph device ls
-step-check-disk = Check the disk of osd.{ $osd } (smartctl, kernel log) and its cable, and replace it if it is faulty. This names the disk and its host: ceph device ls-by-daemon osd.{ $osd }
+step-check-disk = Check the disk of osd.{ $osd } (smartctl, kernel log) and its cable. If it is faulty, replace it when all copies are there. This names the disk and its host: ceph device ls-by-daemon osd.{ $osd }
 step-rebuild-osd = Mark that OSD out, wait until its data has moved, and set it up anew. Do one OSD at a time.
 step-hardware = Look at that part in the machine's management console, and replace it if it is faulty.
 step-nvmeof = Restart the NVMe-oF gateways that are down, or their machines.
@@ -1051,6 +1059,10 @@ heading-unanswered = Nobody has taken over yet
 step-take-over = If you do, say so on a node. That stops the repeats, and tells the others:
 silenced-until = until { $time }: alerts about { $what }{ $why }
 silenced-briefly = alerts about { $what } are silenced until { $time }{ $why }
+silenced-and-down = { $what } { $number ->
+    [one] is down; its
+   *[other] are down; their
+} alerts are silenced until { $time }{ $why }
 silenced-everything = everything
 silenced-all-nodes = all nodes with their OSDs
 held-by-silence = Silence { $id } held this back, and has ended: { $what }{ $why }.

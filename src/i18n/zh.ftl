@@ -371,7 +371,7 @@ cause-also-down = { $ids } { $number ->
 cause-silenced-osds = { $ids } { $number ->
     [1] 也
    *[other] 也都
-}已离线（已静默）
+}已离线，可能是在维护
 two-causes = 两个问题。（1）{ $first }。（2）{ $then }
 cause-min-size = Pool { $pool } 的 min_size 为 { $least }，但只有 { $left } 份副本
 cause-removed-osds = { $ids } { $number ->
@@ -551,29 +551,31 @@ not-back-line = noout 已取消，但 { $ids } 在维护后{ $number ->
    *[other] 均
 }未恢复。
 osds-stopped = { $stop ->
-    [Orderly] { $ids } { $number ->
+    [Orderly] { $place }{ $ids } { $number ->
         [1] 已
        *[other] 均已
     }被正常停止，可能是人为操作或关机。
-    [Ended] { $ids } 的进程已结束。
-   *[Silent] { $ids } 不再响应：可能是机器、网络问题或进程挂起。
+    [Ended] { $place }{ $ids } 的进程已结束。
+    [SilentHost] { $ids } 不再响应：{ $host } 可能已关机、挂起或断网。
+   *[Silent] { $place }{ $ids } 不再响应：可能是机器、网络问题或进程挂起。
 }
-osds-hang = { $ids } 不再响应，但{ $number ->
+osds-place = { $host } 上的{ " " }
+osds-hang = { $place }{ $ids } 不再响应，但{ $number ->
     [1] 其
    *[other] 它们的
 }机器仍在运行。
-osds-crashed = { $ids } { $number ->
+osds-crashed = { $place }{ $ids } { $number ->
     [1] 于 { $time }{ " " }
    *[other] 自 { $time } 起
 }崩溃。
-osd-crashed-repeatedly = { $ids } 因同一错误崩溃了 { $times } 次，最近一次在 { $time }。
+osd-crashed-repeatedly = { $place }{ $ids } 因同一错误崩溃了 { $times } 次，最近一次在 { $time }。
 osds-crashed-alike = { $place } { $number } 个 OSD 自 { $time } 起崩溃，错误均相同。
 crash-line = { $times ->
     [1] 崩溃
    *[other] 崩溃 { $times } 次
 }：{ $error }
 more-crashes = 另有 { $number } 个：ceph crash ls-new
-osds-disk-error = { $ids } { $number ->
+osds-disk-error = { $place }{ $ids } { $number ->
     [1] 于 { $time }{ " " }
    *[other] 自 { $time } 起
 }因其{ $disk }的 I/O 错误而崩溃。
@@ -739,6 +741,7 @@ step-balance = 让数据更均匀地分布到各 OSD：ceph balancer on
 step-balancer-is-on = balancer 已开启，但各 OSD 的用量不均。查看是什么阻碍了它：ceph balancer status
 step-balance-if-off = 如果 balancer 未开启，让它更均匀地分布数据：ceph balancer on
 step-balancer-unknown = 让 balancer 更均匀地分布数据。它必须已开启并设置了模式；此命令会显示这两项：ceph balancer status
+step-balancer-waits = Ceph 的 balancer 可以把数据移到较空的 OSD，但要等缺少的副本恢复之后。查看它是否已开启：ceph balancer status
 step-osd-use = 如果较空的 OSD 也缺少空间，请删除数据或添加 OSD。此命令会显示各 OSD 的用量：ceph osd df tree
 step-full-ratio = 将上限提高 0.01（ceph osd set-full-ratio，默认为 0.95）可让客户端在短时间内恢复写入。之后请改回原值。
 step-raise-full-ratio = 略微提高上限，让客户端恢复写入：ceph osd set-full-ratio { $raised }
@@ -755,10 +758,11 @@ step-repair = 检查{ $number ->
     [0] 受损归置组
    *[other] { " " }{ $osds }{ " " }
 }的磁盘有无读取错误。此命令会显示哪个副本不一致：rados list-inconsistent-obj { $group }
-step-unreadable-copies = 检查 { $ids } 的磁盘，{ $number ->
-    [1] 如有故障请更换
-   *[other] 更换有故障的磁盘
+step-unreadable-copies = 检查 { $ids } 的{ $number ->
+    [1] 磁盘
+   *[other] 各个磁盘
 }。
+step-replace-unreadable = 修复完成且所有副本齐全后，再更换有故障的磁盘。此命令会显示能否停止其 OSD：petanotify ok-to-stop { $osd }
 step-repair-copy = 然后，如果还有完好的副本：ceph pg repair { $group }
 step-rewrite-copy = 让 Ceph 用其他副本重写无法读取的数据：ceph pg repair { $group }
 step-replace-disk = 趁其他副本完好时更换该磁盘。{ $number ->
@@ -910,7 +914,7 @@ step-crashes = 阅读崩溃报告。查明原因后将其归档（ceph crash arc
 step-cache-pool = 让缓存 Pool 更早刷写（cache_target_dirty_ratio），或提高其 target_max_bytes。
 step-ratio-order = 调整各比例，使 nearfull 低于 backfillfull，backfillfull 低于 full。
 step-failing-disks = 趁其他副本完好时逐个更换磁盘。此命令会列出它们：ceph device ls
-step-check-disk = 检查 osd.{ $osd } 的磁盘（smartctl、内核日志）及其线缆，如有故障请更换。此命令会显示磁盘及其主机：ceph device ls-by-daemon osd.{ $osd }
+step-check-disk = 检查 osd.{ $osd } 的磁盘（smartctl、内核日志）及其线缆。如有故障，请在所有副本齐全时更换。此命令会显示磁盘及其主机：ceph device ls-by-daemon osd.{ $osd }
 step-rebuild-osd = 将该 OSD 标记为 out，等待其数据迁移完毕后重新创建。每次只处理一个 OSD。
 step-hardware = 在机器的管理控制台中查看该部件，如有故障请更换。
 step-nvmeof = 重启离线的 NVMe-oF 网关或其所在的机器。
@@ -953,6 +957,10 @@ heading-unanswered = 尚无人接手
 step-take-over = 如果由您接手，请在节点上确认。这会停止重复通知，并告知其他人：
 silenced-until = 至 { $time }：{ $what }{ $why }
 silenced-briefly = { $what } 的告警已静默至 { $time }{ $why }
+silenced-and-down = { $what } { $number ->
+    [1] 已
+   *[other] 均已
+}离线；告警已静默至 { $time }{ $why }
 silenced-everything = 全部
 silenced-all-nodes = 所有节点及其 OSD
 held-by-silence = 静默 { $id } 曾暂缓此通知，现已结束：{ $what }{ $why }。

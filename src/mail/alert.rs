@@ -220,7 +220,7 @@ impl<'a> ContentBuilder<'a> {
         let (now, zone) = (self.notification.now, &self.sender.zone);
         let silence = self
             .silence_of_failure()
-            .map(|it| describe_silence_briefly(catalog, it, now, zone));
+            .map(|it| describe_silence_briefly(catalog, it, self.are_nodes_off(it), now, zone));
         let notes = self.note_on_past_disk_errors().into_iter().chain(silence);
         above.extend(notes.map(|it| answer(tr!(catalog, "answer-note"), &it)));
         let is_too_long = |answers: &[(String, String)]| {
@@ -269,6 +269,12 @@ impl<'a> ContentBuilder<'a> {
             machines.iter().any(|it| scope.names_host(&it.0))
                 || osds.any(|id| scope.osds.iter().any(|it| it.covers(id)))
         })
+    }
+
+    /// Returns whether a silence names only nodes, and all of them are off.
+    fn are_nodes_off(&self, Silence { scope, .. }: &Silence) -> bool {
+        let mut nodes = scope.nodes.iter();
+        scope.osds.is_empty() && nodes.all(|it| self.seems_switched_off(it))
     }
 
     /// Warns against the step that would turn an outage into a loss of data.

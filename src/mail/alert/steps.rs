@@ -54,7 +54,7 @@ enum Purpose {
 #[derive(Default)]
 struct Steps {
     listed: Vec<Step>,
-    /// These can take days, so they follow the steps for all that is broken.
+    /// These can take days, or are safe only later, so they follow the steps for all that is broken.
     deferred: Vec<Step>,
 }
 
@@ -159,9 +159,11 @@ impl<'a> ContentBuilder<'a> {
         };
         let is_unexplained = |harm: &CauseGroup<'_>| {
             main.is_some_and(|first| match &first.problem.detail {
-                // Consul stops iSCSI disks, and nothing in Ceph.
+                // Consul and gateways stop their own clients, and nothing in Ceph.
                 ProblemDetail::Iscsi(IscsiFault::Leaderless) => harm.blocks_clients(),
-                _ if *first.entity == Entity::ConsulLeader => harm.blocks_clients(),
+                _ if matches!(first.entity, Entity::ConsulLeader | Entity::Gateways(_)) => {
+                    harm.blocks_clients()
+                }
                 _ if first.is_beside_the_harm(cluster) => true,
                 // It may explain another harm, or a part of this one.
                 ProblemDetail::Osd(_) => harm.is_quoted() && !self.are_pools_blocked(),
@@ -429,7 +431,7 @@ impl<'a> ContentBuilder<'a> {
     }
 
     /// Returns whether the node or OSDs on a machine are down, and nothing there answers.
-    fn seems_switched_off(&self, machine: &Name) -> bool {
+    pub(super) fn seems_switched_off(&self, machine: &Name) -> bool {
         let cluster = self.notification.cluster;
         let down = cluster
             .active(Category::Nodes)

@@ -74,15 +74,9 @@ fn step_for_the_other_topic_is_there_and_making_room_comes_last() {
 #[test]
 fn whoever_works_on_a_needed_node_is_called_before_it_gets_power() {
     let at_work = |it: Play| without_node5(it.silence("node5", "04:00", None));
-    let blocked = |it: Play| {
-        it.down("node4 osd.36-47").reports(
-            Warning,
-            "PG_AVAILABILITY",
-            "Reduced data availability: 4 pgs inactive",
-        )
-    };
+    let blocked = |it: Play| with_blocked_data(it.down("node4 osd.36-47"));
     let expected = [
-        "osd.48-59 on node5 are also down (silenced)",
+        "osd.48-59 on node5 are also down, probably for maintenance",
         "Check node4: power",
         "Clients need node5",
         "Call anyone",
@@ -198,4 +192,51 @@ fn dead_nodes_stay_the_cause_when_consul_loses_its_leader_too() {
     let text = mail_after(dead, |play| play.with(|it| it.is_leaderless = true));
     assert_in_order(&text, &["] 2 nodes down"]);
     assert_lacks(&text, &["Cause: Consul", "Call anyone"]);
+}
+
+fn with_blocked_data(play: Play) -> Play {
+    let summary = "Reduced data availability: 4 pgs inactive";
+    play.reports(Warning, "PG_AVAILABILITY", summary)
+}
+
+#[test]
+fn machine_at_work_and_one_that_failed_get_a_step_each_without_consul() {
+    let at_work = |it: Play| {
+        let without_consul = it.with(|it| it.checks.nodes = None);
+        without_consul
+            .silence("node5", "04:00", None)
+            .stopped("osd.48-59", Stop::Orderly)
+    };
+    let text = mail_after(at_work, |it| {
+        with_blocked_data(it.stopped("osd.36-47", Stop::Silent))
+    });
+    let expected = [
+        "Perhaps node4 is off",
+        "node5 is down; its alerts",
+        "Check node4: power",
+        "Clients need node5",
+    ];
+    assert_in_order(&text, &expected);
+}
+
+#[test]
+fn cause_names_the_host_of_the_new_failure_if_the_subject_cannot() {
+    let ended = |it: Play| it.stopped("osd.4", Stop::Ended);
+    let text = mail_after(|it| it.stopped("osd.50", Stop::Silent), ended);
+    assert_in_order(&text, &["Cause: The process of osd.4 ended on node1."]);
+    assert_in_order(
+        &mail_after(|it| it, ended),
+        &["Cause: The process of osd.4 ended."],
+    );
+}
+
+#[test]
+fn full_osd_gets_the_balancer_only_for_the_time_after_the_repair() {
+    let full = |it: Play| it.reports(Warning, "OSD_BACKFILLFULL", "1 backfillfull osd(s)");
+    let text = mail_after(without_node5, full);
+    assert_in_order(
+        &text,
+        &["ceph osd df tree", "only after the missing copies are back"],
+    );
+    assert_lacks(&text, &["balancer on"]);
 }

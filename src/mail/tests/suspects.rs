@@ -93,7 +93,7 @@ fn missing_monitor_is_named_and_the_subject_does_not_frighten() {
     let expected = [
         "] 1 of 3 monitors down (node2) Urgent: not now",
         "monitor node2 is down. Ceph still runs with 2 monitors, which is the minimum",
-        "Do not reboot node1, node3",
+        "Do not reboot any of node1, node3",
     ];
     assert_in_order(&mail(&down), &expected);
     assert_in_order(
@@ -189,8 +189,10 @@ fn disk_that_could_not_read_is_named_after_the_log_has_dropped_its_line() {
     assert_in_order(
         &text,
         &[
-            "1. Check the disk of osd.14 on node2,",
+            "1. Check the disk of osd.14 on node2.",
             "ceph pg repair 2.1f",
+            "Replace a faulty disk only after the repair",
+            "ok-to-stop osd.14",
         ],
     );
     assert_lacks(&text, &["osd.3", "osd.27"]);

@@ -72,11 +72,7 @@ impl LineWriter<'_> {
 
     /// Returns the sentence for one group of [`by_reason`].
     pub(crate) fn describe_reason(&self, osds: &[ProblemRef<'_>]) -> Option<String> {
-        let answers = |it: &Name| self.cluster.does_machine_answer(it);
-        let do_machines_run = osds
-            .iter()
-            .all(|(_, it)| it.machine.as_ref().is_some_and(answers));
-        describe_reason(self.catalog, osds, do_machines_run, self.now, self.zone)
+        describe_reason(self.catalog, self.cluster, osds, self.now, self.zone)
     }
 
     /// Returns the OSDs among these problems whose reason is worth telling. That those of a dead

@@ -63,6 +63,7 @@ pub(crate) fn describe_silence(catalog: &Catalog, silence: &Silence, zone: &Time
 pub(crate) fn describe_silence_briefly(
     catalog: &Catalog,
     silence: &Silence,
+    is_all_down: bool,
     now: Timestamp,
     zone: &TimeZone,
 ) -> String {
@@ -74,13 +75,12 @@ pub(crate) fn describe_silence_briefly(
     let names = nodes.chain(silence.scope.osds.iter().map(OsdRange::to_string));
     let what = phrases::list_first(catalog, names, MAX_LISTED);
     let time = format_clock_time(silence.until, now, zone);
-    tr!(
-        catalog,
-        "silenced-briefly",
-        what,
-        time,
-        why = describe_reason(catalog, silence.why.as_deref())
-    )
+    let why = describe_reason(catalog, silence.why.as_deref());
+    if is_all_down {
+        let number = silence.scope.nodes.len();
+        return tr!(catalog, "silenced-and-down", what, number, time, why);
+    }
+    tr!(catalog, "silenced-briefly", what, time, why)
 }
 
 /// Returns, for example, `Silence 2 held this back: osd.4 (disk swap)`.

@@ -10,6 +10,9 @@ use super::phrases::{format_disk_size, format_osd_ranges, hosts_of, list, list_h
 use super::selector::Selector as _;
 use crate::facts::{Disk, DiskRole, OsdId, Stop};
 use crate::i18n::Catalog;
+use crate::monitor::Category;
+use crate::monitor::cluster::Cluster;
+use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::osd_cause::{OsdCause, Reason, common_crash_error};
 use crate::notify::diff::ProblemRef;
 use crate::text::{format_clock_time, one_line, sanitize_name};
@@ -38,15 +41,30 @@ pub(crate) fn by_reason<'a>(osds: &[ProblemRef<'a>]) -> Vec<Vec<ProblemRef<'a>>>
     groups.into_values().rev().collect()
 }
 
+/// Returns the host that all of these OSDs are on.
+fn only_host<'a>(osds: impl IntoIterator<Item = ProblemRef<'a>>) -> Option<&'a str> {
+    let mut hosts = osds.into_iter().map(|(_, it)| it.detail.host());
+    let first = hosts.next()??;
+    hosts.all(|it| it == Some(first)).then_some(first)
+}
+
 /// Returns, for example, `osd.24 crashed at 02:14 UTC with an I/O error on its data disk.` for one
 /// group of [`by_reason`].
 pub(crate) fn describe_reason(
     catalog: &Catalog,
+    cluster: &Cluster,
     group: &[ProblemRef<'_>],
-    do_machines_run: bool,
     now: Timestamp,
     zone: &TimeZone,
 ) -> Option<String> {
+    let answers = |it: &Name| cluster.does_machine_answer(it);
+    let do_machines_run = (group.iter()).all(|(_, it)| it.machine.as_ref().is_some_and(answers));
+    let host = only_host(group.iter().copied());
+    // If all that is down is on one host, the subject names it.
+    let place = host
+        .filter(|_| only_host(cluster.active(Category::Osds)).is_none())
+        .map(|it| tr!(catalog, "osds-place", host = sanitize_name(it)))
+        .unwrap_or_default();
     let ids = format_osd_ranges(catalog, group);
     let number = group.len();
     let first = group.iter().filter_map(|(_, it)| it.cause.crashed_at).min();
@@ -57,8 +75,19 @@ pub(crate) fn describe_reason(
     let common = common_crash_error(causes());
     Some(match group.first()?.1.cause.reason() {
         Reason::Unknown => return None,
-        Reason::Stopped(Stop::Silent) if do_machines_run => tr!(catalog, "osds-hang", ids, number),
-        Reason::Stopped(stop) => tr!(catalog, "osds-stopped", ids, number, stop = stop.selector()),
+        Reason::Stopped(Stop::Silent) if do_machines_run => {
+            tr!(catalog, "osds-hang", ids, number, place)
+        }
+        Reason::Stopped(stop) => {
+            let is_of_host = stop == Stop::Silent && number > 1 && host.is_some();
+            let stop = if is_of_host {
+                "SilentHost"
+            } else {
+                stop.selector()
+            };
+            let host = host.map(sanitize_name).unwrap_or_default();
+            tr!(catalog, "osds-stopped", ids, number, stop, place, host)
+        }
         Reason::Crashed
             if common.is_some() && causes().all(|it| it.crash_error.as_deref() == common) =>
         {
@@ -66,12 +95,14 @@ pub(crate) fn describe_reason(
             tr!(catalog, "osds-crashed-alike", number, place, time)
         }
         Reason::Crashed => match causes().next().and_then(|it| it.equal_crashes) {
-            Some(times) if number == 1 => tr!(catalog, "osd-crashed-repeatedly", ids, times, time),
-            _ => tr!(catalog, "osds-crashed", ids, number, time),
+            Some(times) if number == 1 => {
+                tr!(catalog, "osd-crashed-repeatedly", ids, place, times, time)
+            }
+            _ => tr!(catalog, "osds-crashed", ids, place, number, time),
         },
         Reason::DiskError(role) => {
             let disk = describe_role(catalog, role);
-            tr!(catalog, "osds-disk-error", ids, number, time, disk)
+            tr!(catalog, "osds-disk-error", ids, place, number, time, disk)
         }
     })
 }

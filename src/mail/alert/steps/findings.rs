@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::{Steps, has_systemd_units, shell};
 use crate::facts::{Deployment, Flag, GatewayKind, OsdId};
 use crate::mail::alert::ContentBuilder;
-use crate::mail::alert::suspects::{of_damage, of_slow_requests, of_stranded_data};
+use crate::mail::alert::suspects::{Suspect, of_damage, of_slow_requests, of_stranded_data};
 use crate::mail::render::blocks::Step;
 use crate::mail::wording::causes::CauseGroup;
 use crate::mail::wording::findings::{
@@ -18,6 +18,7 @@ use crate::monitor::codes::{Row, leading_number, subjects};
 use crate::monitor::diagnosis::file_system_name;
 use crate::monitor::diagnosis::margins::PoolMargin;
 use crate::monitor::effect::{Effect, Restriction};
+use crate::monitor::memory::clues::ReadError;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::finding::Finding;
 use crate::tr;
@@ -69,6 +70,14 @@ impl ContentBuilder<'_> {
         steps.extend(self.step_for_late_clients(cause));
         let unreadable = of_damage(cluster, finding).filter(|_| first == Some("step-repair"));
         steps.extend(unreadable.iter().map(|it| self.step_against(it)));
+        if let Some(Suspect::UnreadableCopies(errors)) = &unreadable {
+            // The disk still serves copies, which may be the last ones while another OSD is down.
+            let replace =
+                |it: &&ReadError| tr!(catalog, "step-replace-unreadable", osd = it.osd.to_string());
+            steps
+                .deferred
+                .extend(errors.first().map(replace).map(Step::from));
+        }
         if unreadable.is_some_and(|it| it.explains_all(finding)) {
             return steps.push(fill_step(catalog, "step-rewrite-copy", &finding.details));
         }
@@ -102,8 +111,8 @@ impl ContentBuilder<'_> {
             // The step of a worse health check may already start the metadata servers.
             let is_repeated =
                 !commands.is_empty() && steps.listed.iter().any(|it| it.commands == commands);
-            steps.extend((!is_repeated).then_some(Step { text, commands }));
             steps.push(tr!(catalog, "step-mds-patience"));
+            steps.extend((!is_repeated).then_some(Step { text, commands }));
         }
         let may_be_retired = matches!(entity, Entity::Gateways(_));
         steps.extend(may_be_retired.then(|| tr!(catalog, "step-retire-gateways")));

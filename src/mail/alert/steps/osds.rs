@@ -37,6 +37,14 @@ struct Machine<'a> {
     osds: Vec<ProblemRef<'a>>,
 }
 
+impl Machine<'_> {
+    fn may_be_planned(&self) -> bool {
+        self.osds.iter().all(|it| {
+            stop_of(it) == Some(Stop::Orderly) || Mark::of_withheld(it.1) == Some(Mark::Silenced)
+        })
+    }
+}
+
 /// What the OSDs of a machine show about the machine itself.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Suspicion {
@@ -165,7 +173,11 @@ impl ContentBuilder<'_> {
         let if_again = self
             .step_if_osds_hang_again(&others)
             .filter(|_| number == 0);
-        let mut starts = self.steps_for_lost_machines(&lost);
+        // Nobody may switch on a machine without asking those who work on it.
+        let (planned, failed): (Vec<_>, Vec<_>) =
+            lost.into_iter().partition(Machine::may_be_planned);
+        let mut starts = self.steps_for_lost_machines(&failed);
+        starts.extend(self.steps_for_lost_machines(&planned));
         starts.extend(self.steps_to_start(others.iter().flat_map(|it| &it.osds).copied()));
         // While clients wait, an OSD that can be started helps sooner than the search for a cause.
         if self.are_pools_blocked() {
@@ -213,14 +225,14 @@ impl ContentBuilder<'_> {
         Step::with_command(tr!(catalog, "step-look-up-crash"), &command)
     }
 
+    /// The machines must be alike in [`Machine::may_be_planned`].
     fn steps_for_lost_machines(&self, lost: &[Machine<'_>]) -> Vec<Start> {
         let Some(latest) = lost.first() else {
             return Vec::new();
         };
         let (number, names) = self.count_and_list(lost.iter().filter_map(|it| it.name));
-        let mut osds = lost.iter().flat_map(|it| &it.osds);
         let catalog = &self.sender.catalog;
-        let check = if !osds.all(|it| stop_of(it) == Some(Stop::Orderly)) {
+        let check = if !latest.may_be_planned() {
             tr!(catalog, "step-start-node", number, names)
         } else if lost.iter().any(|it| self.is_needed(it)) {
             tr!(catalog, "step-start-needed-node", number, names)

@@ -69,8 +69,16 @@ impl ContentBuilder<'_> {
         if is_storage_full || self.do_all_osds_lack_room(cause) {
             for_room.push(tr!(catalog, "step-make-room"));
         } else {
-            for_room.extend(self.step_to_balance());
-            for_room.push(tr!(catalog, "step-osd-use"));
+            let look = tr!(catalog, "step-osd-use").into();
+            let impact = self.notification.cluster.assessment().impact;
+            // The balancer waits while copies are missing.
+            for_room.extend(
+                if impact.is_none_or(|it| it.data == DataRedundancy::Complete) {
+                    [self.step_to_balance(), look]
+                } else {
+                    [look, tr!(catalog, "step-balancer-waits").into()]
+                },
+            );
         }
         for_room.extend(for_limit);
         match raise {
@@ -142,11 +150,8 @@ impl ContentBuilder<'_> {
         (all > 0 && full > all / 2) || emptiest.is_some_and(|it| it > MAX_BALANCED_PERCENT)
     }
 
-    /// Returns `None` while copies are missing, because the balancer then waits.
-    fn step_to_balance(&self) -> Option<Step> {
-        let (catalog, cluster) = (&self.sender.catalog, self.notification.cluster);
-        let (impact, diagnosis) = (cluster.assessment().impact, &cluster.diagnosis);
-        let can_run = impact.is_none_or(|it| it.data == DataRedundancy::Complete);
+    fn step_to_balance(&self) -> Step {
+        let (catalog, diagnosis) = (&self.sender.catalog, &self.notification.cluster.diagnosis);
         let mut step = Step::from(match diagnosis.is_balancer_on {
             _ if diagnosis.lacks_balancer_mode => tr!(catalog, "step-balance"),
             Some(true) => tr!(catalog, "step-balancer-is-on"),
@@ -160,7 +165,7 @@ impl ContentBuilder<'_> {
             step.commands
                 .insert(0, "ceph balancer mode crush-compat".to_owned());
         }
-        can_run.then_some(step)
+        step
     }
 
     fn step_for_quota(&self, cause: &CauseGroup<'_>) -> Step {
