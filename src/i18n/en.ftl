@@ -633,7 +633,7 @@ osds-stopped = { $stop ->
        *[other] Perhaps their hosts are off, hang, or have lost their network.
     }
 }
-# $place in the sentences about OSDs that are down. It is empty if the subject names the host.
+# $place in the sentences about OSDs that are down. It is empty if only one host has any.
 osds-place = { " " }on { $host }
 osds-hang = { $ids } stopped answering{ $place }, although { $number ->
     [one] its host is up
@@ -664,7 +664,7 @@ awaited-line = The blocked data waits for { $vague ->
 all-awaited-line = The blocked data needs some or all of these OSDs.
 fullest-osd-line = One full OSD can stop writes, even if the others have free space.
 gateways-line = Gateway { $names }: down { $since }. Now { $what }.
-earlier-gateways-line = Gateways down { $since }: { $names }.
+earlier-gateways-line = Gateway { $names }: down { $since }.
 lost-line = No answer from Consul on { $nodes } { $since }. The OSDs there still run.
 iscsi-unserved-line = { $disks } { $number ->
     [one] has
@@ -825,7 +825,7 @@ step-balancer-is-on = The balancer is on, but some OSDs are much fuller than oth
 step-balance-if-off = If the balancer is off, let it spread the data more evenly: ceph balancer on
 step-balancer-unknown = Let the balancer spread the data more evenly. It must be on and have a mode; this shows both: ceph balancer status
 step-balancer-waits = Ceph's balancer can move data to the emptier OSDs, but only after the missing copies are back. See whether it is on: ceph balancer status
-step-osd-use = See how full each OSD is. If most are nearly full, delete data or add OSDs: ceph osd df tree
+step-osd-use = If the balancer cannot help, delete data or add OSDs. This shows how full each OSD is: ceph osd df tree
 step-full-ratio = Raising the limit by 0.01 (ceph osd set-full-ratio, by default 0.95) lets clients write again for a short time. Set it back later.
 step-raise-full-ratio = Raise the limit a little, so that clients can write again: ceph osd set-full-ratio { $raised }
 step-restore-full-ratio = When there is room again, set the limit back: ceph osd set-full-ratio { $ratio }

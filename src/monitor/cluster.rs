@@ -310,11 +310,7 @@ impl Cluster {
             .active(Category::Nodes)
             .filter(|(node, _)| is_there(&node.key().0));
         let Some(since) = self.topology.monitors_down.get(monitor) else {
-            // Ceph does not report this monitor as down, but perhaps the other monitors have not
-            // noticed the failure yet. So the monitor counts as gone if its node failed only
-            // minutes ago.
-            let looked = self.last_evaluated.unwrap_or_default();
-            return nodes.any(|(_, node)| age(node.last_onset(), looked) < MONITOR_MISSED_AFTER);
+            return self.monitors_presumed_gone().contains(&monitor);
         };
         let is_dark = |osd: &Problem| {
             let host = osd.detail.host().filter(|host| is_there(host));
@@ -324,6 +320,33 @@ impl Cluster {
                 && age(osd.last_onset(), *since) < SAME_FAILURE_WINDOW
         };
         nodes.next().is_some() || self.active(Category::Osds).any(|(_, osd)| is_dark(osd))
+    }
+
+    /// Returns the monitors that Ceph does not report as down, but whose nodes failed only minutes
+    /// ago: the other monitors may not have noticed yet. Returns none if Ceph has answered, and could
+    /// not have done so without them.
+    fn monitors_presumed_gone(&self) -> Vec<&Name> {
+        let Topology {
+            monitors,
+            monitors_down,
+            ..
+        } = &self.topology;
+        let looked = self.last_evaluated.unwrap_or_default();
+        let has_just_failed = |monitor: &&Name| {
+            self.active(Category::Nodes).any(|(node, it)| {
+                is_same_machine(&node.key().0, &monitor.0)
+                    && age(it.last_onset(), looked) < MONITOR_MISSED_AFTER
+            })
+        };
+        let listed = monitors.iter().filter(|it| !monitors_down.contains_key(it));
+        let (gone, left): (Vec<_>, Vec<_>) = listed.partition(has_just_failed);
+        let is_refuted = self.is_current(CheckName::Health) && left.len() * 2 <= monitors.len();
+        if is_refuted { Vec::new() } else { gone }
+    }
+
+    /// Returns whether a check got an answer in the last pass.
+    fn is_current(&self, check: CheckName) -> bool {
+        (self.checks.get(&check)).is_some_and(|it| it.state != CheckState::Unknown)
     }
 
     /// Returns whether something on a machine has answered in the last pass: its Consul agent, its
@@ -336,11 +359,6 @@ impl Cluster {
             hosts,
             ..
         } = &self.topology;
-        let is_current = |check| {
-            self.checks
-                .get(&check)
-                .is_some_and(|it| it.state != CheckState::Unknown)
-        };
         let has_osd_up = hosts
             .iter()
             .any(|(name, host)| host.up > 0 && host.node.as_ref().unwrap_or(name) == machine);
@@ -348,9 +366,9 @@ impl Cluster {
             .iter()
             .any(|it| is_same_machine(&it.0, &machine.0) && !monitors_down.contains_key(it));
         let is_node_down = self.is_active(&Entity::Node(machine.clone()));
-        (nodes_up.contains(machine) && is_current(CheckName::Nodes))
-            || (!is_node_down && has_osd_up && is_current(CheckName::Osds))
-            || (!is_node_down && has_monitor && is_current(CheckName::Health))
+        (nodes_up.contains(machine) && self.is_current(CheckName::Nodes))
+            || (!is_node_down && has_osd_up && self.is_current(CheckName::Osds))
+            || (!is_node_down && has_monitor && self.is_current(CheckName::Health))
     }
 
     /// Returns the monitors that Ceph misses in its quorum, and the monitors whose machines are down.

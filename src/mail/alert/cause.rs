@@ -14,6 +14,7 @@ use crate::mail::wording::selector::Selector as _;
 use crate::mail::wording::titles::{
     Headline, cause_titles, domains_down_title, may_be_isolated, title,
 };
+use crate::monitor::Category;
 use crate::monitor::codes::SCRUB_CODES;
 use crate::monitor::effect::Effect;
 use crate::monitor::harm::Harm;
@@ -151,13 +152,15 @@ impl<'a> ContentBuilder<'a> {
     /// Names a problem that is not the main one of this mail.
     fn cause_in_short(&self, other: &CauseGroup<'a>) -> Cause<'a> {
         let (catalog, cluster) = (&*self.sender.catalog, self.notification.cluster);
-        // A title would not name the slow OSD, or say that the monitor may stop.
+        // A title would not name the slow or damaged OSD, or say that the monitor may stop.
         let says_more = other.row().is_some_and(|it| it.is_of_slow_osds)
+            || other.is_of_damage()
             || other.problem.detail.effect() == Some(Effect::MonitorDisk);
-        let mut cause = if says_more {
-            self.cause_of_check(other)
-        } else {
-            Cause::default()
+        let mut cause = match other.problem.detail {
+            ProblemDetail::Node(_) => self.cause_of_nodes(other),
+            ProblemDetail::Osd(_) => self.cause_of_osds(other),
+            _ if says_more => self.cause_of_check(other),
+            _ => Cause::default(),
         };
         cause.text = cause
             .text
@@ -224,7 +227,9 @@ impl<'a> ContentBuilder<'a> {
         }
         match &main.problem.detail {
             ProblemDetail::Node(_) => self.with_silenced_osds(self.cause_of_nodes(main)),
-            ProblemDetail::Osd(_) => self.with_silenced_osds(self.cause_of_osds(main)),
+            ProblemDetail::Osd(_) => {
+                self.with_silenced_osds(self.with_dead_nodes(self.cause_of_osds(main)))
+            }
             ProblemDetail::Health(_) if main.is_quoted() => self.cause_of_check(main),
             ProblemDetail::CheckFailed(why) if main.entity.is_check() => {
                 self.cause_of_failed_check(main, why)
@@ -542,6 +547,21 @@ impl<'a> ContentBuilder<'a> {
                 .map(|first| tr!(catalog, "sentences", first, then));
         }
         cause.explained = told.into_iter().map(|(it, _)| it).collect();
+        cause
+    }
+
+    /// One OSD blocks data only because other copies are on these nodes.
+    fn with_dead_nodes(&self, mut cause: Cause<'a>) -> Cause<'a> {
+        let catalog = &*self.sender.catalog;
+        let nodes = self.notification.cluster.active(Category::Nodes);
+        let dead = nodes
+            .filter(|(_, it)| matches!(it.detail, ProblemDetail::Node(_)) && it.is_announced());
+        let names: Vec<String> = dead.map(|(it, _)| quote_word(catalog, it)).collect();
+        if self.are_pools_blocked() && !names.is_empty() {
+            let ids = phrases::list_first(catalog, &names, MAX_NODES);
+            let then = tr!(catalog, "cause-also-down", ids, number = names.len());
+            cause.text = (cause.text).map(|first| tr!(catalog, "sentences", first, then));
+        }
         cause
     }
 

@@ -150,8 +150,8 @@ impl<'a> ContentBuilder<'a> {
         steps.listed
     }
 
-    /// Returns the problem besides `main` that makes the mail urgent, or that leaves its answers
-    /// unknown.
+    /// Returns the problem besides `main` that makes the mail urgent, that leaves its answers
+    /// unknown, or that has the first step.
     pub(super) fn weightier_cause(&self, main: Option<&CauseGroup<'_>>) -> Option<CauseGroup<'a>> {
         let cluster = self.notification.cluster;
         let is_main = |it: &CauseGroup<'_>| {
@@ -178,6 +178,7 @@ impl<'a> ContentBuilder<'a> {
                 && main.is_some_and(|first| first.entity.osd().is_some());
             self.purpose(it) == Purpose::Unblock
                 || it.gives_the_urgency(cluster)
+                || (it.is_of_damage() && main.is_some_and(|first| first.entity.is_node_or_osd()))
                 || harms
                 || is_of_monitors
         };
@@ -187,7 +188,19 @@ impl<'a> ContentBuilder<'a> {
             main.is_some() && matches!(detail, ProblemDetail::CheckFailed(why) if why.kind() == CheckErrorKind::NoManager)
         });
         let weighty = self.causes_to_mend().into_iter().filter(is_weighty);
-        weighty.chain(no_manager).find(|it| !is_main(it))
+        // A symptom is no second problem, and an iSCSI disk fails because of something else.
+        let stands_alone = |it: &CauseGroup<'_>| {
+            let is_of_iscsi = matches!(it.problem.detail, ProblemDetail::Iscsi(_));
+            let is_of_slow_osds = it.row().is_some_and(|row| row.is_of_slow_osds);
+            (it.is_failure() && !is_of_iscsi)
+                || (is_of_slow_osds && cluster.diagnosis.has_slow_osds())
+        };
+        let first = self.causes_to_mend().into_iter().next();
+        let first = first.filter(|it| stands_alone(it) && main.is_some_and(stands_alone));
+        weighty
+            .chain(no_manager)
+            .chain(first)
+            .find(|it| !is_main(it))
     }
 
     /// Returns whether both have steps, and those for `one` come first.
@@ -291,8 +304,9 @@ impl<'a> ContentBuilder<'a> {
             (
                 self.purpose(it),
                 Reverse(last_failure(it)),
-                // Making room takes longer than starting what is down.
-                !is_urgent && it.entity.topic() == Topic::Capacity,
+                // Making room takes longer than starting what is down, and a repair needs the copies.
+                !is_urgent
+                    && (it.entity.topic() == Topic::Capacity || (is_any_down && it.is_of_damage())),
                 !it.gives_the_urgency(notification.cluster),
             )
         });

@@ -7,11 +7,13 @@ use std::collections::BTreeSet;
 use crate::config::CheckName;
 use crate::facts::OsdId;
 use crate::mail::wording::titles::{may_be_isolated, may_have_lost_network};
+use crate::monitor::Category;
 use crate::monitor::cluster::{CheckState, Cluster};
 use crate::monitor::diagnosis::latency::SlowOsd;
 use crate::monitor::memory::clues::ReadError;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::finding::Finding;
+use crate::text::is_same_machine;
 
 #[derive(Debug, Clone, PartialEq)]
 pub(super) enum Suspect<'a> {
@@ -38,8 +40,12 @@ pub(super) fn of_silent_monitors(cluster: &Cluster) -> Vec<Suspect<'_>> {
         return Vec::new();
     }
     let (topology, silenced) = (&cluster.topology, &cluster.clues.silenced_monitors);
-    // These machines have a step of their own, unless they are silenced.
-    let dead = cluster.monitors_on_dead_machines();
+    // A node has a step of its own, unless it is silenced. OSDs have none without the monitors.
+    let mut dead = cluster.monitors_on_dead_machines();
+    dead.retain(|monitor| {
+        let mut nodes = cluster.active(Category::Nodes);
+        nodes.any(|(it, _)| is_same_machine(&it.key().0, &monitor.0))
+    });
     let missing = topology.monitors_down.keys();
     let missing: Vec<&Name> = missing
         .filter(|it| !silenced.contains(it) && !dead.contains(it))

@@ -8,7 +8,7 @@ use super::suspects::{
     without_monitor_of_node2,
 };
 use crate::facts::HealthSeverity::{Error, Warning};
-use crate::facts::{DiskRole, NO_MONITOR, Stop};
+use crate::facts::{DiskRole, Gateway, GatewayKind, NO_MONITOR, Stop};
 
 fn without_file_system(play: Play) -> Play {
     play.reports(Error, "MDS_ALL_DOWN", "1 filesystem is offline")
@@ -239,4 +239,118 @@ fn full_osd_gets_the_balancer_only_for_the_time_after_the_repair() {
         &["ceph osd df tree", "only after the missing copies are back"],
     );
     assert_lacks(&text, &["balancer on"]);
+}
+
+#[test]
+fn cause_names_the_problem_that_has_the_first_step() {
+    let lost_agent = |it: Play| it.down("node4").up("osd.36-47");
+    let text = mail_after(without_node5, lost_agent);
+    assert_in_order(
+        &text,
+        &[
+            "(1) node5 is down",
+            "(2) No answer from Consul on node4",
+            "1. Check node5",
+        ],
+    );
+}
+
+#[test]
+fn osd_is_started_before_damage_is_repaired() {
+    let damage = |it: Play| {
+        it.reports(
+            Error,
+            "PG_DAMAGED",
+            "Possible data damage: 1 pg inconsistent",
+        )
+    };
+    let osd = |it: Play| it.stopped("osd.50", Stop::Ended);
+    for text in [mail_after(damage, osd), mail_after(osd, damage)] {
+        assert_in_order(
+            &text,
+            &["two problems", "1. Start osd.50", "ceph pg repair"],
+        );
+    }
+}
+
+#[test]
+fn osd_is_not_the_only_cause_of_blocked_data_while_a_node_is_down() {
+    let text = mail_after(without_node5, |it| {
+        with_blocked_data(it.stopped("osd.4", Stop::Ended))
+    });
+    assert_in_order(
+        &text,
+        &["osd.4 ended on node1", "node5 is also down", "First:"],
+    );
+}
+
+#[test]
+fn consul_comes_before_a_node_that_is_none_of_its_servers() {
+    let text = mail_after(
+        |it| no_leader(iscsi(it, true)),
+        |it| no_leader(without_node5(it)),
+    );
+    assert_in_order(&text, &["1. Restart Consul on node2, node3", "Check node5"]);
+}
+
+#[test]
+fn dark_machine_of_a_monitor_is_the_first_suspect_without_consul() {
+    let dark = |it: Play| {
+        without_monitor_of_node2(
+            it.with(|it| it.checks.nodes = None)
+                .stopped("osd.12-23", Stop::Silent),
+        )
+    };
+    let text = mail_after(dark, |it| it.blind(&OF_CEPH, NO_MONITOR));
+    assert_in_order(&text, &["First: 1. Power on node2"]);
+}
+
+#[test]
+fn monitor_is_started_too_if_it_fails_with_the_osds_of_a_machine_that_runs() {
+    let both = |it: Play| without_monitor_of_node2(it.stopped("osd.12-23", Stop::Ended));
+    let text = mail_after(|it| it, both);
+    assert_in_order(
+        &text,
+        &[
+            "Start osd.12-23",
+            "Start monitor node2",
+            "start ceph-mon@node2",
+        ],
+    );
+}
+
+#[test]
+fn most_monitors_are_not_called_down_while_ceph_answers() {
+    let play = with_monitors(3)
+        .down("node1 node2")
+        .pass("02:01")
+        .pass("02:02");
+    let text = mail(&play);
+    assert_in_order(&text, &["] 2 nodes down"]);
+    assert_lacks(&text, &["monitors down", "2 monitors"]);
+}
+
+#[test]
+fn subject_names_a_lost_gateway_and_does_not_call_it_unreachable_data() {
+    let gateway = Gateway {
+        host: Some("node2".to_owned()),
+        id: Some("s3.a".to_owned()),
+        zone: None,
+    };
+    let running = [(GatewayKind::Rgw, [gateway].into())].into();
+    let before = with_monitors(3)
+        .with(|it| it.health.gateways = Some(running))
+        .told("02:01");
+    let lost = before
+        .with(|it| it.health.gateways = Some(Default::default()))
+        .told("02:03")
+        .told("02:05");
+    let text = mail(
+        &lost
+            .stopped("osd.50", Stop::Ended)
+            .pass("02:20")
+            .pass("02:25"),
+    );
+    assert_in_order(&text, &["] no S3 gateway is running; also 1 OSD down"]);
+    assert_lacks(&text, &["part of the data", "more problem"]);
 }

@@ -7,6 +7,7 @@ use std::mem::discriminant;
 
 use jiff::Timestamp;
 
+use super::phrases::consul_servers_down;
 use crate::config::CheckName;
 use crate::monitor::assessment::statement::{Clients, Statement};
 use crate::monitor::cluster::Cluster;
@@ -169,6 +170,10 @@ impl<'a> CauseGroup<'a> {
         }
     }
 
+    pub(crate) fn is_of_damage(&self) -> bool {
+        self.problem.detail.effect() == Some(Effect::Damaged)
+    }
+
     pub(crate) fn gives_the_urgency(&self, cluster: &Cluster) -> bool {
         let urgent = cluster.assessment().urgent_problem();
         self.entities.iter().any(|(it, _)| Some(*it) == urgent)
@@ -217,7 +222,17 @@ impl<'a> CauseGroup<'a> {
             Clients::Waiting if cluster.diagnosis.has_slow_osds() => {
                 self.entities.iter().any(is_earlier_loss)
             }
-            _ if is_of_iscsi => self.entity.node().is_some(),
+            // Without Consul's leader, no other node brings the disks back.
+            _ if is_of_iscsi => {
+                let servers = consul_servers_down(cluster);
+                let is_needed = |node| {
+                    cluster.leaderless.is_none() || servers.is_empty() || servers.contains(&node)
+                };
+                self.entities
+                    .iter()
+                    .filter_map(|(it, _)| it.node())
+                    .any(is_needed)
+            }
             Clients::FileSystem(_) | Clients::NoGateway { .. } => {
                 self.entities.iter().any(is_earlier_loss)
             }

@@ -283,7 +283,15 @@ pub(super) fn describe_past_disk_error(
     let ids = &*osd.to_string();
     let time = format_clock_time(cause.crashed_at.unwrap_or(now), now, zone);
     let disk = describe_role(catalog, cause.disk_error.unwrap_or_default());
-    let crash = tr!(catalog, "osds-disk-error", ids, number = 1, time, disk);
+    let crash = tr!(
+        catalog,
+        "osds-disk-error",
+        ids,
+        place = "",
+        number = 1,
+        time,
+        disk
+    );
     let disks = SuspectDisk::of(catalog, Vec::new(), cause);
     let disks = disks.map(|it| {
         tr!(

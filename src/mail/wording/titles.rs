@@ -189,9 +189,15 @@ impl<'a> Headline<'a> {
         wrong.retain(is_current);
         // News that follows from a known problem would sound milder than the last mail.
         let have_nodes_ended_quorum = is_silent && wrong.iter().any(|(it, _)| it.node().is_some());
-        new.retain(|(entity, _)| match entity {
+        let is_milder = |(entity, news): &ProblemRef<'_>| {
+            let effect = news.detail.effect();
+            let mut worse = wrong.clone();
+            worse.retain(|(_, it)| effect.is_none() || it.detail.effect() != effect);
+            is_included(entity, &worse)
+        };
+        new.retain(|it| match it.0 {
             Entity::ConsulLeader => !have_nodes_ended_quorum,
-            _ => !is_included(entity, &wrong),
+            _ => !is_milder(it),
         });
         let mut all = CauseGroup::group(&wrong);
         let new = CauseGroup::group(&new);
@@ -305,17 +311,17 @@ pub(super) fn active_headlines(
     let titles = cause_titles(catalog, cluster, &headline.main);
     let effect = effect_clause(catalog, cluster, &headline.main, &headline.new);
     let is_beside = effect.is_some() && headline.main.is_beside_the_harm(cluster);
-    // The effect stands for these.
-    if is_beside
-        && matches!(
-            cluster.assessment().newest_harm_to_clients(),
-            Some(Clients::IscsiUnreachable(_)) | None
-        )
-    {
-        headline
-            .others
-            .retain(|it| !matches!(it.entity, Entity::IscsiDisk(_) | Entity::ConsulLeader));
-    }
+    let harm = cluster.assessment().newest_harm_to_clients();
+    let is_said_by_effect = |entity: &Entity| match harm {
+        Some(Clients::NoGateway { kind, .. }) => *entity == Entity::Gateways(*kind),
+        Some(Clients::IscsiUnreachable(_)) | None => {
+            is_beside && matches!(entity, Entity::IscsiDisk(_) | Entity::ConsulLeader)
+        }
+        _ => false,
+    };
+    headline
+        .others
+        .retain(|it| effect.is_none() || !is_said_by_effect(it.entity));
     let separator = tr!(catalog, "note-separator");
     let full: Vec<String> = titles
         .iter()
@@ -400,11 +406,9 @@ fn effect_clause(
     };
     Some(match harm {
         Clients::FileSystem(state) => describe_file_systems(catalog, cluster, *state),
-        Clients::NoGateway {
-            kind,
-            zone: Some(_),
-            ..
-        } if *main.entity != Entity::Gateways(*kind) => describe_gateways(catalog, cluster, *kind),
+        Clients::NoGateway { kind, .. } if *main.entity != Entity::Gateways(*kind) => {
+            describe_gateways(catalog, cluster, *kind)
+        }
         Clients::IscsiUnreachable(ids) => {
             let disks = phrases::list_iscsi_disks(catalog, ids, 0);
             tr!(catalog, "iscsi-unserved-title", disks, number = ids.len())

@@ -287,7 +287,7 @@ fn promise_that_a_later_flag_breaks_is_corrected_once() {
     let said = [
         "02:17 ",
         "node5; Ceph does not restore",
-        "because somebody has set noout",
+        "With noout set, Ceph does not restore",
     ];
     assert_says(&night.only_mail(120), &said, &[]);
     // It failed before the flag was set, so no maintenance has kept it away.
@@ -419,7 +419,10 @@ fn each_osd_and_gateway_has_its_own_times() {
     };
     let mut night = Night::of(running(&["gw1", "gw2"])(Play::small()));
     night.then(running(&["gw2"])).minutes(30);
-    let said = ["since 02:01 UTC (30 min): gw1.", "since 02:31 UTC: gw2."];
+    let said = [
+        "gw1: down since 02:01 UTC (30 min).",
+        "gw2: down since 02:31 UTC.",
+    ];
     assert_says(&night.then(running(&[])).only_mail(2), &said, &[]);
 }
 

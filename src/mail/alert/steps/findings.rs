@@ -239,26 +239,40 @@ impl ContentBuilder<'_> {
         if running.is_empty() { off } else { running }
     }
 
+    /// Returns `None` if there are no monitors.
+    pub(super) fn step_to_start_monitors(&self, down: &BTreeSet<Name>) -> Option<Step> {
+        let catalog = &self.sender.catalog;
+        let (number, names) = self.count_and_list(down);
+        let what = tr!(catalog, "named-monitors", number, names);
+        (number > 0).then(|| Step {
+            text: tr!(catalog, "step-stopped", what, number),
+            commands: self.commands_to_start_monitors(down).unwrap_or_default(),
+        })
+    }
+
+    fn commands_to_start_monitors(&self, down: &BTreeSet<Name>) -> Option<Vec<String>> {
+        let cluster = self.notification.cluster;
+        if cluster.diagnosis.deployment == Some(Deployment::Cephadm) {
+            return Some(
+                down.iter()
+                    .map(|it| shell::start_daemon(&format!("mon.{it}")))
+                    .collect(),
+            );
+        }
+        let on_each_host = tr!(self.sender.catalog, "on-each-host");
+        (has_systemd_units(cluster) && !down.is_empty())
+            .then(|| shell::start_monitors(&Vec::from_iter(down), &on_each_host))
+    }
+
     /// Returns the commands that start the daemons that are missing, if they are certain.
     fn commands_to_start(&self, entity: &Entity, finding: &Finding) -> Option<Vec<String>> {
-        let cluster = self.notification.cluster;
-        let has_cephadm = cluster.diagnosis.deployment == Some(Deployment::Cephadm);
-        let has_units = has_systemd_units(cluster);
-        // Ceph 20 refuses `restart` for a gateway that has failed.
-        let start = |daemon: &str| format!("ceph orch daemon start {}", shell::word(daemon));
         let failed = failed_daemons(finding);
         if !failed.is_empty() {
-            Some(failed.iter().map(|it| start(it)).collect())
+            Some(failed.iter().map(|it| shell::start_daemon(it)).collect())
         } else if let Some(Effect::Monitors { .. }) = finding.effect {
-            let missing = self.monitors_to_start();
-            let down: Vec<&Name> = missing.iter().collect();
-            if has_cephadm {
-                return Some(down.iter().map(|it| start(&format!("mon.{it}"))).collect());
-            }
-            let on_each_host = tr!(self.sender.catalog, "on-each-host");
-            (has_units && !down.is_empty()).then(|| shell::start_monitors(&down, &on_each_host))
+            self.commands_to_start_monitors(&self.monitors_to_start())
         } else if *entity == Entity::Gateways(GatewayKind::Rgw) {
-            has_units.then(|| shell::start_all("ceph-radosgw"))
+            has_systemd_units(self.notification.cluster).then(|| shell::start_all("ceph-radosgw"))
         } else if finding.row(entity)?.step == Some("step-start-mds") {
             self.commands_to_start_metadata_servers(finding)
         } else {

@@ -20,6 +20,7 @@ use crate::monitor::assessment::statement::Data;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::osd_cause::{Reason, common_crash_error};
 use crate::notify::diff::ProblemRef;
+use crate::text::is_same_machine;
 use crate::tr;
 
 /// Up to this many machines get a step each. More share one.
@@ -186,12 +187,24 @@ impl ContentBuilder<'_> {
             steps.extend(checks.drain(..));
         }
         steps.extend(starts.into_iter().map(|(_, step)| step));
+        steps.extend(self.step_for_monitors_beside(&others));
         steps.extend(if_again);
         steps.extend(checks.into_iter().chain(look_up));
         if !destroyed.is_empty() {
             let ids = format_osd_ranges(catalog, &destroyed);
             steps.push(tr!(catalog, "step-replace-destroyed", ids));
         }
+    }
+
+    /// A monitor that fails with all OSDs of its machine has no alert of its own. If the machine
+    /// runs, starting the OSDs does not bring the monitor back.
+    fn step_for_monitors_beside(&self, running: &[Machine<'_>]) -> Option<Step> {
+        let monitors = self.notification.cluster.monitors_on_dead_machines();
+        let is_there = |monitor: &&Name| {
+            let mut names = running.iter().filter_map(|it| it.name);
+            names.any(|it| is_same_machine(&it.0, &monitor.0))
+        };
+        self.step_to_start_monitors(&monitors.into_iter().filter(is_there).cloned().collect())
     }
 
     fn step_if_osds_hang_again(&self, machines: &[Machine<'_>]) -> Option<Step> {
@@ -303,6 +316,10 @@ impl ContentBuilder<'_> {
             || !(assessment.pool_access().seems_fine() || has_all_copies);
         let hosts = || suspects.iter().filter_map(|(_, it)| it.machine.as_ref());
         let text = match hosts().next() {
+            Some(host) if may_hold_last_copy && number == 1 => {
+                let ids = tr!(catalog, "on-host", name = ids, host = host.to_string());
+                tr!(catalog, "step-rescue-disk", number, role, ids)
+            }
             _ if may_hold_last_copy => tr!(catalog, "step-rescue-disk", number, role, ids),
             Some(host) if number == 1 => tr!(
                 catalog,
@@ -343,7 +360,10 @@ impl ContentBuilder<'_> {
             .into_iter()
             .map(|(stop, it)| (stop.0, by_machine(it)))
             .collect();
-        groups.sort_by_key(|(stop, _)| *stop == Some(Stop::Orderly));
+        groups.sort_by_key(|(stop, machines)| {
+            let latest = machines.first().and_then(|it| last_failure(&it.osds));
+            (*stop == Some(Stop::Orderly), Reverse(latest))
+        });
         let number: usize = groups.iter().map(|(_, machines)| machines.len()).sum();
         let size = if number <= MAX_OWN_STEPS { 1 } else { number };
         let (mut steps, mut others) = (Vec::new(), Vec::new());

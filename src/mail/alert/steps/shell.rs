@@ -163,6 +163,11 @@ fn in_lines(mut ids: &[OsdId], command: impl Fn(&[OsdId]) -> String) -> Vec<Stri
     commands
 }
 
+/// For cephadm. Ceph 20 refuses `restart` for a gateway that has failed.
+pub(super) fn start_daemon(daemon: &str) -> String {
+    format!("ceph orch daemon start {}", word(daemon))
+}
+
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]

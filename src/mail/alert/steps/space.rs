@@ -69,16 +69,15 @@ impl ContentBuilder<'_> {
         if is_storage_full || self.do_all_osds_lack_room(cause) {
             for_room.push(tr!(catalog, "step-make-room"));
         } else {
-            let look = tr!(catalog, "step-osd-use").into();
             let impact = self.notification.cluster.assessment().impact;
             // The balancer waits while copies are missing.
-            for_room.extend(
-                if impact.is_none_or(|it| it.data == DataRedundancy::Complete) {
-                    [self.step_to_balance(), look]
-                } else {
-                    [look, tr!(catalog, "step-balancer-waits").into()]
-                },
-            );
+            if impact.is_none_or(|it| it.data == DataRedundancy::Complete) {
+                for_room.push(self.step_to_balance());
+                for_room.push(tr!(catalog, "step-osd-use"));
+            } else {
+                for_room.push(tr!(catalog, "step-backfill-full"));
+                for_room.push(tr!(catalog, "step-balancer-waits"));
+            }
         }
         for_room.extend(for_limit);
         match raise {
