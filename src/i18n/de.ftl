@@ -495,7 +495,7 @@ clients-no-gateway = können { $kind ->
 clients-fewer-gateways = werden bedient, außer sie brauchen ein fehlendes Gateway ({ $what })
 clients-failed-daemon = werden bedient, außer sie brauchen einen ausgefallenen Daemon oder ein solches Gateway
 clients-iscsi-unreachable = erreichen { $disks } nicht
-clients-iscsi-ending = verlieren in wenigen Minuten ihre iSCSI-Disks: PetaSAN stoppt sie, wenn Consul keinen Leader findet
+clients-iscsi-ending = verlieren in wenigen Minuten ihre iSCSI-Disks: PetaSAN stoppt sie nach 10 bis 13 Minuten ohne Leader in Consul
 clients-iscsi-moving = werden bedient, außer sie nutzen { $disks }: Dafür ist im Moment kein Knoten zuständig
 clients-iscsi-unknown = können in Ceph alles lesen und schreiben; iSCSI-Disks werden nicht geprüft
 copies-some = einige Kopien
@@ -824,7 +824,10 @@ step-unreadable-copies = Die { $number ->
     [one] Platte
    *[other] Platten
 } von { $ids } prüfen.
-step-replace-unreadable = Eine defekte Platte erst nach der Reparatur tauschen, wenn alle Kopien da sind. Das sagt, ob ihr OSD anhalten darf: petanotify ok-to-stop { $osd }
+step-replace-unreadable = Eine defekte Platte erst nach der Reparatur tauschen, wenn alle Kopien da sind. { $number ->
+    [one] Das sagt, ob ihr OSD anhalten darf
+   *[other] Immer nur eine tauschen, und vor jeder so fragen
+}: petanotify ok-to-stop { $osd }
 step-repair-copy = Dann, falls eine gute Kopie übrig ist: ceph pg repair { $group }
 step-rewrite-copy = Ceph die unlesbaren Daten aus einer anderen Kopie neu schreiben lassen: ceph pg repair { $group }
 step-replace-disk = Die Platte tauschen, solange die anderen Kopien da sind.{ $number ->
@@ -953,7 +956,10 @@ step-start-mds-if-none = Läuft kein Metadatenserver, sie{ $number ->
     [0] { "" }
    *[other] { " " }auf { $hosts }
 } starten.
-step-fs-read-only = Nachlesen, warum der Metadatenserver mds.{ $mds } nicht schreiben konnte: ceph log last 50 warn
+step-fs-read-only = Nachlesen, warum der Metadatenserver{ $mds ->
+    [NAME] { "" }
+   *[other] { " " }mds.{ $mds }
+} nicht schreiben konnte: ceph log last 50 warn
 step-restart-mds = Den Fehler beheben. Dann diesen Metadatenserver neu starten (nur den Dienst).
 step-mds-requests = Nachsehen, welche Anfragen warten, und auf welchen Client: ceph tell mds.{ $mds } dump_blocked_ops
 step-mds-requests-locally = Auf der Maschine des Metadatenservers nachsehen, welche Anfragen warten, und auf welchen Client: ceph daemon mds.{ $mds } dump_blocked_ops
@@ -966,7 +972,7 @@ step-mds-cache = Die Clients suchen, die die meisten Dateien offen halten, oder 
 step-root-squash = Diese Clients aktualisieren oder root_squash aus ihren Schlüsseln entfernen.
 step-old-snapshots = max_mds auf 1 setzen, bis die alten Snapshots gelöscht oder geprüft sind.
 step-start-monitor = Den Monitor (ceph-mon) starten, der im Quorum fehlt, oder seine Maschine.
-step-monitor-disk = Auf dem Host des Monitors { $monitor } alte Logs in /var/log löschen, um Platz zu schaffen. Nichts löschen in /var/lib/ceph. Das zeigt, was frei ist: df -h /var/lib/ceph
+step-monitor-disk = Auf dem Host des Monitors { $monitor } alte Logs in /var/log löschen, um Platz zu schaffen. Nichts löschen in /var/lib/ceph. Das zeigt, wie groß die Logs sind und was dem Monitor bleibt: du -sh /var/log/*; df -h /var/lib/ceph
 step-clocks = Den Zeitdienst (chrony oder NTP) auf der Maschine des Monitors { $monitor } reparieren. Das zeigt seinen Zustand: timedatectl status
 step-netsplit = Switches und Firewalls zwischen den Monitoren prüfen.
 step-slow-network = Kabel, Switch-Ports und MTU zwischen den OSDs prüfen, die Ceph unten nennt.
@@ -1039,6 +1045,7 @@ silenced-and-down = { $what } { $number ->
     [one] fehlt
    *[other] fehlen
 }; Alarme dazu sind bis { $time } stummgeschaltet{ $why }
+silenced-without-osds = alle OSDs von { $what } fehlen; Alarme dazu sind bis { $time } stummgeschaltet{ $why }
 silenced-everything = alles
 silenced-all-nodes = alle Knoten mit ihren OSDs
 held-by-silence = Stummschaltung { $id } hat dies zurückgehalten und ist zu Ende: { $what }{ $why }.

@@ -508,7 +508,7 @@ clients-no-gateway = cannot use { $kind ->
 clients-fewer-gateways = are served, unless they depend on a gateway that is missing ({ $what })
 clients-failed-daemon = are served, unless they depend on a failed daemon or gateway
 clients-iscsi-unreachable = cannot reach { $disks }
-clients-iscsi-ending = will lose their iSCSI disks within minutes: PetaSAN stops the disks when Consul has no leader
+clients-iscsi-ending = will lose their iSCSI disks within minutes. PetaSAN stops the disks 10 to 13 min after Consul loses its leader
 clients-iscsi-moving = are served, unless they use { $disks }, which no node serves at the moment
 clients-iscsi-unknown = Ceph serves everything; iSCSI disks are not checked
 copies-some = some copies
@@ -845,7 +845,10 @@ step-unreadable-copies = Check the { $number ->
     [one] disk
    *[other] disks
 } of { $ids }.
-step-replace-unreadable = Replace a faulty disk only after the repair, and when all copies are there. This says whether its OSD can stop: petanotify ok-to-stop { $osd }
+step-replace-unreadable = Replace a faulty disk only after the repair, and when all copies are there. { $number ->
+    [one] This says whether its OSD can stop
+   *[other] Replace one at a time, and ask like this before each
+}: petanotify ok-to-stop { $osd }
 step-repair-copy = Then, if a good copy is left: ceph pg repair { $group }
 step-rewrite-copy = Let Ceph write the unreadable data again, from another copy: ceph pg repair { $group }
 step-replace-disk = Replace the disk while the other copies are there.{ $number ->
@@ -990,7 +993,7 @@ step-mds-cache = Find the clients that hold the most files open, or raise mds_ca
 step-root-squash = Upgrade these clients, or remove root_squash from their keys.
 step-old-snapshots = Set max_mds to 1 until the old snapshots are deleted or scrubbed.
 step-start-monitor = Start the monitor (ceph-mon) that is missing in the quorum, or its machine.
-step-monitor-disk = Make room for monitor { $monitor }: delete old logs in /var/log on its host. Delete nothing in /var/lib/ceph. This shows what is free: df -h /var/lib/ceph
+step-monitor-disk = Make room for monitor { $monitor }: delete old logs in /var/log on its host. Delete nothing in /var/lib/ceph. This shows the size of the logs, and the monitor's free space: du -sh /var/log/*; df -h /var/lib/ceph
 step-clocks = Repair the time service (chrony or NTP) on the machine of the monitor { $monitor }. This shows its state: timedatectl status
 step-netsplit = Check the switches and firewalls between the monitors.
 step-slow-network = Check the cables, switch ports and MTU between the OSDs that Ceph names below.
@@ -1063,6 +1066,7 @@ silenced-and-down = { $what } { $number ->
     [one] is down; its
    *[other] are down; their
 } alerts are silenced until { $time }{ $why }
+silenced-without-osds = all OSDs of { $what } are down; their alerts are silenced until { $time }{ $why }
 silenced-everything = everything
 silenced-all-nodes = all nodes with their OSDs
 held-by-silence = Silence { $id } held this back, and has ended: { $what }{ $why }.

@@ -455,7 +455,7 @@ clients-no-gateway = 无法使用 { $kind ->
 clients-fewer-gateways = 可以获得服务，除非依赖缺失的网关（{ $what }）
 clients-failed-daemon = 可以获得服务，除非依赖已故障的守护进程或网关
 clients-iscsi-unreachable = 无法访问 { $disks }
-clients-iscsi-ending = 将在几分钟内失去 iSCSI 磁盘：如果 Consul 选不出 leader，PetaSAN 会停止这些磁盘
+clients-iscsi-ending = 将在几分钟内失去 iSCSI 磁盘：Consul 失去 leader 10 至 13 分钟后，PetaSAN 会停止这些磁盘
 clients-iscsi-moving = 可以获得服务，除非使用 { $disks }（目前没有节点提供服务）
 clients-iscsi-unknown = 可以读写 Ceph 中的全部数据；未检查 iSCSI 磁盘
 copies-some = 部分副本
@@ -762,7 +762,10 @@ step-unreadable-copies = 检查 { $ids } 的{ $number ->
     [1] 磁盘
    *[other] 各个磁盘
 }。
-step-replace-unreadable = 修复完成且所有副本齐全后，再更换有故障的磁盘。此命令会显示能否停止其 OSD：petanotify ok-to-stop { $osd }
+step-replace-unreadable = 修复完成且所有副本齐全后，再更换有故障的磁盘。{ $number ->
+    [1] 此命令会显示能否停止其 OSD
+   *[other] 每次只更换一块，更换每块之前都这样询问
+}：petanotify ok-to-stop { $osd }
 step-repair-copy = 然后，如果还有完好的副本：ceph pg repair { $group }
 step-rewrite-copy = 让 Ceph 用其他副本重写无法读取的数据：ceph pg repair { $group }
 step-replace-disk = 趁其他副本完好时更换该磁盘。{ $number ->
@@ -799,10 +802,10 @@ step-consul-servers = 启动 { $nodes } 上的 Consul 服务器。{ $iscsi ->
 step-consul-machines = Consul 需要 { $nodes } 恢复运行。{ $silenced ->
     [true] 如有人正在操作，请先联系。
    *[false] { "" }
-}{ $number ->
+}请启动{ $number ->
     [1] 该机器
    *[other] 这些机器
-}开机后，如果 Consul 未运行，请重启它。
+}。开机后，如果 Consul 未运行，请重启它。
 step-agent = 重启 { $nodes } 上的 Consul 代理。
 step-consul-on-petasan = { $first }PetaSAN 在开机时用 /opt/petasan/scripts 中的脚本启动 Consul（管理节点上为 consul_start_up.py，其他节点上为 consul_client_start_up.py）。此命令会显示其停止的原因：
 step-start-disks = 在 PetaSAN 的 Web 界面启动这些磁盘：{ $disks }
@@ -890,7 +893,10 @@ step-start-mds-if-none = 如果没有元数据服务器在运行，请{ $number 
     [0] { "" }
    *[other] 在 { $hosts } 上
 }启动它们。
-step-fs-read-only = 查看元数据服务器 mds.{ $mds } 写入失败的原因：ceph log last 50 warn
+step-fs-read-only = 查看元数据服务器{ $mds ->
+    [NAME] { "" }
+   *[other] { " " }mds.{ $mds }{ " " }
+}写入失败的原因：ceph log last 50 warn
 step-restart-mds = 排除该错误，然后重启此元数据服务器（仅重启服务）。
 step-mds-requests = 查看哪些请求在等待，以及在等待哪个客户端：ceph tell mds.{ $mds } dump_blocked_ops
 step-mds-requests-locally = 在元数据服务器所在机器上查看哪些请求在等待，以及在等待哪个客户端：ceph daemon mds.{ $mds } dump_blocked_ops
@@ -903,7 +909,7 @@ step-mds-cache = 找出打开文件最多的客户端；如果机器内存足够
 step-root-squash = 升级这些客户端，或从其密钥中移除 root_squash。
 step-old-snapshots = 在旧快照被删除或清洗之前，将 max_mds 设为 1。
 step-start-monitor = 启动仲裁中缺少的 Monitor（ceph-mon）或其所在的机器。
-step-monitor-disk = 在 Monitor { $monitor } 的主机上删除 /var/log 中的旧日志以释放空间。不要删除 Ceph 目录（/var/lib/ceph）中的任何内容。此命令会显示剩余空间：df -h /var/lib/ceph
+step-monitor-disk = 在 Monitor { $monitor } 的主机上删除 /var/log 中的旧日志以释放空间。不要删除 Ceph 目录（/var/lib/ceph）中的任何内容。此命令会显示各日志的大小和剩余空间：du -sh /var/log/*; df -h /var/lib/ceph
 step-clocks = 修复 Monitor { $monitor } 所在机器的时间服务（chrony 或 NTP）。此命令会显示其状态：timedatectl status
 step-netsplit = 检查 Monitor 之间的交换机和防火墙。
 step-slow-network = 检查 Ceph 在下面列出的 OSD 之间的线缆、交换机端口和 MTU。
@@ -961,6 +967,7 @@ silenced-and-down = { $what } { $number ->
     [1] 已
    *[other] 均已
 }离线；告警已静默至 { $time }{ $why }
+silenced-without-osds = { $what } 的所有 OSD 均已离线；告警已静默至 { $time }{ $why }
 silenced-everything = 全部
 silenced-all-nodes = 所有节点及其 OSD
 held-by-silence = 静默 { $id } 曾暂缓此通知，现已结束：{ $what }{ $why }。

@@ -21,16 +21,16 @@ use super::wording::down::{Mark, Marked, OsdNotes};
 use super::wording::filling::describe_speed;
 use super::wording::lines::LineWriter;
 use super::wording::maintenance::{
-    describe_maintenance, describe_silence, describe_silence_briefly,
+    SilencedOutage, describe_maintenance, describe_silence, describe_silence_briefly,
 };
 use super::wording::osd_causes::{SuspectDisk, describe_suspects};
 use super::wording::phrases::{self, MAX_LISTED};
 use super::wording::titles::name_taker;
 
 use super::{MailSource, Notification, SenderSettings, delay_notes, footer};
-use crate::monitor::assessment::statement::Clients;
+use crate::monitor::assessment::statement::{Clients, Data};
 use crate::monitor::harm::Urgency;
-use crate::monitor::problems::entity::{ContactKind, Entity};
+use crate::monitor::problems::entity::{ContactKind, Entity, Name};
 use crate::monitor::problems::incident::Ack;
 use crate::monitor::problems::osd_cause::Reason;
 use crate::monitor::problems::problem::ProblemDetail;
@@ -40,7 +40,7 @@ use crate::monitor::{Category, Topic, age};
 use crate::notify::diff::{ProblemRef, Subscription};
 use crate::notify::log::recipient_key;
 use crate::notify::queue::{MailKind, QueuedMail};
-use crate::text::{format_clock_time, format_time, one_line, sanitize_name};
+use crate::text::{format_clock_time, format_time, is_same_machine, one_line, sanitize_name};
 use crate::tr;
 
 /// With an empty line and the heading below them, the first step begins in line 12 at the latest.
@@ -220,8 +220,10 @@ impl<'a> ContentBuilder<'a> {
         let (now, zone) = (self.notification.now, &self.sender.zone);
         let silence = self
             .silence_of_failure()
-            .map(|it| describe_silence_briefly(catalog, it, self.are_nodes_off(it), now, zone));
-        let notes = self.note_on_past_disk_errors().into_iter().chain(silence);
+            .map(|it| describe_silence_briefly(catalog, it, self.outage_under(it), now, zone));
+        let notes = (self.note_on_past_disk_errors().into_iter())
+            .chain(self.note_on_data(cause))
+            .chain(silence);
         above.extend(notes.map(|it| answer(tr!(catalog, "answer-note"), &it)));
         let is_too_long = |answers: &[(String, String)]| {
             let text = render_text(&[Block::Answers(answers.to_vec())], catalog);
@@ -245,6 +247,28 @@ impl<'a> ContentBuilder<'a> {
         let (catalog, back) = (&*self.sender.catalog, self.osds_back_after_disk_errors());
         let ids = phrases::format_osd_ranges(catalog, &back);
         (!back.is_empty()).then(|| tr!(catalog, "past-disk-errors", ids))
+    }
+
+    /// Says why "Data" is bad in a mail about something else.
+    fn note_on_data(&self, cause: &Cause<'_>) -> Option<String> {
+        let (catalog, cluster) = (&*self.sender.catalog, self.notification.cluster);
+        let is_damaged = cluster.assessment().data().any(|it| *it == Data::Damaged);
+        if is_damaged && self.notification.queued.topic() != Topic::Outage {
+            let what = tr!(catalog, "effect", effect = "Damaged");
+            return Some(tr!(catalog, "reason-elsewhere", what));
+        }
+        let is_unexplained = cause.leaves_out_failures && self.are_copies_missing();
+        self.describe_dead_nodes().filter(|_| is_unexplained)
+    }
+
+    fn are_copies_missing(&self) -> bool {
+        let mut data = self.notification.cluster.assessment().data();
+        data.any(|it| {
+            !matches!(
+                it,
+                Data::Complete | Data::Unknown | Data::Damaged | Data::Unrepaired(_)
+            )
+        })
     }
 
     /// Returns the first silence that names a node, an OSD or a monitor which is down.
@@ -271,10 +295,25 @@ impl<'a> ContentBuilder<'a> {
         })
     }
 
-    /// Returns whether a silence names only nodes, and all of them are off.
-    fn are_nodes_off(&self, Silence { scope, .. }: &Silence) -> bool {
-        let mut nodes = scope.nodes.iter();
-        scope.osds.is_empty() && nodes.all(|it| self.seems_switched_off(it))
+    /// Returns what is down on all the nodes that a silence names.
+    fn outage_under(&self, Silence { scope, .. }: &Silence) -> Option<SilencedOutage> {
+        let cluster = self.notification.cluster;
+        // "Cause" then says so, and needs the room.
+        if self.are_pools_blocked() {
+            return None;
+        }
+        let are_all_among = |machines: Vec<&Name>| {
+            let is_there = |node: &Name| machines.iter().any(|it| is_same_machine(&it.0, &node.0));
+            scope.osds.is_empty() && scope.nodes.iter().all(is_there)
+        };
+        let nodes = cluster
+            .active(Category::Nodes)
+            .filter_map(|(it, _)| it.node());
+        if are_all_among(nodes.collect()) {
+            return Some(SilencedOutage::Nodes);
+        }
+        let dark = cluster.topology.machines_without_osds_up();
+        are_all_among(Vec::from_iter(dark)).then_some(SilencedOutage::Osds)
     }
 
     /// Warns against the step that would turn an outage into a loss of data.

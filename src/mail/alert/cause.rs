@@ -15,7 +15,6 @@ use crate::mail::wording::titles::{
     Headline, cause_titles, domains_down_title, may_be_isolated, title,
 };
 use crate::monitor::Category;
-use crate::monitor::codes::SCRUB_CODES;
 use crate::monitor::effect::Effect;
 use crate::monitor::harm::Harm;
 use crate::monitor::problems::entity::{Entity, Name};
@@ -46,6 +45,8 @@ pub(super) struct Cause<'a> {
     /// The part of `lines` that `text` lacks. The mail prints this part further down.
     pub remainder: Option<String>,
     pub urgent: UrgentReason,
+    /// Set if the mail is about a problem, and `text` is about no node and no OSD that is down.
+    pub leaves_out_failures: bool,
 }
 
 /// What the answer "Urgent" gives as its reason, so that the mail says nothing twice.
@@ -95,6 +96,11 @@ impl<'a> ContentBuilder<'a> {
         let is_other_urgent = weightier
             .as_ref()
             .is_some_and(|it| it.gives_the_urgency(cluster));
+        cause.leaves_out_failures = main.is_some()
+            && !main
+                .iter()
+                .chain(&weightier)
+                .any(|it| it.entity.is_node_or_osd());
         let reason = cluster.assessment().hidden_reason();
         // This reason names the monitors, and says why their repair cannot wait.
         let is_of_monitors = reason.is_some_and(|it| it.harm() == Harm::LastMonitor);
@@ -140,7 +146,7 @@ impl<'a> ContentBuilder<'a> {
             None if is_main_urgent && is_of_storage => {
                 UrgentReason::Reworded(tr!(catalog, "storage-outlook"))
             }
-            // This mail has no step for it.
+            // "Cause" does not name it, as when it is silenced or acknowledged.
             _ if is_urgent_elsewhere => reason.map_or(UrgentReason::Usual, |what| {
                 UrgentReason::Reworded(tr!(catalog, "reason-elsewhere", what))
             }),
@@ -228,7 +234,7 @@ impl<'a> ContentBuilder<'a> {
         match &main.problem.detail {
             ProblemDetail::Node(_) => self.with_silenced_osds(self.cause_of_nodes(main)),
             ProblemDetail::Osd(_) => {
-                self.with_silenced_osds(self.with_dead_nodes(self.cause_of_osds(main)))
+                self.with_silenced_osds(self.with_dead_nodes(main, self.cause_of_osds(main)))
             }
             ProblemDetail::Health(_) if main.is_quoted() => self.cause_of_check(main),
             ProblemDetail::CheckFailed(why) if main.entity.is_check() => {
@@ -411,12 +417,7 @@ impl<'a> ContentBuilder<'a> {
         let effect = main.problem.detail.effect();
         let suspect = match finding {
             _ if main.is_of_pools() => of_stranded_data(cluster),
-            Some(finding)
-                if effect == Some(Effect::Damaged)
-                    && SCRUB_CODES.contains(&main.entity.health_code().unwrap_or_default()) =>
-            {
-                of_damage(cluster, finding)
-            }
+            Some(finding) if main.is_found_by_scrub() => of_damage(cluster, finding),
             _ => of_slowness,
         };
         if let Some(text) = suspect.and_then(|it| self.describe_suspect(&it)) {
@@ -550,16 +551,27 @@ impl<'a> ContentBuilder<'a> {
         cause
     }
 
-    /// One OSD blocks data only because other copies are on these nodes.
-    fn with_dead_nodes(&self, mut cause: Cause<'a>) -> Cause<'a> {
+    /// Returns, for example, `node5 is also down`. Leaves out nodes that are silenced, or have no OSD.
+    pub(super) fn describe_dead_nodes(&self) -> Option<String> {
         let catalog = &*self.sender.catalog;
-        let nodes = self.notification.cluster.active(Category::Nodes);
-        let dead = nodes
-            .filter(|(_, it)| matches!(it.detail, ProblemDetail::Node(_)) && it.is_announced());
+        let cluster = self.notification.cluster;
+        let dark = cluster.topology.machines_without_osds_up();
+        let nodes = cluster.active(Category::Nodes);
+        let dead = nodes.filter(|(node, it)| {
+            it.is_announced() && node.node().is_some_and(|it| dark.contains(it))
+        });
         let names: Vec<String> = dead.map(|(it, _)| quote_word(catalog, it)).collect();
-        if self.are_pools_blocked() && !names.is_empty() {
-            let ids = phrases::list_first(catalog, &names, MAX_NODES);
-            let then = tr!(catalog, "cause-also-down", ids, number = names.len());
+        let (number, ids) = (names.len(), phrases::list_first(catalog, &names, MAX_NODES));
+        (number > 0).then(|| tr!(catalog, "cause-also-down", ids, number))
+    }
+
+    /// An OSD blocks data only because other copies are on these nodes.
+    fn with_dead_nodes(&self, main: &CauseGroup<'a>, mut cause: Cause<'a>) -> Cause<'a> {
+        let is_named =
+            || (self.weightier_cause(Some(main))).is_some_and(|it| it.entity.node().is_some());
+        let then = self.describe_dead_nodes();
+        if let Some(then) = then.filter(|_| self.are_pools_blocked() && !is_named()) {
+            let catalog = &*self.sender.catalog;
             cause.text = (cause.text).map(|first| tr!(catalog, "sentences", first, then));
         }
         cause

@@ -105,7 +105,6 @@ impl<'a> ContentBuilder<'a> {
         for cause in &first {
             self.add_steps(cause, &mut steps);
         }
-        steps.listed.append(&mut steps.deferred);
         steps.extend(likely_and_not.flatten().map(|it| self.step_against(it)));
         steps.extend(of_stranded_data(cluster).map(|it| self.step_against(&it)));
         if !self.is_all_clear() && cluster.has_no_manager() {
@@ -113,10 +112,12 @@ impl<'a> ContentBuilder<'a> {
         }
         steps.extend(self.step_for_disks(&mut self.osds_back_after_disk_errors()));
         self.add_steps_to_restore_copies(&mut steps);
+        steps.listed.append(&mut steps.deferred);
         steps.extend(self.step_for_crash_reports());
         for cause in &later {
             self.add_steps(cause, &mut steps);
         }
+        steps.listed.append(&mut steps.deferred);
         let is_pressing = notification.urgency() == Urgency::Now
             || cluster
                 .assessment()
@@ -305,8 +306,8 @@ impl<'a> ContentBuilder<'a> {
                 self.purpose(it),
                 Reverse(last_failure(it)),
                 // Making room takes longer than starting what is down, and a repair needs the copies.
-                !is_urgent
-                    && (it.entity.topic() == Topic::Capacity || (is_any_down && it.is_of_damage())),
+                (!is_urgent && it.entity.topic() == Topic::Capacity)
+                    || (is_any_down && it.is_of_damage()),
                 !it.gives_the_urgency(notification.cluster),
             )
         });
@@ -445,7 +446,7 @@ impl<'a> ContentBuilder<'a> {
     }
 
     /// Returns whether the node or OSDs on a machine are down, and nothing there answers.
-    pub(super) fn seems_switched_off(&self, machine: &Name) -> bool {
+    fn seems_switched_off(&self, machine: &Name) -> bool {
         let cluster = self.notification.cluster;
         let down = cluster
             .active(Category::Nodes)

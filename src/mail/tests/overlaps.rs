@@ -211,12 +211,22 @@ fn machine_at_work_and_one_that_failed_get_a_step_each_without_consul() {
         with_blocked_data(it.stopped("osd.36-47", Stop::Silent))
     });
     let expected = [
-        "Perhaps node4 is off",
-        "node5 is down; its alerts",
+        "alerts about node5 are silenced",
         "Check node4: power",
         "Clients need node5",
     ];
     assert_in_order(&text, &expected);
+    assert_in_order(&text, &["Perhaps node4 is off"]);
+    let of_space = mail_after(at_work, |it| it.used(860));
+    assert_in_order(
+        &of_space,
+        &["Note: all OSDs of node5 are down; their alerts"],
+    );
+    let of_node = |it: Play| without_node5(it.silence("node5", "04:00", None));
+    assert_in_order(
+        &mail_after(of_node, |it| it.used(860)),
+        &["Note: node5 is down; its alerts"],
+    );
 }
 
 #[test]
@@ -255,20 +265,26 @@ fn cause_names_the_problem_that_has_the_first_step() {
     );
 }
 
+fn with_damage(play: Play) -> Play {
+    play.reports(
+        Error,
+        "PG_DAMAGED",
+        "Possible data damage: 1 pg inconsistent",
+    )
+}
+
 #[test]
 fn osd_is_started_before_damage_is_repaired() {
-    let damage = |it: Play| {
-        it.reports(
-            Error,
-            "PG_DAMAGED",
-            "Possible data damage: 1 pg inconsistent",
-        )
-    };
     let osd = |it: Play| it.stopped("osd.50", Stop::Ended);
-    for text in [mail_after(damage, osd), mail_after(osd, damage)] {
+    for text in [mail_after(with_damage, osd), mail_after(osd, with_damage)] {
         assert_in_order(
             &text,
-            &["two problems", "1. Start osd.50", "ceph pg repair"],
+            &[
+                "] 1 OSD down",
+                "(1) The process of osd.50",
+                "1. Start osd.50",
+                "ceph pg repair",
+            ],
         );
     }
 }
@@ -353,4 +369,49 @@ fn subject_names_a_lost_gateway_and_does_not_call_it_unreachable_data() {
     );
     assert_in_order(&text, &["] no S3 gateway is running; also 1 OSD down"]);
     assert_lacks(&text, &["part of the data", "more problem"]);
+}
+
+#[test]
+fn scrub_error_is_not_blamed_for_a_file_system() {
+    let text = mail_after(without_file_system, with_damage);
+    assert_in_order(
+        &text,
+        &[
+            "] a file system is offline; also data may be damaged",
+            "two problems",
+        ],
+    );
+}
+
+#[test]
+fn mail_about_something_else_says_why_the_data_suffers() {
+    let nearly_full = |it: Play| it.reports(Warning, "OSD_NEARFULL", "1 nearfull osd(s)");
+    let of_space = mail_after(with_damage, nearly_full);
+    assert_in_order(
+        &of_space,
+        &["Note: data may be damaged. That is another problem"],
+    );
+    assert_lacks(&of_space, &["missing copies"]);
+    let of_monitor = mail_after(without_node5, without_monitor_of_node2);
+    assert_in_order(&of_monitor, &["Note: node5 is also down"]);
+}
+
+#[test]
+fn node_that_was_silenced_after_its_failure_is_not_simply_powered_on() {
+    let failed = without_node5(with_monitors(3)).told("02:01").told("02:05");
+    let at_work = failed.silence("node5", "04:00", None).told("02:15");
+    let text = mail(
+        &with_blocked_data(at_work.down("node4"))
+            .pass("02:20")
+            .pass("02:25"),
+    );
+    assert_in_order(
+        &text,
+        &[
+            "alerts about node5 are silenced",
+            "Check node4: power",
+            "Clients need node5",
+            "Call anyone",
+        ],
+    );
 }

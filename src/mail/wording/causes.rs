@@ -9,7 +9,7 @@ use jiff::Timestamp;
 
 use super::phrases::consul_servers_down;
 use crate::config::CheckName;
-use crate::monitor::assessment::statement::{Clients, Statement};
+use crate::monitor::assessment::statement::{Clients, Data, Statement};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::harm::Harm;
@@ -174,6 +174,14 @@ impl<'a> CauseGroup<'a> {
         self.problem.detail.effect() == Some(Effect::Damaged)
     }
 
+    pub(crate) fn is_found_by_scrub(&self) -> bool {
+        self.is_of_damage()
+            && self
+                .entity
+                .health_code()
+                .is_some_and(|it| codes::SCRUB_CODES.contains(&it))
+    }
+
     pub(crate) fn gives_the_urgency(&self, cluster: &Cluster) -> bool {
         let urgent = cluster.assessment().urgent_problem();
         self.entities.iter().any(|(it, _)| Some(*it) == urgent)
@@ -204,6 +212,11 @@ impl<'a> CauseGroup<'a> {
                 ProblemDetail::Health(_) => matches!(harm, Clients::NoMonitor { .. }),
                 _ => is_of_iscsi,
             };
+        }
+        // Ceph serves an object from a good copy, unless it finds none.
+        if self.is_found_by_scrub() {
+            let mut data = cluster.assessment().data();
+            return data.any(|it| matches!(it, Data::Unfound(_) | Data::Unrepaired(_)));
         }
         if !self.entity.is_node_or_osd() {
             return true;

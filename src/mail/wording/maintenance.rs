@@ -59,11 +59,19 @@ pub(crate) fn describe_silence(catalog: &Catalog, silence: &Silence, zone: &Time
     tr!(catalog, "silenced-until", time = until, what, why)
 }
 
+/// What is down on each node of a silence.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum SilencedOutage {
+    Nodes,
+    /// All its OSDs, although the machine may run.
+    Osds,
+}
+
 /// Returns, for example, `alerts about node3 are silenced until 14:00 UTC (disk swap)`.
 pub(crate) fn describe_silence_briefly(
     catalog: &Catalog,
     silence: &Silence,
-    is_all_down: bool,
+    outage: Option<SilencedOutage>,
     now: Timestamp,
     zone: &TimeZone,
 ) -> String {
@@ -76,11 +84,12 @@ pub(crate) fn describe_silence_briefly(
     let what = phrases::list_first(catalog, names, MAX_LISTED);
     let time = format_clock_time(silence.until, now, zone);
     let why = describe_reason(catalog, silence.why.as_deref());
-    if is_all_down {
-        let number = silence.scope.nodes.len();
-        return tr!(catalog, "silenced-and-down", what, number, time, why);
+    let number = silence.scope.nodes.len();
+    match outage {
+        Some(SilencedOutage::Nodes) => tr!(catalog, "silenced-and-down", what, number, time, why),
+        Some(SilencedOutage::Osds) => tr!(catalog, "silenced-without-osds", what, time, why),
+        None => tr!(catalog, "silenced-briefly", what, time, why),
     }
-    tr!(catalog, "silenced-briefly", what, time, why)
 }
 
 /// Returns, for example, `Silence 2 held this back: osd.4 (disk swap)`.

@@ -197,6 +197,8 @@ impl<'a> Headline<'a> {
         };
         new.retain(|it| match it.0 {
             Entity::ConsulLeader => !have_nodes_ended_quorum,
+            // There may be thousands of these, and no problem implies one.
+            Entity::Osd(_) | Entity::Node(_) => true,
             _ => !is_milder(it),
         });
         let mut all = CauseGroup::group(&wrong);
@@ -232,7 +234,8 @@ impl<'a> Headline<'a> {
         })
     }
 
-    /// If another problem is the reason for the urgency, returns headlines that name it before `titles`.
+    /// If another problem is the reason for the urgency, or must be mended first, returns headlines
+    /// that name it before `titles`.
     fn after_urgent_problem(
         &self,
         catalog: &Catalog,
@@ -244,7 +247,14 @@ impl<'a> Headline<'a> {
         let urgent = self.others.iter().find(|it| {
             (is_now || it.problem.detail.is_of_missing_monitors()) && it.gives_the_urgency(cluster)
         });
-        let firsts = urgent.map_or(Vec::new(), |it| cause_titles(catalog, cluster, it));
+        let is_repaired_later = !is_now && self.main.is_of_damage();
+        let down = self
+            .others
+            .iter()
+            .find(|it| is_repaired_later && it.entity.is_node_or_osd());
+        let firsts = urgent
+            .or(down)
+            .map_or(Vec::new(), |it| cause_titles(catalog, cluster, it));
         let pairs = titles.iter().flat_map(|title| {
             firsts
                 .iter()
@@ -327,6 +337,10 @@ pub(super) fn active_headlines(
         .iter()
         .map(|title| match &effect {
             Some(first) if is_beside => tr!(catalog, "title-also", first, title),
+            // A monitor or Consul does not keep Ceph from restoring copies.
+            Some(effect) if harm.is_none() && headline.main.is_bystander() => {
+                tr!(catalog, "title-also", first = title, title = effect)
+            }
             // After a comma, the effect would read as one more name.
             Some(effect) => format!("{title}{separator}{effect}"),
             None => title.clone(),

@@ -18,7 +18,6 @@ use crate::monitor::codes::{Row, leading_number, subjects};
 use crate::monitor::diagnosis::file_system_name;
 use crate::monitor::diagnosis::margins::PoolMargin;
 use crate::monitor::effect::{Effect, Restriction};
-use crate::monitor::memory::clues::ReadError;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::finding::Finding;
 use crate::tr;
@@ -72,11 +71,14 @@ impl ContentBuilder<'_> {
         steps.extend(unreadable.iter().map(|it| self.step_against(it)));
         if let Some(Suspect::UnreadableCopies(errors)) = &unreadable {
             // The disk still serves copies, which may be the last ones while another OSD is down.
-            let replace =
-                |it: &&ReadError| tr!(catalog, "step-replace-unreadable", osd = it.osd.to_string());
+            let osds: BTreeSet<OsdId> = errors.iter().map(|it| it.osd).collect();
+            let (number, osd) = (
+                osds.len(),
+                osds.first().map(OsdId::to_string).unwrap_or_default(),
+            );
             steps
                 .deferred
-                .extend(errors.first().map(replace).map(Step::from));
+                .push(tr!(catalog, "step-replace-unreadable", number, osd).into());
         }
         if unreadable.is_some_and(|it| it.explains_all(finding)) {
             return steps.push(fill_step(catalog, "step-rewrite-copy", &finding.details));

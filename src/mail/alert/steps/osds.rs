@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, HashSet};
 
 use jiff::Timestamp;
 
-use super::{Steps, shell};
+use super::{Purpose, Steps, shell};
 use crate::facts::{Deployment, DiskRole, DownOsd, Flag, OsdId, Stop};
 use crate::mail::alert::ContentBuilder;
 use crate::mail::render::blocks::Step;
@@ -19,6 +19,7 @@ use crate::mail::wording::titles::domains_down_title;
 use crate::monitor::assessment::statement::Data;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::osd_cause::{Reason, common_crash_error};
+use crate::monitor::problems::problem::Suppression;
 use crate::notify::diff::ProblemRef;
 use crate::text::is_same_machine;
 use crate::tr;
@@ -40,10 +41,15 @@ struct Machine<'a> {
 
 impl Machine<'_> {
     fn may_be_planned(&self) -> bool {
-        self.osds.iter().all(|it| {
-            stop_of(it) == Some(Stop::Orderly) || Mark::of_withheld(it.1) == Some(Mark::Silenced)
-        })
+        let mut osds = self.osds.iter();
+        osds.all(|it| stop_of(it) == Some(Stop::Orderly) || is_at_work(it))
     }
+}
+
+/// Returns whether somebody may be working on this node or OSD, even if it failed before that.
+fn is_at_work((_, problem): &ProblemRef<'_>) -> bool {
+    problem.suppressed == Some(Suppression::Silenced)
+        || Mark::of_withheld(problem) == Some(Mark::Maintenance)
 }
 
 /// What the OSDs of a machine show about the machine itself.
@@ -93,19 +99,24 @@ impl ContentBuilder<'_> {
         steps.extend(self.step_for_shared_cause(cause, cause.entities.len()));
         let mut nodes = cause.entities.clone();
         nodes.sort_by_key(|(_, it)| Reverse(it.last_onset()));
-        // A silenced node has a step only if clients need it.
-        let (silenced, failed): (Vec<_>, Vec<_>) =
-            (nodes.into_iter()).partition(|(_, it)| Mark::of_withheld(it) == Some(Mark::Silenced));
-        if let (number @ 1.., names) = self.count_and_list(failed.iter().map(|(it, _)| it)) {
-            steps.push(tr!(self.sender.catalog, "step-start-node", number, names));
+        let catalog = &self.sender.catalog;
+        let (at_work, failed): (Vec<_>, Vec<_>) = nodes.into_iter().partition(is_at_work);
+        let is_needed = |(node, _): &ProblemRef<'_>| {
+            let (name, mut osds) = (node.node(), cause.osds.clone());
+            osds.retain(|(_, it)| it.machine.as_ref() == name);
+            self.purpose(cause) == Purpose::Restore
+                && (!self.are_pools_blocked() || self.is_needed(&Machine { name, osds }))
+        };
+        let (needed, spared): (Vec<_>, Vec<_>) = at_work.into_iter().partition(is_needed);
+        let listed = |nodes: &[ProblemRef<'_>]| self.count_and_list(nodes.iter().map(|(it, _)| it));
+        if let (number @ 1.., names) = listed(&failed) {
+            steps.push(tr!(catalog, "step-start-node", number, names));
         }
-        if let (number @ 1.., names) = self.count_and_list(silenced.iter().map(|(it, _)| it)) {
-            steps.push(tr!(
-                self.sender.catalog,
-                "step-start-needed-node",
-                number,
-                names
-            ));
+        if let (number @ 1.., names) = listed(&needed) {
+            steps.push(tr!(catalog, "step-start-needed-node", number, names));
+        }
+        if let (number @ 1.., names) = listed(&spared) {
+            steps.push(tr!(catalog, "step-start-stopped-node", number, names));
         }
         steps.extend(self.step_to_unset_noup().filter(|_| !cause.osds.is_empty()));
         steps.extend(self.step_for_disks(&mut cause.osds.clone()));

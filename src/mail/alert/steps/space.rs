@@ -9,7 +9,6 @@ use crate::mail::wording::causes::CauseGroup;
 use crate::mail::wording::phrases::{format_threshold, quote_word};
 use crate::monitor::Category;
 use crate::monitor::codes::leading_number;
-use crate::monitor::memory::impact::DataRedundancy;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::problem::ProblemDetail;
 use crate::tr;
@@ -69,9 +68,8 @@ impl ContentBuilder<'_> {
         if is_storage_full || self.do_all_osds_lack_room(cause) {
             for_room.push(tr!(catalog, "step-make-room"));
         } else {
-            let impact = self.notification.cluster.assessment().impact;
             // The balancer waits while copies are missing.
-            if impact.is_none_or(|it| it.data == DataRedundancy::Complete) {
+            if !self.are_copies_missing() {
                 for_room.push(self.step_to_balance());
                 for_room.push(tr!(catalog, "step-osd-use"));
             } else {
