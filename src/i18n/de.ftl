@@ -496,6 +496,7 @@ clients-fewer-gateways = werden bedient, außer sie brauchen ein fehlendes Gatew
 clients-failed-daemon = werden bedient, außer sie brauchen einen ausgefallenen Daemon oder ein solches Gateway
 clients-iscsi-unreachable = erreichen { $disks } nicht
 clients-iscsi-ending = verlieren in wenigen Minuten ihre iSCSI-Disks: PetaSAN stoppt sie nach 10 bis 13 Minuten ohne Leader in Consul
+clients-urgent-if-lasting = ist das Gateway bei der nächsten Prüfung nicht zurück, wird es dringend
 clients-iscsi-moving = werden bedient, außer sie nutzen { $disks }: Dafür ist im Moment kein Knoten zuständig
 clients-iscsi-unknown = können in Ceph alles lesen und schreiben; iSCSI-Disks werden nicht geprüft
 copies-some = einige Kopien
@@ -703,6 +704,10 @@ step-start-stopped-node = Falls der Stopp nicht geplant war, { $names } starten,
     [one] der Knoten aus ist
    *[other] die Knoten aus sind
 }.
+step-ask-about-node = Fragen, ob jemand an { $names } arbeitet. Falls nicht, Strom, Konsole und Netzwerk prüfen und { $number ->
+    [one] den
+   *[other] die
+} Knoten starten.
 step-start-needed-node = Die Clients brauchen { $names }, auch wenn der Stopp geplant war. Erst anrufen, wer dort arbeitet. Dann einschalten, falls { $number ->
     [one] die Maschine aus ist
    *[other] die Maschinen aus sind
@@ -803,7 +808,6 @@ step-balance = Die Daten gleichmäßiger auf die OSDs verteilen: ceph balancer o
 step-balancer-is-on = Der Balancer ist an, aber die OSDs sind ungleich gefüllt. Nachsehen, was ihn aufhält: ceph balancer status
 step-balance-if-off = Falls der Balancer aus ist, ihn die Daten gleichmäßiger verteilen lassen: ceph balancer on
 step-balancer-unknown = Den Balancer die Daten gleichmäßiger verteilen lassen. Er muss an sein und einen Modus haben; das zeigt beides: ceph balancer status
-step-balancer-waits = Cephs Balancer kann Daten auf die leereren OSDs verschieben, aber erst, wenn die fehlenden Kopien wieder da sind. Das zeigt, ob er an ist: ceph balancer status
 step-osd-use = Kann der Balancer nicht helfen, Daten löschen oder OSDs hinzufügen. Das zeigt, wie voll jedes ist: ceph osd df tree
 step-full-ratio = Die Grenze um 0.01 zu erhöhen (ceph osd set-full-ratio, standardmäßig 0.95) lässt Clients für kurze Zeit wieder schreiben. Später zurücksetzen.
 step-raise-full-ratio = Die Grenze etwas anheben, damit Clients wieder schreiben können: ceph osd set-full-ratio { $raised }
@@ -972,7 +976,7 @@ step-mds-cache = Die Clients suchen, die die meisten Dateien offen halten, oder 
 step-root-squash = Diese Clients aktualisieren oder root_squash aus ihren Schlüsseln entfernen.
 step-old-snapshots = max_mds auf 1 setzen, bis die alten Snapshots gelöscht oder geprüft sind.
 step-start-monitor = Den Monitor (ceph-mon) starten, der im Quorum fehlt, oder seine Maschine.
-step-monitor-disk = Auf dem Host des Monitors { $monitor } alte Logs in /var/log löschen, um Platz zu schaffen. Nichts löschen in /var/lib/ceph. Das zeigt, wie groß die Logs sind und was dem Monitor bleibt: du -sh /var/log/*; df -h /var/lib/ceph
+step-monitor-disk = Auf dem Host des Monitors { $monitor } alte Logs in /var/log löschen, um Platz zu schaffen. Nichts löschen in /var/lib/ceph. Das zeigt, was frei ist und wie groß die Logs sind: df -h /var/lib/ceph; du -sh /var/log/*
 step-clocks = Den Zeitdienst (chrony oder NTP) auf der Maschine des Monitors { $monitor } reparieren. Das zeigt seinen Zustand: timedatectl status
 step-netsplit = Switches und Firewalls zwischen den Monitoren prüfen.
 step-slow-network = Kabel, Switch-Ports und MTU zwischen den OSDs prüfen, die Ceph unten nennt.

@@ -436,7 +436,7 @@ cause-monitors = { $number ->
     } already down
 }{ $needs ->
     [both] , and Ceph needs both monitors
-    [more] . That alone does not stop Ceph, so another monitor seems to be down too
+    [more] . Now another monitor seems to be down too
    *[most] , and Ceph needs { $needed } of its { $all } monitors
 }
 cause-beyond-title = { $kind ->
@@ -509,6 +509,7 @@ clients-fewer-gateways = are served, unless they depend on a gateway that is mis
 clients-failed-daemon = are served, unless they depend on a failed daemon or gateway
 clients-iscsi-unreachable = cannot reach { $disks }
 clients-iscsi-ending = will lose their iSCSI disks within minutes. PetaSAN stops the disks 10 to 13 min after Consul loses its leader
+clients-urgent-if-lasting = if the gateway does not return by the next check, this is urgent
 clients-iscsi-moving = are served, unless they use { $disks }, which no node serves at the moment
 clients-iscsi-unknown = Ceph serves everything; iSCSI disks are not checked
 copies-some = some copies
@@ -567,7 +568,7 @@ data-place-unknown = { $copies } are missing; whether Ceph has a place to restor
 data-may-lack-room = { $copies } are missing; Ceph may have no room to restore them
 data-will-not-fit = { $copies } are missing, and will not fit { $place }
 data-overdue = { $copies } are missing, and the recovery has not begun after { $length }
-data-flagged = { $copies } are missing. With { $flags } set, Ceph does not restore them all
+data-flagged = { $copies } are missing. Because of { $flags }, Ceph does not restore them fully
 data-partly-restoring = { $copies } are missing; Ceph is restoring some of them
 data-not-restored = { $copies } are missing{ $outlook ->
     [NoPlace] , and Ceph has no place to restore them: too few { $domain ->
@@ -720,6 +721,10 @@ step-start-stopped-node = Power on { $names }, unless somebody has stopped { $nu
     [one] it
    *[other] them
 } on purpose.
+step-ask-about-node = Ask whether somebody is working on { $names }. If not, check power, console and network, and start { $number ->
+    [one] it
+   *[other] them
+}.
 step-start-needed-node = Clients need { $names } now. Call anyone who is working there. Then power { $number ->
     [one] it on, if it is
    *[other] them on, if they are
@@ -790,7 +795,7 @@ step-removed-osds = Do not wipe or reuse the disks of { $ids }{ $number ->
 }. They may hold the only copies, which ceph-objectstore-tool can rescue. To list the disks of a host:
 step-find-group = See which placement groups these are, and use one for ID below: ceph health detail
 step-start-gateways = Start the gateway { $names }. If it stops again, its log says why.
-step-retire-gateways = If it was removed on purpose, acknowledge this alert instead (petanotify ack health).
+step-retire-gateways = If this gateway was removed on purpose, do not start it. Acknowledge the alert instead: petanotify ack health
 step-start-daemons = { $number ->
     [one] Start the daemon that has failed. If it stops again, its log says why.
    *[other] Start the daemons that have failed. If one stops again, its log says why.
@@ -824,7 +829,6 @@ step-balance = Spread the data more evenly over the OSDs: ceph balancer on
 step-balancer-is-on = The balancer is on, but some OSDs are much fuller than others. Find out why: ceph balancer status
 step-balance-if-off = If the balancer is off, let it spread the data more evenly: ceph balancer on
 step-balancer-unknown = Let the balancer spread the data more evenly. It must be on and have a mode; this shows both: ceph balancer status
-step-balancer-waits = Ceph's balancer can move data to the emptier OSDs, but only after the missing copies are back. See whether it is on: ceph balancer status
 step-osd-use = If the balancer cannot help, delete data or add OSDs. This shows how full each OSD is: ceph osd df tree
 step-full-ratio = Raising the limit by 0.01 (ceph osd set-full-ratio, by default 0.95) lets clients write again for a short time. Set it back later.
 step-raise-full-ratio = Raise the limit a little, so that clients can write again: ceph osd set-full-ratio { $raised }
@@ -981,7 +985,7 @@ step-fs-read-only = Find out why the metadata server{ $mds ->
     [NAME] { "" }
    *[other] { " " }mds.{ $mds }
 } could not write: ceph log last 50 warn
-step-restart-mds = When the cause is fixed, restart this metadata server.
+step-restart-mds = When that error is fixed, restart this metadata server.
 step-mds-requests = See which requests wait, and for which client: ceph tell mds.{ $mds } dump_blocked_ops
 step-mds-requests-locally = On the machine of the metadata server, see which requests wait, and for which client: ceph daemon mds.{ $mds } dump_blocked_ops
 step-late-clients = { $number ->
@@ -993,7 +997,7 @@ step-mds-cache = Find the clients that hold the most files open, or raise mds_ca
 step-root-squash = Upgrade these clients, or remove root_squash from their keys.
 step-old-snapshots = Set max_mds to 1 until the old snapshots are deleted or scrubbed.
 step-start-monitor = Start the monitor (ceph-mon) that is missing in the quorum, or its machine.
-step-monitor-disk = Make room for monitor { $monitor }: delete old logs in /var/log on its host. Delete nothing in /var/lib/ceph. This shows the size of the logs, and the monitor's free space: du -sh /var/log/*; df -h /var/lib/ceph
+step-monitor-disk = Make room for monitor { $monitor }: delete old logs in /var/log on its host. Delete nothing in /var/lib/ceph. This shows what is free, and the size of the logs: df -h /var/lib/ceph; du -sh /var/log/*
 step-clocks = Repair the time service (chrony or NTP) on the machine of the monitor { $monitor }. This shows its state: timedatectl status
 step-netsplit = Check the switches and firewalls between the monitors.
 step-slow-network = Check the cables, switch ports and MTU between the OSDs that Ceph names below.

@@ -456,6 +456,7 @@ clients-fewer-gateways = 可以获得服务，除非依赖缺失的网关（{ $w
 clients-failed-daemon = 可以获得服务，除非依赖已故障的守护进程或网关
 clients-iscsi-unreachable = 无法访问 { $disks }
 clients-iscsi-ending = 将在几分钟内失去 iSCSI 磁盘：Consul 失去 leader 10 至 13 分钟后，PetaSAN 会停止这些磁盘
+clients-urgent-if-lasting = 如果网关到下次检查时仍未恢复，则转为紧急
 clients-iscsi-moving = 可以获得服务，除非使用 { $disks }（目前没有节点提供服务）
 clients-iscsi-unknown = 可以读写 Ceph 中的全部数据；未检查 iSCSI 磁盘
 copies-some = 部分副本
@@ -641,6 +642,10 @@ step-start-stopped-node = 如果不是计划内停止，请启动{ $number ->
     [1] 已关机的
    *[other] 以下已关机的节点：
 } { $names }。
+step-ask-about-node = 先询问是否有人正在操作 { $names }。如果没有，检查电源、控制台和网络，然后启动{ $number ->
+    [1] 该节点
+   *[other] 这些节点
+}。
 step-start-needed-node = 即使是计划内停机，客户端也需要 { $names }。如有人正在操作，请先联系。然后启动{ $number ->
     [1] 已关机的该节点
    *[other] 其中已关机的节点
@@ -741,7 +746,6 @@ step-balance = 让数据更均匀地分布到各 OSD：ceph balancer on
 step-balancer-is-on = balancer 已开启，但各 OSD 的用量不均。查看是什么阻碍了它：ceph balancer status
 step-balance-if-off = 如果 balancer 未开启，让它更均匀地分布数据：ceph balancer on
 step-balancer-unknown = 让 balancer 更均匀地分布数据。它必须已开启并设置了模式；此命令会显示这两项：ceph balancer status
-step-balancer-waits = Ceph 的 balancer 可以把数据移到较空的 OSD，但要等缺少的副本恢复之后。查看它是否已开启：ceph balancer status
 step-osd-use = 如果 balancer 无法解决，请删除数据或添加 OSD。此命令会显示各 OSD 的用量：ceph osd df tree
 step-full-ratio = 将上限提高 0.01（ceph osd set-full-ratio，默认为 0.95）可让客户端在短时间内恢复写入。之后请改回原值。
 step-raise-full-ratio = 略微提高上限，让客户端恢复写入：ceph osd set-full-ratio { $raised }
@@ -909,7 +913,7 @@ step-mds-cache = 找出打开文件最多的客户端；如果机器内存足够
 step-root-squash = 升级这些客户端，或从其密钥中移除 root_squash。
 step-old-snapshots = 在旧快照被删除或清洗之前，将 max_mds 设为 1。
 step-start-monitor = 启动仲裁中缺少的 Monitor（ceph-mon）或其所在的机器。
-step-monitor-disk = 在 Monitor { $monitor } 的主机上删除 /var/log 中的旧日志以释放空间。不要删除 Ceph 目录（/var/lib/ceph）中的任何内容。此命令会显示各日志的大小和剩余空间：du -sh /var/log/*; df -h /var/lib/ceph
+step-monitor-disk = 在 Monitor { $monitor } 的主机上删除 /var/log 中的旧日志以释放空间。不要删除 Ceph 目录（/var/lib/ceph）中的任何内容。此命令会显示剩余空间和各日志的大小：df -h /var/lib/ceph; du -sh /var/log/*
 step-clocks = 修复 Monitor { $monitor } 所在机器的时间服务（chrony 或 NTP）。此命令会显示其状态：timedatectl status
 step-netsplit = 检查 Monitor 之间的交换机和防火墙。
 step-slow-network = 检查 Ceph 在下面列出的 OSD 之间的线缆、交换机端口和 MTU。

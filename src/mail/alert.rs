@@ -309,10 +309,20 @@ impl<'a> ContentBuilder<'a> {
         let nodes = cluster
             .active(Category::Nodes)
             .filter_map(|(it, _)| it.node());
-        if are_all_among(nodes.collect()) {
+        let dark = cluster.topology.machines_without_osds_up();
+        // Without Consul, only its monitor shows that more than the OSDs of a machine is down.
+        let has_lost_monitor = |machine: &&Name| {
+            let mut monitors = cluster.topology.monitors_down.keys();
+            monitors.any(|it| is_same_machine(&it.0, &machine.0))
+                && !cluster.does_machine_answer(machine)
+        };
+        if are_all_among(
+            nodes
+                .chain(dark.iter().copied().filter(has_lost_monitor))
+                .collect(),
+        ) {
             return Some(SilencedOutage::Nodes);
         }
-        let dark = cluster.topology.machines_without_osds_up();
         are_all_among(Vec::from_iter(dark)).then_some(SilencedOutage::Osds)
     }
 

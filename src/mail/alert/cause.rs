@@ -558,7 +558,9 @@ impl<'a> ContentBuilder<'a> {
         let dark = cluster.topology.machines_without_osds_up();
         let nodes = cluster.active(Category::Nodes);
         let dead = nodes.filter(|(node, it)| {
-            it.is_announced() && node.node().is_some_and(|it| dark.contains(it))
+            it.is_announced()
+                && it.suppressed != Some(Suppression::Silenced)
+                && node.node().is_some_and(|it| dark.contains(it))
         });
         let names: Vec<String> = dead.map(|(it, _)| quote_word(catalog, it)).collect();
         let (number, ids) = (names.len(), phrases::list_first(catalog, &names, MAX_NODES));

@@ -83,6 +83,7 @@ impl<'a> ContentBuilder<'a> {
         let notification = self.notification;
         let cluster = notification.cluster;
         let is_cut_off = may_have_lost_network(cluster);
+        let is_silent = cluster.assessment().pool_access() == ClientAccess::NoMonitor;
         let mut steps = Steps::default();
         let mut suspects = of_silent_monitors(cluster);
         suspects.retain(|_| !self.is_all_clear());
@@ -110,6 +111,24 @@ impl<'a> ContentBuilder<'a> {
         if !self.is_all_clear() && cluster.has_no_manager() {
             steps.push(self.step_to_start_manager());
         }
+        // Without the monitors, OSDs have no step of their own. Their disks still need one.
+        if is_silent
+            && !first
+                .iter()
+                .chain(&later)
+                .any(|it| it.entity.osd().is_some())
+        {
+            let mut osds = [&self.new[..], &self.still].concat();
+            let has_step = |osd| {
+                first
+                    .iter()
+                    .any(|it| it.osds.iter().any(|(it, _)| *it == osd))
+            };
+            osds.retain(|(it, problem)| {
+                problem.cause.blames_disk() && !problem.is_acknowledged() && !has_step(*it)
+            });
+            steps.extend(self.step_for_disks(&mut osds));
+        }
         steps.extend(self.step_for_disks(&mut self.osds_back_after_disk_errors()));
         self.add_steps_to_restore_copies(&mut steps);
         steps.listed.append(&mut steps.deferred);
@@ -129,6 +148,7 @@ impl<'a> ContentBuilder<'a> {
         if cluster.assessment().has_harm(HarmKind::LastMonitor)
             && !self.is_all_clear()
             && !is_cut_off
+            && !is_silent
         {
             let missing = cluster.missing_monitors();
             let (number, names) =
@@ -158,6 +178,9 @@ impl<'a> ContentBuilder<'a> {
         let is_main = |it: &CauseGroup<'_>| {
             main.is_some_and(|main| it.entities.iter().any(|(entity, _)| *entity == main.entity))
         };
+        let is_slow_osd = |it: &CauseGroup<'_>| {
+            it.row().is_some_and(|row| row.is_of_slow_osds) && cluster.diagnosis.has_slow_osds()
+        };
         let is_unexplained = |harm: &CauseGroup<'_>| {
             main.is_some_and(|first| match &first.problem.detail {
                 // Consul and gateways stop their own clients, and nothing in Ceph.
@@ -169,6 +192,7 @@ impl<'a> ContentBuilder<'a> {
                 // It may explain another harm, or a part of this one.
                 ProblemDetail::Osd(_) => harm.is_quoted() && !self.are_pools_blocked(),
                 ProblemDetail::Node(_) => harm.row().is_some_and(|it| it.is_of_slow_osds),
+                ProblemDetail::Full(_) | ProblemDetail::Storage(_) => is_slow_osd(harm),
                 _ => false,
             })
         };
@@ -192,9 +216,7 @@ impl<'a> ContentBuilder<'a> {
         // A symptom is no second problem, and an iSCSI disk fails because of something else.
         let stands_alone = |it: &CauseGroup<'_>| {
             let is_of_iscsi = matches!(it.problem.detail, ProblemDetail::Iscsi(_));
-            let is_of_slow_osds = it.row().is_some_and(|row| row.is_of_slow_osds);
-            (it.is_failure() && !is_of_iscsi)
-                || (is_of_slow_osds && cluster.diagnosis.has_slow_osds())
+            (it.is_failure() && !is_of_iscsi) || is_slow_osd(it)
         };
         let first = self.causes_to_mend().into_iter().next();
         let first = first.filter(|it| stands_alone(it) && main.is_some_and(stands_alone));

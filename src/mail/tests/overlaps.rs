@@ -8,7 +8,7 @@ use super::suspects::{
     without_monitor_of_node2,
 };
 use crate::facts::HealthSeverity::{Error, Warning};
-use crate::facts::{DiskRole, Gateway, GatewayKind, NO_MONITOR, Stop};
+use crate::facts::{DiskRole, Gateway, GatewayKind, NO_MONITOR, OsdId, Stop};
 
 fn without_file_system(play: Play) -> Play {
     play.reports(Error, "MDS_ALL_DOWN", "1 filesystem is offline")
@@ -241,14 +241,14 @@ fn cause_names_the_host_of_the_new_failure_if_the_subject_cannot() {
 }
 
 #[test]
-fn full_osd_gets_the_balancer_only_for_the_time_after_the_repair() {
+fn balancer_is_not_advised_while_copies_are_missing() {
     let full = |it: Play| it.reports(Warning, "OSD_BACKFILLFULL", "1 backfillfull osd(s)");
     let text = mail_after(without_node5, full);
     assert_in_order(
         &text,
-        &["ceph osd df tree", "only after the missing copies are back"],
+        &["Make room on the fullest OSDs", "ceph osd df tree"],
     );
-    assert_lacks(&text, &["balancer on"]);
+    assert_lacks(&text, &["balancer"]);
 }
 
 #[test]
@@ -414,4 +414,68 @@ fn node_that_was_silenced_after_its_failure_is_not_simply_powered_on() {
             "Call anyone",
         ],
     );
+}
+
+#[test]
+fn faulty_disk_keeps_its_step_when_the_monitors_fail_too() {
+    let crashed = |it: Play| {
+        it.stopped("osd.50", Stop::Ended)
+            .crashed("osd.50", "02:01", Some(DiskRole::Data))
+    };
+    let text = mail_after(crashed, |it| it.blind(&OF_CEPH, NO_MONITOR));
+    assert_in_order(
+        &text,
+        &[
+            "start ceph-mon",
+            "disk of osd.50 on node5",
+            "do not throw it away",
+        ],
+    );
+}
+
+#[test]
+fn nobody_is_told_that_a_reboot_would_stop_a_ceph_that_has_stopped() {
+    let one = with_monitors(3).down("node2").told("02:01").told("02:05");
+    let two = one
+        .down("node3")
+        .blind(&OF_CEPH, NO_MONITOR)
+        .pass("02:08")
+        .pass("02:09");
+    let text = mail(&two);
+    assert_in_order(&text, &["no monitor of Ceph answers"]);
+    assert_lacks(&text, &["would stop Ceph"]);
+}
+
+#[test]
+fn silenced_node_that_no_client_needs_is_named_once_and_asked_about() {
+    let failed = without_node5(with_monitors(3)).told("02:01").told("02:05");
+    let at_work = failed.silence("node5", "04:00", None).told("02:15");
+    let text = mail(
+        &without_monitor_of_node2(at_work)
+            .pass("02:20")
+            .pass("02:25"),
+    );
+    assert_in_order(
+        &text,
+        &[
+            "node5 is down; its alerts",
+            "Ask whether somebody is working on node5",
+        ],
+    );
+    assert_lacks(&text, &["also down"]);
+}
+
+#[test]
+fn mail_about_a_full_osd_names_the_slow_one_that_has_a_step() {
+    let figures = (0..60).map(|id| (OsdId(id), if id == 14 { 300 } else { 8 }));
+    let slow = |it: Play| {
+        let measured = it.with(|it| it.evidence.latencies = figures.clone().collect());
+        measured.reports(
+            Warning,
+            "SLOW_OPS",
+            "31 slow ops, oldest one blocked for 140 sec",
+        )
+    };
+    let text = mail_after(slow, |it| it.reports(Error, "OSD_FULL", "1 full osd(s)"));
+    assert_in_order(&text, &["(2) osd.14 on node2", "Check the disk of osd.14"]);
 }

@@ -140,7 +140,21 @@ impl AnswerWriter<'_> {
                 None => self.describe_clients(first),
             })
         });
-        clauses.collect()
+        // A gateway may only be restarting, so its loss is not urgent in the first pass.
+        let is_open = |it: &&Clients| {
+            matches!(
+                it,
+                Clients::NoGateway {
+                    is_confirmed: false,
+                    ..
+                }
+            )
+        };
+        let may_become_urgent =
+            statements.iter().any(is_open) && self.cluster.assessment().urgency() != Urgency::Now;
+        clauses
+            .chain(may_become_urgent.then(|| tr!(self.catalog, "clients-urgent-if-lasting")))
+            .collect()
     }
 
     fn describe_lost_gateways(&self, kind: GatewayKind, zones: &[&Name]) -> String {

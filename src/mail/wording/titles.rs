@@ -61,6 +61,9 @@ pub(crate) fn message_id_domain(cluster: &str) -> String {
     }
 }
 
+/// The marks that begin or continue a list of names, in all languages.
+const LIST_MARKS: [char; 5] = [':', ',', '：', '，', '、'];
+
 /// Returns the complete subject. Replaces "=?", because mail programs would take it for the start
 /// of an encoded word (RFC 2047, section 2).
 pub(crate) fn format_subject(cluster: &str, headline: &str) -> String {
@@ -341,7 +344,10 @@ pub(super) fn active_headlines(
             Some(effect) if harm.is_none() && headline.main.is_bystander() => {
                 tr!(catalog, "title-also", first = title, title = effect)
             }
-            // After a comma, the effect would read as one more name.
+            // A comma joins a failure and its result, but after a list it would announce one more name.
+            Some(then) if headline.main.entity.is_node_or_osd() && !title.contains(LIST_MARKS) => {
+                tr!(catalog, "clauses", first = title, then)
+            }
             Some(effect) => format!("{title}{separator}{effect}"),
             None => title.clone(),
         })

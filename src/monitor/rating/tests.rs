@@ -287,7 +287,7 @@ fn promise_that_a_later_flag_breaks_is_corrected_once() {
     let said = [
         "02:17 ",
         "node5; Ceph does not restore",
-        "With noout set, Ceph does not restore",
+        "Because of noout, Ceph does not restore",
     ];
     assert_says(&night.only_mail(120), &said, &[]);
     // It failed before the flag was set, so no maintenance has kept it away.

@@ -105,7 +105,7 @@ fn errors_and_client_outages_are_reported_by_default() {
     assert!(cluster.pass(0).is_empty());
     assert!(cluster.run_minutes(4).is_empty());
     cluster.ceph.capacity(status_with(&[POOL, DAMAGED, paused]));
-    let subject = "[prod] data may be damaged: 1 pg inconsistent; the cluster is paused";
+    let subject = "[prod] the cluster is paused; also data may be damaged: 1 pg inconsistent";
     assert_eq!(cluster.run_minutes(5), [subject]);
 }
 

@@ -31,7 +31,11 @@ def events_of(mail):
             events.append("out " + ",".join(line.split()[3:]))
         events += [found.expand(event) for pattern, event in COMMANDS.items() if (found := re.fullmatch(pattern, line))]
     prose = " ".join(steps.split())
-    events += [f"start {osd}" for named in re.findall(r"Start (osd.*?)\. If", prose) for osd in osd_ids(named)]
+    events += [
+        f"start {osd}"
+        for named in re.findall(r"Start (osd(?:(?!Start ).)*?)\. If that fails", prose)
+        for osd in osd_ids(named)
+    ]
     return events + ["startmgr"] * bool(re.search("Start (a|the) manager", prose))
 
 

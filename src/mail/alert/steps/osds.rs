@@ -116,7 +116,7 @@ impl ContentBuilder<'_> {
             steps.push(tr!(catalog, "step-start-needed-node", number, names));
         }
         if let (number @ 1.., names) = listed(&spared) {
-            steps.push(tr!(catalog, "step-start-stopped-node", number, names));
+            steps.push(tr!(catalog, "step-ask-about-node", names, number));
         }
         steps.extend(self.step_to_unset_noup().filter(|_| !cause.osds.is_empty()));
         steps.extend(self.step_for_disks(&mut cause.osds.clone()));

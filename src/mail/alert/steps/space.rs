@@ -74,7 +74,6 @@ impl ContentBuilder<'_> {
                 for_room.push(tr!(catalog, "step-osd-use"));
             } else {
                 for_room.push(tr!(catalog, "step-backfill-full"));
-                for_room.push(tr!(catalog, "step-balancer-waits"));
             }
         }
         for_room.extend(for_limit);
