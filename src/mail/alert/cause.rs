@@ -560,7 +560,7 @@ impl<'a> ContentBuilder<'a> {
         let dead = nodes.filter(|(node, it)| {
             it.is_announced()
                 && it.suppressed != Some(Suppression::Silenced)
-                && node.node().is_some_and(|it| dark.contains(it))
+                && node.node().is_some_and(|name| dark.contains(name))
         });
         let names: Vec<String> = dead.map(|(it, _)| quote_word(catalog, it)).collect();
         let (number, ids) = (names.len(), phrases::list_first(catalog, &names, MAX_NODES));

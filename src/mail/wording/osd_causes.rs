@@ -91,8 +91,8 @@ pub(crate) fn describe_reason(
         Reason::Crashed
             if common.is_some() && causes().all(|it| it.crash_error.as_deref() == common) =>
         {
-            let place = list_hosts(catalog, &hosts_of(catalog, group), 2);
-            tr!(catalog, "osds-crashed-alike", number, place, time)
+            let hosts = list_hosts(catalog, &hosts_of(catalog, group), 2);
+            tr!(catalog, "osds-crashed-alike", number, place = hosts, time)
         }
         Reason::Crashed => match causes().next().and_then(|it| it.equal_crashes) {
             Some(times) if number == 1 => {

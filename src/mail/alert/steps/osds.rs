@@ -108,7 +108,7 @@ impl ContentBuilder<'_> {
                 && (!self.are_pools_blocked() || self.is_needed(&Machine { name, osds }))
         };
         let (needed, spared): (Vec<_>, Vec<_>) = at_work.into_iter().partition(is_needed);
-        let listed = |nodes: &[ProblemRef<'_>]| self.count_and_list(nodes.iter().map(|(it, _)| it));
+        let listed = |some: &[ProblemRef<'_>]| self.count_and_list(some.iter().map(|(it, _)| it));
         if let (number @ 1.., names) = listed(&failed) {
             steps.push(tr!(catalog, "step-start-node", number, names));
         }
