@@ -954,6 +954,10 @@ step-start-known-mds = { $number ->
     [one] Den Metadatenserver auf { $hosts } starten. Fällt er
    *[other] Die Metadatenserver auf { $hosts } starten. Fällt einer
 } wieder aus, nennt sein Log den Grund.
+step-start-mds-later = Wenn { $hosts } wieder { $number ->
+    [one] läuft
+   *[other] laufen
+}, dort den Metadatenserver starten, falls er nicht von selbst startet.
 step-fs-degraded = Nachsehen, was die Metadatenserver tun: ceph fs status
 step-mds-patience = Ist einer in replay, reconnect oder rejoin, warten: Nach einem Neustart beginnt er von vorn. Bewegt sich nichts, sein Log lesen.
 step-start-mds-if-none = Läuft kein Metadatenserver, sie{ $number ->

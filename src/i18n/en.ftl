@@ -795,7 +795,7 @@ step-removed-osds = Do not wipe or reuse the disks of { $ids }{ $number ->
 }. They may hold the only copies, which ceph-objectstore-tool can rescue. To list the disks of a host:
 step-find-group = See which placement groups these are, and use one for ID below: ceph health detail
 step-start-gateways = Start the gateway { $names }. If it stops again, its log says why.
-step-retire-gateways = If this gateway was removed on purpose, do not start it. Acknowledge the alert instead: petanotify ack health
+step-retire-gateways = If this gateway was removed on purpose, acknowledge the alert instead: petanotify ack health
 step-start-daemons = { $number ->
     [one] Start the daemon that has failed. If it stops again, its log says why.
    *[other] Start the daemons that have failed. If one stops again, its log says why.
@@ -975,6 +975,10 @@ step-start-known-mds = Start the metadata { $number ->
     [one] server on { $hosts }. If it
    *[other] servers on { $hosts }. If one
 } stops again, its log says why.
+step-start-mds-later = When { $hosts } { $number ->
+    [one] is
+   *[other] are
+} up again, start the metadata server there, unless it starts by itself.
 step-fs-degraded = See what the metadata servers do: ceph fs status
 step-mds-patience = If one is in replay, reconnect or rejoin, wait: a restart makes it begin again. If it makes no progress, read its log.
 step-start-mds-if-none = If no metadata server runs, start them{ $number ->

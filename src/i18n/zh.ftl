@@ -891,6 +891,10 @@ step-start-known-mds = 在 { $hosts } 上启动元数据服务器。如果{ $num
     [1] 它
    *[other] 有服务器
 }再次停止，其日志会说明原因。
+step-start-mds-later = { $hosts } { $number ->
+    [1] 恢复
+   *[other] 均恢复
+}运行后，如果元数据服务器没有自动启动，请启动它。
 step-fs-degraded = 查看元数据服务器的状态：ceph fs status
 step-mds-patience = 如果有服务器处于 replay、reconnect 或 rejoin，请等待：重启会使其从头开始。如果没有进展，请查看其日志。
 step-start-mds-if-none = 如果没有元数据服务器在运行，请{ $number ->

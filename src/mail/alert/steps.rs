@@ -219,7 +219,12 @@ impl<'a> ContentBuilder<'a> {
             (it.is_failure() && !is_of_iscsi) || is_slow_osd(it)
         };
         let first = self.causes_to_mend().into_iter().next();
-        let first = first.filter(|it| stands_alone(it) && main.is_some_and(stands_alone));
+        // Nodes and OSDs are one outage, which "Cause" describes as a whole.
+        let is_same_outage = |it: &CauseGroup<'_>| {
+            it.entity.is_node_or_osd() && main.is_some_and(|own| own.entity.is_node_or_osd())
+        };
+        let first = first
+            .filter(|it| stands_alone(it) && main.is_some_and(stands_alone) && !is_same_outage(it));
         weighty
             .chain(no_manager)
             .chain(first)

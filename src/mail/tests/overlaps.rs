@@ -143,6 +143,13 @@ fn metadata_server_is_restarted_on_its_host_and_not_started_on_a_dead_one() {
     );
     let offline = mail_after(with_servers, |it| without_file_system(without_node5(it)));
     assert_in_order(&offline, &["Start the metadata server on node2."]);
+    let both_off = mail_after(with_servers, |it| {
+        without_file_system(it.down("node2 node5"))
+    });
+    assert_in_order(
+        &both_off,
+        &["When node2, node5 are up again, start the metadata"],
+    );
 }
 
 #[test]
@@ -346,21 +353,24 @@ fn most_monitors_are_not_called_down_while_ceph_answers() {
     assert_lacks(&text, &["monitors down", "2 monitors"]);
 }
 
-#[test]
-fn subject_names_a_lost_gateway_and_does_not_call_it_unreachable_data() {
+fn with_gateway(play: Play) -> Play {
     let gateway = Gateway {
         host: Some("node2".to_owned()),
         id: Some("s3.a".to_owned()),
         zone: None,
     };
     let running = [(GatewayKind::Rgw, [gateway].into())].into();
-    let before = with_monitors(3)
-        .with(|it| it.health.gateways = Some(running))
-        .told("02:01");
-    let lost = before
-        .with(|it| it.health.gateways = Some(Default::default()))
-        .told("02:03")
-        .told("02:05");
+    play.with(|it| it.health.gateways = Some(running))
+}
+
+fn without_gateway(play: Play) -> Play {
+    play.with(|it| it.health.gateways = Some(Default::default()))
+}
+
+#[test]
+fn subject_names_a_lost_gateway_and_does_not_call_it_unreachable_data() {
+    let before = with_gateway(with_monitors(3)).told("02:01");
+    let lost = without_gateway(before).told("02:03").told("02:05");
     let text = mail(
         &lost
             .stopped("osd.50", Stop::Ended)
@@ -369,6 +379,8 @@ fn subject_names_a_lost_gateway_and_does_not_call_it_unreachable_data() {
     );
     assert_in_order(&text, &["] no S3 gateway is running; also 1 OSD down"]);
     assert_lacks(&text, &["part of the data", "more problem"]);
+    let elsewhere = mail_after(|it| without_node5(with_gateway(it)), without_gateway);
+    assert_in_order(&elsewhere, &["1. Start the gateway", "Check node5"]);
 }
 
 #[test]
@@ -478,4 +490,22 @@ fn mail_about_a_full_osd_names_the_slow_one_that_has_a_step() {
     };
     let text = mail_after(slow, |it| it.reports(Error, "OSD_FULL", "1 full osd(s)"));
     assert_in_order(&text, &["(2) osd.14 on node2", "Check the disk of osd.14"]);
+}
+
+#[test]
+fn silenced_node_is_named_once_beside_a_faulty_disk() {
+    let at_work = |it: Play| without_node5(it.silence("node5", "04:00", None));
+    let crashed = |it: Play| {
+        with_blocked_data(it.stopped("osd.4", Stop::Ended).crashed(
+            "osd.4",
+            "02:19",
+            Some(DiskRole::Data),
+        ))
+    };
+    let text = mail_after(at_work, crashed);
+    assert_in_order(
+        &text,
+        &["Cause: osd.4 on node1 crashed", "on node5 are also down"],
+    );
+    assert_lacks(&text, &["two problems"]);
 }

@@ -13,6 +13,7 @@ use crate::monitor::assessment::statement::{Clients, Data, Statement};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::harm::Harm;
+use crate::monitor::memory::gateways::GatewayService;
 use crate::monitor::problems::entity::{Entity, Name, last_week_name};
 use crate::monitor::problems::finding::Finding;
 use crate::monitor::problems::incident::TopicState;
@@ -21,6 +22,7 @@ use crate::monitor::problems::problem::{Problem, ProblemDetail};
 use crate::monitor::timing::SAME_FAILURE_WINDOW;
 use crate::monitor::{Category, age, codes};
 use crate::notify::diff::ProblemRef;
+use crate::text::is_same_machine;
 
 /// Problems that a mail describes together, because they have the same cause or are of the same
 /// kind.
@@ -246,8 +248,23 @@ impl<'a> CauseGroup<'a> {
                     .filter_map(|(it, _)| it.node())
                     .any(is_needed)
             }
-            Clients::FileSystem(_) | Clients::NoGateway { .. } => {
-                self.entities.iter().any(is_earlier_loss)
+            Clients::FileSystem(_) => self.entities.iter().any(is_earlier_loss),
+            Clients::NoGateway { kind, .. } => {
+                let may_be_its_host = |(_, failure): &&ProblemRef<'_>| {
+                    let mut missing = cluster
+                        .gateways
+                        .get(kind)
+                        .into_iter()
+                        .flat_map(GatewayService::missing);
+                    missing.any(|it| {
+                        let names = it.host.as_deref().zip(failure.machine.as_ref());
+                        names.is_none_or(|(host, machine)| is_same_machine(host, &machine.0))
+                    })
+                };
+                self.entities
+                    .iter()
+                    .filter(may_be_its_host)
+                    .any(is_earlier_loss)
             }
             _ => true,
         }

@@ -335,17 +335,23 @@ pub(super) fn active_headlines(
     headline
         .others
         .retain(|it| effect.is_none() || !is_said_by_effect(it.entity));
+    // A monitor or Consul does not keep Ceph from restoring copies.
+    let is_unrelated = harm.is_none() && headline.main.is_bystander();
+    let is_main_new = headline
+        .new
+        .iter()
+        .any(|it| it.entity == headline.main.entity);
+    let is_result = harm.is_some() && headline.main.entity.is_node_or_osd();
     let separator = tr!(catalog, "note-separator");
     let full: Vec<String> = titles
         .iter()
         .map(|title| match &effect {
             Some(first) if is_beside => tr!(catalog, "title-also", first, title),
-            // A monitor or Consul does not keep Ceph from restoring copies.
-            Some(effect) if harm.is_none() && headline.main.is_bystander() => {
+            Some(effect) if is_unrelated => {
                 tr!(catalog, "title-also", first = title, title = effect)
             }
             // A comma joins a failure and its result, but after a list it would announce one more name.
-            Some(then) if headline.main.entity.is_node_or_osd() && !title.contains(LIST_MARKS) => {
+            Some(then) if is_result && !title.contains(LIST_MARKS) => {
                 tr!(catalog, "clauses", first = title, then)
             }
             Some(effect) => format!("{title}{separator}{effect}"),
@@ -362,8 +368,8 @@ pub(super) fn active_headlines(
             with_count(catalog, it.clone(), headline.others.len() + 1),
             it,
         ],
-        Some(it) => vec![it],
-        None => titles,
+        Some(it) if !(is_unrelated && is_main_new) => vec![it],
+        _ => titles,
     };
     urgent_first
         .into_iter()

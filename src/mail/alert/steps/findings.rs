@@ -105,7 +105,7 @@ impl ContentBuilder<'_> {
             steps.push(self.step_to_restart_metadata_server(finding));
         }
         if first == Some("step-fs-degraded") {
-            let (number, hosts) = self.hosts_of_metadata_servers();
+            let (number, hosts) = self.count_and_list(self.hosts_of_metadata_servers());
             let text = tr!(catalog, "step-start-mds-if-none", number, hosts);
             let commands = self
                 .commands_to_start_metadata_servers(finding)
@@ -131,7 +131,7 @@ impl ContentBuilder<'_> {
 
     /// Returns the hosts of the metadata servers that Ceph no longer lists, or else of all. Leaves
     /// out hosts that are off, unless all are.
-    fn hosts_of_metadata_servers(&self) -> (usize, String) {
+    fn hosts_of_metadata_servers(&self) -> BTreeSet<&Name> {
         let all = || {
             self.notification
                 .cluster
@@ -151,7 +151,7 @@ impl ContentBuilder<'_> {
             .filter(|it| is_all_needed || it.is_missing)
             .map(|it| &it.host);
         let (off, running): (BTreeSet<_>, _) = hosts.partition(|it| self.seems_switched_off(it));
-        self.count_and_list(if running.is_empty() { off } else { running })
+        if running.is_empty() { off } else { running }
     }
 
     /// A metadata server stays read-only until it is restarted.
@@ -317,8 +317,14 @@ impl ContentBuilder<'_> {
             _ if step == Some("step-start-mds")
                 && cluster.topology.daemons_of("mds").next().is_some() =>
             {
-                let (number, hosts) = self.hosts_of_metadata_servers();
-                tr!(catalog, "step-start-known-mds", number, hosts)
+                let machines = self.hosts_of_metadata_servers();
+                let are_off = machines.iter().all(|it| self.seems_switched_off(it));
+                let (number, hosts) = self.count_and_list(machines);
+                if are_off {
+                    tr!(catalog, "step-start-mds-later", number, hosts)
+                } else {
+                    tr!(catalog, "step-start-known-mds", number, hosts)
+                }
             }
             (Entity::Job(_), _) => tr!(catalog, "step-petasan-jobs"),
             (Entity::Contact(_), _) => self.step_to_check_config(),
