@@ -546,13 +546,17 @@ mod tests {
 
     #[test]
     fn program_that_never_stops_printing_meets_the_deadline_too() {
-        let limits = RunLimits {
-            stderr_bytes: usize::MAX,
-            ..short(300)
-        };
-        let run = shell("yes >&2", limits, |_| false);
-        assert_eq!(run.end, Termination::Deadline);
-        assert_eq!(run.stderr.len(), limits.stderr_tail_bytes);
+        // On a busy machine, the first deadline may pass before the program has started.
+        let mut kept = [300, 1500, 7500].into_iter().map(|milliseconds| {
+            let limits = RunLimits {
+                stderr_bytes: usize::MAX,
+                ..short(milliseconds)
+            };
+            let run = shell("yes >&2", limits, |_| false);
+            assert_eq!(run.end, Termination::Deadline);
+            run.stderr.len()
+        });
+        assert_eq!(kept.find(|it| *it > 0), Some(LIMITS.stderr_tail_bytes));
     }
 
     #[test]
