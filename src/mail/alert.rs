@@ -298,7 +298,7 @@ impl<'a> ContentBuilder<'a> {
     /// Returns what is down on all the nodes that a silence names.
     fn outage_under(&self, Silence { scope, .. }: &Silence) -> Option<SilencedOutage> {
         let cluster = self.notification.cluster;
-        // "Cause" then says so, and needs the room.
+        // While pools are blocked, "Cause" names the silenced OSDs.
         if self.are_pools_blocked() {
             return None;
         }
@@ -310,7 +310,7 @@ impl<'a> ContentBuilder<'a> {
             .active(Category::Nodes)
             .filter_map(|(it, _)| it.node());
         let dark = cluster.topology.machines_without_osds_up();
-        // Without Consul, only its monitor shows that more than the OSDs of a machine is down.
+        // Without Consul, a machine counts as down if its OSDs and its monitor are down.
         let has_lost_monitor = |machine: &&Name| {
             let mut monitors = cluster.topology.monitors_down.keys();
             monitors.any(|it| is_same_machine(&it.0, &machine.0))

@@ -45,7 +45,7 @@ pub(super) struct Cause<'a> {
     /// The part of `lines` that `text` lacks. The mail prints this part further down.
     pub remainder: Option<String>,
     pub urgent: UrgentReason,
-    /// Set if the mail is about a problem, and `text` is about no node and no OSD that is down.
+    /// Set if the problems under "Cause" include no node and no OSD.
     pub leaves_out_failures: bool,
 }
 
@@ -567,7 +567,7 @@ impl<'a> ContentBuilder<'a> {
         (number > 0).then(|| tr!(catalog, "cause-also-down", ids, number))
     }
 
-    /// An OSD blocks data only because other copies are on these nodes.
+    /// Adds the nodes that are down if pools are blocked, because they may hold the other copies.
     fn with_dead_nodes(&self, main: &CauseGroup<'a>, mut cause: Cause<'a>) -> Cause<'a> {
         let is_named =
             || (self.weightier_cause(Some(main))).is_some_and(|it| it.entity.node().is_some());

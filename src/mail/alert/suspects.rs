@@ -40,7 +40,7 @@ pub(super) fn of_silent_monitors(cluster: &Cluster) -> Vec<Suspect<'_>> {
         return Vec::new();
     }
     let (topology, silenced) = (&cluster.topology, &cluster.clues.silenced_monitors);
-    // A node has a step of its own, unless it is silenced. OSDs have none without the monitors.
+    // Nodes that are down have their own step, unless they are silenced. Other machines need one here.
     let mut dead = cluster.monitors_on_dead_machines();
     dead.retain(|monitor| {
         let mut nodes = cluster.active(Category::Nodes);

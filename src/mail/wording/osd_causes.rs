@@ -60,7 +60,7 @@ pub(crate) fn describe_reason(
     let answers = |it: &Name| cluster.does_machine_answer(it);
     let do_machines_run = (group.iter()).all(|(_, it)| it.machine.as_ref().is_some_and(answers));
     let host = only_host(group.iter().copied());
-    // The host tells these OSDs from others that are down. The steps name it in any case.
+    // Omit the host if all OSDs that are down are on it.
     let place = host
         .filter(|_| only_host(cluster.active(Category::Osds)).is_none())
         .map(|it| tr!(catalog, "osds-place", host = sanitize_name(it)))
