@@ -27,6 +27,8 @@ pub struct Evidence {
     pub balancer: Option<Balancer>,
     /// The host name that each daemon reports, by names such as `mds.a`.
     pub places: Option<BTreeMap<String, String>>,
+    /// Of all file systems.
+    pub ranks: Option<Vec<super::Rank>>,
     pub metadata: BTreeMap<OsdId, OsdMetadata>,
     /// Every disk, with the OSDs that use it.
     pub disks: Option<Vec<(Disk, Vec<OsdId>)>>,

@@ -185,6 +185,7 @@ majority-down-title = { $number } von { $total } Knoten ausgefallen{ $alone ->
    *[false] { "" }
 }
 domains-down-title = { $domains } ausgefallen
+named-down-title = { $names } ausgefallen
 osds-down-title = { $number ->
     [one] { $number } OSD { $place } ausgefallen
    *[other] { $number } OSDs { $place } ausgefallen
@@ -205,6 +206,7 @@ no-leader-title = Consul hat keinen Leader
 no-writes-title = Consul speichert keine Änderungen
 paths-cannot-move = iSCSI-Pfade können nicht wechseln
 lost-title = der Consul-Agent auf { $nodes } antwortet nicht
+lost-title-short = Consul fehlt auf { $nodes }
 iscsi-unserved-title = { $disks } { $number ->
     [one] ist
    *[other] sind
@@ -360,6 +362,7 @@ answer = { $answer }.
 answer-and-warning = { $answer } { $warning }
 answer-urgent = Dringend
 answer-cause = Ursache
+answer-also = Zudem
 answer-clients = Clients
 answer-data = Daten
 answer-note = Hinweis
@@ -372,6 +375,7 @@ urgent = { $urgency ->
 # Für einen Grund, den weder "Clients" noch "Daten" nennt.
 urgent-because = { $urgent }. Grund: { $reason }
 reason-elsewhere = { $what }. Das ist ein eigenes Problem; siehe petanotify status
+separate-alert = es gibt einen weiteren Alarm, „{ $what }“
 past-disk-errors = { $ids }: Der Plattenfehler kann wiederkommen
 cause-nodes = { $names } { $number ->
     [one] ist
@@ -403,11 +407,14 @@ cause-also-down = Auch { $ids } { $number ->
     [one] fehlt
    *[other] fehlen
 }
-cause-silenced-osds = Auch { $ids } { $number ->
+cause-silenced-osds = { $ids } { $number ->
     [one] fehlt
    *[other] fehlen
-}, wohl zur Wartung
-two-causes = zwei Probleme. (1) { $first }. (2) { $then }
+}, wohl wegen einer Wartung
+cause-more = { $number ->
+    [one] { $number } weiteres Problem
+   *[other] { $number } weitere Probleme
+}; siehe unten
 cause-min-size = Pool { $pool } hat min_size { $least }, aber nur { $left } seiner Kopien
 cause-removed-osds = { $ids } { $number ->
     [one] wurde
@@ -427,6 +434,7 @@ cause-monitors = Monitor { $names } { $silenced ->
     [more] . Wahrscheinlich ist jetzt ein weiterer Monitor ausgefallen
    *[most] , und Ceph braucht { $needed } seiner { $all } Monitore
 }
+cause-no-monitor = zu viele Monitore sind ausgefallen, oder { $node } erreicht sie nicht
 cause-beyond-title = { $kind ->
     [very] { $names } liegt { $since } über Cephs Grenze für das Verschieben von Daten. Ceph kann dort keine Kopien wiederherstellen
     [nearly] { $names } liegt { $since } über Cephs Warngrenze
@@ -435,6 +443,12 @@ cause-beyond-title = { $kind ->
 }
 cause-quota = dem Pool { $names } fehlt { $since } Platz: { $line }
 cause-read-errors = Lesefehler bei einem Scrub: { $ids }
+cause-gateways = { $what } { $names } { $number ->
+    [one] ist
+   *[other] sind
+} ausgefallen
+cause-no-mds = für { $what } ist kein Metadatenserver (MDS) aktiv
+cause-read-only-mds = ein Metadatenserver (MDS) hat { $what } auf Nur-Lesen umgestellt
 cause-consul-servers = Consul ist auf { $nodes } { $since } ausgefallen
 cause-slow-host = mehrere OSDs auf { $host } schreiben viel langsamer als die anderen
 full-soon = { $storage } ist in wenigen Stunden voll
@@ -556,6 +570,7 @@ data-may-lack-room = { $copies } fehlen; Ceph hat vielleicht keinen Platz, um si
 data-will-not-fit = { $copies } fehlen und werden nicht { $place }
 data-overdue = { $copies } fehlen, und ihre Wiederherstellung hat nach { $length } noch nicht begonnen
 data-flagged = { $copies } fehlen. Mit gesetztem { $flags } stellt Ceph nicht alle wieder her
+data-also-flagged = { $data }. Zudem hat jemand { $flags } gesetzt
 data-partly-restoring = { $copies } fehlen; Ceph stellt einen Teil davon wieder her
 data-not-restored = { $copies } fehlen{ $outlook ->
     [NoPlace] , und Ceph hat keinen Ort, um sie wiederherzustellen: Für Pool { $pool } sind zu wenige { $domain ->
@@ -777,7 +792,14 @@ step-removed-osds = Die Platten von { $ids }{ $number ->
    *[other] { " " }in { $hosts }
 } aufbewahren. Sie können die einzigen Kopien enthalten, die ceph-objectstore-tool retten kann. Das findet sie auf jedem Host:
 step-find-group = Nachsehen, welche Placement Groups das sind, und unten eine für ID einsetzen: ceph health detail
-step-start-gateways = Das Gateway { $names } starten. Fällt es wieder aus, nennt sein Log den Grund.
+step-start-gateways = { $number ->
+    [one] Das Gateway { $names } starten. Fällt es
+   *[other] Die Gateways { $names } starten. Fällt eines
+} wieder aus, nennt sein Log den Grund.
+step-start-gateways-later = Wenn { $hosts } wieder { $number ->
+    [one] läuft
+   *[other] laufen
+}, dort das Gateway starten, falls es nicht von selbst startet.
 step-retire-gateways = Falls es absichtlich entfernt wurde, stattdessen diesen Alarm bestätigen (petanotify ack health).
 step-start-daemons = { $number ->
     [one] Den ausgefallenen Daemon starten. Fällt er wieder aus, nennt sein Log den Grund.
@@ -873,6 +895,10 @@ step-consul-machines = Consul braucht { $nodes }. { $silenced ->
    *[other] Laufen die Maschinen
 } wieder, Consul dort prüfen und nötigenfalls neu starten.
 step-agent = Den Consul-Agenten auf { $nodes } neu starten.
+step-agent-if-running = Falls { $nodes } { $number ->
+    [one] läuft
+   *[other] laufen
+}, dort den Consul-Agenten neu starten.
 step-consul-on-petasan = { $first } PetaSAN startet Consul beim Booten mit einem Skript in /opt/petasan/scripts (consul_start_up.py auf Management-Knoten, sonst consul_client_start_up.py). Das zeigt, warum es endete:
 step-start-disks = Diese Disks in der Weboberfläche von PetaSAN starten: { $disks }
 step-iscsi-nodes = { $number ->

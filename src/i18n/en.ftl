@@ -191,6 +191,7 @@ majority-down-title = { $number } of { $total } nodes down{ $alone ->
    *[false] { "" }
 }
 domains-down-title = { $domains } down
+named-down-title = { $names } down
 osds-down-title = { $number ->
     [one] { $number } OSD down { $place }
    *[other] { $number } OSDs down { $place }
@@ -211,6 +212,7 @@ no-leader-title = Consul has no leader
 no-writes-title = Consul accepts no writes
 paths-cannot-move = iSCSI paths cannot move
 lost-title = the Consul agent on { $nodes } does not answer
+lost-title-short = no Consul agent on { $nodes }
 iscsi-unserved-title = { $disks } { $number ->
     [one] is
    *[other] are
@@ -364,6 +366,7 @@ answer = { $answer }.
 answer-and-warning = { $answer } { $warning }
 answer-urgent = Urgent
 answer-cause = Cause
+answer-also = Also
 answer-clients = Clients
 answer-data = Data
 answer-note = Note
@@ -376,6 +379,7 @@ urgent = { $urgency ->
 # For a reason that neither "Clients" nor "Data" shows.
 urgent-because = { $urgent }. Reason: { $reason }
 reason-elsewhere = { $what }. That is another problem; to see it, run petanotify status
+separate-alert = there is a separate alert, "{ $what }"
 past-disk-errors = { $ids } had a disk error, and may fail again
 cause-nodes = { $names } { $number ->
     [one] is
@@ -415,8 +419,11 @@ cause-also-down = { $ids } { $number ->
 cause-silenced-osds = { $ids } { $number ->
     [one] is
    *[other] are
-} also down, probably for maintenance
-two-causes = two problems. (1) { $first }. (2) { $then }
+} down, probably for maintenance
+cause-more = { $number ->
+    [one] { $number } more problem
+   *[other] { $number } more problems
+}; see below
 cause-min-size = pool { $pool } has min_size { $least }, but only { $left } of its copies
 cause-removed-osds = { $ids } { $number ->
     [one] was removed from the cluster before its
@@ -439,6 +446,7 @@ cause-monitors = { $number ->
     [more] . Now another monitor seems to be down too
    *[most] , and Ceph needs { $needed } of its { $all } monitors
 }
+cause-no-monitor = too many monitors are down, or host { $node } cannot reach them
 cause-beyond-title = { $kind ->
     [very] { $names } has been over Ceph's backfill limit { $since }. Ceph cannot use it for recovery
     [nearly] { $names } has been over Ceph's warning limit { $since }
@@ -448,6 +456,12 @@ cause-beyond-title = { $kind ->
 # $line is quota-line.
 cause-quota = pool { $names } has been short of space { $since }: { $line }
 cause-read-errors = { $ids } could not read data during a scrub
+cause-gateways = the { $what } { $names } { $number ->
+    [one] is
+   *[other] are
+} down
+cause-no-mds = no metadata server (MDS) is active for { $what }
+cause-read-only-mds = a metadata server (MDS) has switched { $what } to read-only
 cause-consul-servers = Consul is down on { $nodes } { $since }
 cause-slow-host = several OSDs on { $host } write much more slowly than the others
 full-soon = the { $storage } will be full within hours
@@ -569,6 +583,7 @@ data-may-lack-room = { $copies } are missing; Ceph may have no room to restore t
 data-will-not-fit = { $copies } are missing, and will not fit { $place }
 data-overdue = { $copies } are missing, and the recovery has not begun after { $length }
 data-flagged = { $copies } are missing. Because of { $flags }, Ceph does not restore them fully
+data-also-flagged = { $data }. Somebody has also set { $flags }
 data-partly-restoring = { $copies } are missing; Ceph is restoring some of them
 data-not-restored = { $copies } are missing{ $outlook ->
     [NoPlace] , and Ceph has no place to restore them: too few { $domain ->
@@ -664,8 +679,8 @@ awaited-line = The blocked data waits for { $vague ->
 }.
 all-awaited-line = The blocked data needs some or all of these OSDs.
 fullest-osd-line = One full OSD can stop writes, even if the others have free space.
-gateways-line = Gateway { $names }: down { $since }. Now { $what }.
-earlier-gateways-line = Gateway { $names }: down { $since }.
+gateways-line = Down { $since }: { $names }. Now { $what }.
+earlier-gateways-line = Down { $since }: { $names }.
 lost-line = No answer from Consul on { $nodes } { $since }. The OSDs there still run.
 iscsi-unserved-line = { $disks } { $number ->
     [one] has
@@ -714,7 +729,7 @@ heading-maintenance = Maintenance
 ## What to do first.
 
 # $node is the node that sends the mail.
-step-own-network = Check the network of host { $node }, where petanotify runs. Perhaps only that host is cut off:
+step-own-network = Check the network of host { $node }. This alert comes from that host, and perhaps only that host is offline:
 step-shared = Check the power and the switch of { $place }.
 step-shared-by-all = Check what they share: power, switch, a recent change.
 step-start-stopped-node = Power on { $names }, unless somebody has stopped { $number ->
@@ -767,7 +782,7 @@ step-hangs-again = If { $number ->
     [one] { $ids }
    *[other] one of { $ids }
 } goes down again, check its disk and the storage network.
-step-look-up-crash = Search tracker.ceph.com for the error of the crash (see below). It may be a known bug that returns at each start. To read the whole log:
+step-look-up-crash = Search tracker.ceph.com for the error of the crash (see below). It may be a known bug that returns at each start. To read the OSD's log:
 step-mark-out = { $number ->
     [one] If { $ids } will not be back soon, let Ceph restore its copies elsewhere:
    *[other] If { $ids } will not be back soon, let Ceph restore their copies elsewhere:
@@ -794,8 +809,15 @@ step-removed-osds = Do not wipe or reuse the disks of { $ids }{ $number ->
    *[other] { " " }in { $hosts }
 }. They may hold the only copies, which ceph-objectstore-tool can rescue. To list the disks of a host:
 step-find-group = See which placement groups these are, and use one for ID below: ceph health detail
-step-start-gateways = Start the gateway { $names }. If it stops again, its log says why.
-step-retire-gateways = If this gateway was removed on purpose, acknowledge the alert instead: petanotify ack health
+step-start-gateways = Start the { $number ->
+    [one] gateway { $names }. If it
+   *[other] gateways { $names }. If one
+} stops again, its log says why.
+step-start-gateways-later = When { $hosts } { $number ->
+    [one] is
+   *[other] are
+} up again, start the gateway there, unless it starts by itself.
+step-retire-gateways = If a gateway was removed on purpose, acknowledge the alert instead: petanotify ack health
 step-start-daemons = { $number ->
     [one] Start the daemon that has failed. If it stops again, its log says why.
    *[other] Start the daemons that have failed. If one stops again, its log says why.
@@ -894,6 +916,10 @@ step-consul-machines = Consul needs { $nodes }. { $silenced ->
    *[other] them
 } on. If Consul does not come up by itself, restart it there.
 step-agent = Restart the Consul agent on { $nodes }.
+step-agent-if-running = If { $nodes } { $number ->
+    [one] is
+   *[other] are
+} running, restart the Consul agent there.
 step-consul-on-petasan = { $first } PetaSAN starts Consul at boot, with a script in /opt/petasan/scripts (consul_start_up.py on management nodes, consul_client_start_up.py on others). This shows why it stopped:
 step-start-disks = Start these disks in PetaSAN's web interface: { $disks }
 step-iscsi-nodes = Start the iSCSI service on { $number ->

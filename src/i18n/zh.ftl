@@ -162,6 +162,7 @@ majority-down-title = { $total } 个节点中有 { $number } 个离线{ $alone -
    *[false] { "" }
 }
 domains-down-title = { $domains } 离线
+named-down-title = { $names } 离线
 osds-down-title = { $place } { $number } 个 OSD 离线
 counted-osds-down-title = { $number } 个 OSD 离线
 osds-of-domains-down-title = { $domains } 的全部 { $number } 个 OSD 离线
@@ -176,6 +177,7 @@ no-leader-title = Consul 没有 leader
 no-writes-title = Consul 无法写入
 paths-cannot-move = iSCSI 路径无法迁移
 lost-title = { $nodes } 上的 Consul 代理没有响应
+lost-title-short = { $nodes } 的 Consul 离线
 iscsi-unserved-title = { $disks }{ $number ->
     [1] { " " }已离线
    *[other] 均已离线
@@ -327,6 +329,7 @@ answer = { $answer }。
 answer-and-warning = { $answer }{ $warning }
 answer-urgent = 紧急
 answer-cause = 起因
+answer-also = 此外
 answer-clients = 客户端
 answer-data = 数据
 answer-note = 提示
@@ -339,6 +342,7 @@ urgent = { $urgency ->
 # 用于“客户端”和“数据”均未说明的原因。
 urgent-because = { $urgent }。原因：{ $reason }
 reason-elsewhere = { $what }。这是另一个问题；参见 petanotify status
+separate-alert = 另有一条告警：“{ $what }”
 past-disk-errors = { $ids } 曾出现磁盘错误，可能再次故障
 cause-nodes = { $names } { $number ->
     [1] { "" }
@@ -369,10 +373,10 @@ cause-also-down = { $ids } { $number ->
    *[other] 也均已离线
 }
 cause-silenced-osds = { $ids } { $number ->
-    [1] 也
-   *[other] 也都
-}已离线，可能是在维护
-two-causes = 两个问题。（1）{ $first }。（2）{ $then }
+    [1] 已
+   *[other] 均已
+}离线，可能正在维护
+cause-more = 另有 { $number } 个问题，见下文
 cause-min-size = Pool { $pool } 的 min_size 为 { $least }，但只有 { $left } 份副本
 cause-removed-osds = { $ids } { $number ->
     [1] 在其
@@ -389,6 +393,7 @@ cause-monitors = Monitor { $names } { $number ->
     [more] 。现在可能又有 Monitor 离线
    *[most] ，而 Ceph 需要 { $all } 个 Monitor 中的 { $needed } 个
 }
+cause-no-monitor = 离线的 Monitor 过多，或主机 { $node } 无法连接它们
 cause-beyond-title = { $kind ->
     [very] { $since } { $names } 超过 Ceph 的数据迁移上限。Ceph 无法在其上恢复副本
     [nearly] { $since } { $names } 超过 Ceph 的警告阈值
@@ -397,6 +402,12 @@ cause-beyond-title = { $kind ->
 }
 cause-quota = { $since } Pool { $names } 空间不足：{ $line }
 cause-read-errors = { $ids } 在 scrub 时无法读取数据
+cause-gateways = { $what } { $names } { $number ->
+    [1] 已
+   *[other] 均已
+}离线
+cause-no-mds = { $what } 没有活动的元数据服务器（MDS）
+cause-read-only-mds = 元数据服务器（MDS）已将{ $what } 切换为只读
 cause-consul-servers = { $nodes } 上的 Consul { $since }离线
 cause-slow-host = { $host } 上的多个 OSD 写入明显慢于其他 OSD
 full-soon = { $storage }将在数小时内写满
@@ -501,6 +512,7 @@ data-may-lack-room = 缺少{ $copies }；Ceph 可能没有空间来恢复
 data-will-not-fit = 缺少{ $copies }，且{ $place }
 data-overdue = 缺少{ $copies }，且 { $length }后仍未开始恢复
 data-flagged = 缺少{ $copies }。由于设置了 { $flags }，Ceph 不会全部恢复
+data-also-flagged = { $data }。此外还设置了 { $flags }
 data-partly-restoring = 缺少{ $copies }；Ceph 正在恢复其中一部分
 data-not-restored = 缺少{ $copies }{ $outlook ->
     [NoPlace] ，且 Ceph 没有位置恢复它们：Pool { $pool } 剩余的{ $domain ->
@@ -715,7 +727,14 @@ step-removed-osds = 保留{ $number ->
    *[other] { " " }{ $hosts } 中{ " " }
 }{ $ids } 的磁盘。其中可能有仅存的副本，可用 ceph-objectstore-tool 抢救。在每台主机上用此命令查找：
 step-find-group = 查看涉及哪些放置组，并用其中一个替换下面的 ID：ceph health detail
-step-start-gateways = 启动网关 { $names }。如果再次停止，其日志会说明原因。
+step-start-gateways = 启动网关 { $names }。如果{ $number ->
+    [1] 它
+   *[other] 有网关
+}再次停止，其日志会说明原因。
+step-start-gateways-later = { $hosts } { $number ->
+    [1] 恢复
+   *[other] 均恢复
+}运行后，如果网关没有自动启动，请启动它。
 step-retire-gateways = 如果它是有意移除的，则改为确认此告警（petanotify ack health）。
 step-start-daemons = { $number ->
     [1] 启动故障的守护进程。如果再次停止，其日志会说明原因。
@@ -811,6 +830,10 @@ step-consul-machines = Consul 需要 { $nodes } 恢复运行。{ $silenced ->
    *[other] 这些机器
 }。开机后，如果 Consul 未运行，请重启它。
 step-agent = 重启 { $nodes } 上的 Consul 代理。
+step-agent-if-running = 如果 { $nodes } { $number ->
+    [1] 仍
+   *[other] 均
+}在运行，请重启其上的 Consul 代理。
 step-consul-on-petasan = { $first }PetaSAN 在开机时用 /opt/petasan/scripts 中的脚本启动 Consul（管理节点上为 consul_start_up.py，其他节点上为 consul_client_start_up.py）。此命令会显示其停止的原因：
 step-start-disks = 在 PetaSAN 的 Web 界面启动这些磁盘：{ $disks }
 step-iscsi-nodes = { $number ->

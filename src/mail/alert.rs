@@ -6,15 +6,16 @@ mod cause;
 mod evidence;
 mod steps;
 mod suspects;
+mod top;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use self::cause::{Cause, UrgentReason};
+use self::cause::Causes;
 use super::pictures::{host_map, storage_chart};
 use super::render::blocks::{Block, Content, Step};
-use super::render::text::render_text;
 use super::render::webhook_message::{WebhookMessage, to_plain_texts};
+use super::wording::agenda::Agenda;
 use super::wording::answers::AnswerWriter;
 use super::wording::causes::{CauseGroup, is_included, partition_active, pending_problems};
 use super::wording::down::{Mark, Marked, OsdNotes};
@@ -28,7 +29,7 @@ use super::wording::phrases::{self, MAX_LISTED};
 use super::wording::titles::name_taker;
 
 use super::{MailSource, Notification, SenderSettings, delay_notes, footer};
-use crate::monitor::assessment::statement::{Clients, Data};
+use crate::monitor::assessment::statement::Data;
 use crate::monitor::harm::Urgency;
 use crate::monitor::problems::entity::{ContactKind, Entity, Name};
 use crate::monitor::problems::incident::Ack;
@@ -43,14 +44,10 @@ use crate::notify::queue::{MailKind, QueuedMail};
 use crate::text::{format_clock_time, format_time, is_same_machine, one_line, sanitize_name};
 use crate::tr;
 
-/// With an empty line and the heading below them, the first step begins in line 12 at the latest.
-const MAX_ANSWER_LINES: usize = 9;
-
 pub(super) fn build_content(notice: &Notification<'_>, sender: &SenderSettings) -> Content {
     let writer = ContentBuilder::new(notice, sender);
-    let cause = writer.cause();
     let steps = Block::Steps(tr!(sender.catalog, "heading-steps"), writer.steps());
-    let [answers, further_answers] = writer.answer_blocks(&cause, !steps.is_empty());
+    let (cause, [answers, further_answers]) = writer.top(!steps.is_empty());
     let mut view = vec![
         writer.takeover_block(),
         answers,
@@ -107,6 +104,7 @@ struct ContentBuilder<'a> {
     notification: &'a Notification<'a>,
     sender: &'a SenderSettings,
     lines: LineWriter<'a>,
+    agenda: Agenda<'a>,
     /// The problems that exist now: those that are news, those that are known, and those that are no
     /// longer critical.
     new: Vec<ProblemRef<'a>>,
@@ -134,6 +132,7 @@ impl<'a> ContentBuilder<'a> {
             notification,
             sender,
             lines,
+            agenda: Agenda::of(notification),
             new,
             still,
             eased,
@@ -180,87 +179,6 @@ impl<'a> ContentBuilder<'a> {
         }
     }
 
-    /// Returns the answers above the steps, and those for which there is no room there.
-    fn answer_blocks(&self, cause: &Cause<'_>, has_steps: bool) -> [Block; 2] {
-        let catalog = &*self.sender.catalog;
-        let writer = self.answers();
-        let answer = |label: String, answer: &str| (label, tr!(catalog, "answer", answer));
-        let urgent = |text: &str| answer(tr!(catalog, "answer-urgent"), text);
-        let (bare, usual) = (
-            writer.urgency(self.is_all_clear()),
-            writer.urgent(self.is_all_clear()),
-        );
-        let mut above = vec![match &cause.urgent {
-            UrgentReason::Usual => urgent(&usual),
-            UrgentReason::LeftToCause => urgent(&bare),
-            UrgentReason::Reworded(reason) => {
-                urgent(&tr!(catalog, "urgent-because", urgent = bare, reason))
-            }
-        }];
-        above.extend(
-            cause
-                .text
-                .iter()
-                .map(|it| answer(tr!(catalog, "answer-cause"), it)),
-        );
-        above.extend(
-            writer
-                .impact_lines()
-                .into_iter()
-                .map(|(label, it)| answer(label, &it)),
-        );
-        if let Some(((_, data), warning)) = above.last_mut().zip(self.warning_to_keep_osds()) {
-            *data = tr!(
-                catalog,
-                "answer-and-warning",
-                answer = data.as_str(),
-                warning
-            );
-        }
-        let (now, zone) = (self.notification.now, &self.sender.zone);
-        let silence = self
-            .silence_of_failure()
-            .map(|it| describe_silence_briefly(catalog, it, self.outage_under(it), now, zone));
-        let notes = (self.note_on_past_disk_errors().into_iter())
-            .chain(self.note_on_data(cause))
-            .chain(silence);
-        above.extend(notes.map(|it| answer(tr!(catalog, "answer-note"), &it)));
-        let is_too_long = |answers: &[(String, String)]| {
-            let text = render_text(&[Block::Answers(answers.to_vec())], catalog);
-            has_steps && answers.len() > 1 && text.lines().count() > MAX_ANSWER_LINES
-        };
-        let mut below = Vec::new();
-        // The subject has the gist of the cause.
-        if cause.text.is_some() && is_too_long(&above) {
-            below.push(above.remove(1));
-            above[0] = urgent(&usual);
-        }
-        let place = below.len();
-        while is_too_long(&above) {
-            below.splice(place..place, above.pop());
-        }
-        [above, below].map(Block::Answers)
-    }
-
-    /// Says why good news has a step for a disk.
-    fn note_on_past_disk_errors(&self) -> Option<String> {
-        let (catalog, back) = (&*self.sender.catalog, self.osds_back_after_disk_errors());
-        let ids = phrases::format_osd_ranges(catalog, &back);
-        (!back.is_empty()).then(|| tr!(catalog, "past-disk-errors", ids))
-    }
-
-    /// Says why "Data" is bad in a mail about something else.
-    fn note_on_data(&self, cause: &Cause<'_>) -> Option<String> {
-        let (catalog, cluster) = (&*self.sender.catalog, self.notification.cluster);
-        let is_damaged = cluster.assessment().data().any(|it| *it == Data::Damaged);
-        if is_damaged && self.notification.queued.topic() != Topic::Outage {
-            let what = tr!(catalog, "effect", effect = "Damaged");
-            return Some(tr!(catalog, "reason-elsewhere", what));
-        }
-        let is_unexplained = cause.leaves_out_failures && self.are_copies_missing();
-        self.describe_dead_nodes().filter(|_| is_unexplained)
-    }
-
     fn are_copies_missing(&self) -> bool {
         let mut data = self.notification.cluster.assessment().data();
         data.any(|it| {
@@ -295,13 +213,21 @@ impl<'a> ContentBuilder<'a> {
         })
     }
 
+    fn note_on_silence(&self) -> Option<String> {
+        let (catalog, silence) = (&self.sender.catalog, self.silence_of_failure()?);
+        let (now, zone) = (self.notification.now, &self.sender.zone);
+        Some(describe_silence_briefly(
+            catalog,
+            silence,
+            self.outage_under(silence),
+            now,
+            zone,
+        ))
+    }
+
     /// Returns what is down on all the nodes that a silence names.
     fn outage_under(&self, Silence { scope, .. }: &Silence) -> Option<SilencedOutage> {
         let cluster = self.notification.cluster;
-        // While pools are blocked, "Cause" names the silenced OSDs.
-        if self.are_pools_blocked() {
-            return None;
-        }
         let are_all_among = |machines: Vec<&Name>| {
             let is_there = |node: &Name| machines.iter().any(|it| is_same_machine(&it.0, &node.0));
             scope.osds.is_empty() && scope.nodes.iter().all(is_there)
@@ -326,15 +252,6 @@ impl<'a> ContentBuilder<'a> {
         are_all_among(Vec::from_iter(dark)).then_some(SilencedOutage::Osds)
     }
 
-    /// Warns against the step that would turn an outage into a loss of data.
-    fn warning_to_keep_osds(&self) -> Option<String> {
-        let cluster = self.notification.cluster;
-        let has_removed = cluster.clues.stranded.waits_for_removed_osds();
-        let is_stranded = cluster.assessment().consequences.is_data_stranded() || has_removed;
-        let number = self.startable_osds().len();
-        is_stranded.then(|| tr!(self.sender.catalog, "keep-osds", number))
-    }
-
     /// Returns the OSDs that are down and can still be started.
     fn startable_osds(&self) -> Vec<ProblemRef<'a>> {
         let osds = self.notification.cluster.active(Category::Osds);
@@ -357,7 +274,7 @@ impl<'a> ContentBuilder<'a> {
             .collect()
     }
 
-    fn down_block(&self, cause: &Cause<'_>, suspects: &[SuspectDisk<'_>]) -> Block {
+    fn down_block(&self, cause: &Causes<'_>, suspects: &[SuspectDisk<'_>]) -> Block {
         let known = &self.notification.last_notified.listed;
         let is_any_known = known.iter().any(|(it, _)| it.is_node_or_osd());
         let new = self.new.iter().map(|it| {
@@ -415,7 +332,7 @@ impl<'a> ContentBuilder<'a> {
         storage_chart::pictures(&self.sender.catalog, cluster, storages, *now)
     }
 
-    fn add_what_is_wrong(&self, view: &mut Content, cause: &Cause<'_>) {
+    fn add_what_is_wrong(&self, view: &mut Content, cause: &Causes<'_>) {
         let (catalog, lines) = (&*self.sender.catalog, &self.lines);
         let unsaid = |mut texts: Vec<String>| {
             texts.retain(|it| !cause.lines.contains(it));
@@ -436,7 +353,7 @@ impl<'a> ContentBuilder<'a> {
         let mut new = CauseGroup::group(&self.new);
         new.retain(|it| !it.is_quoted());
         view.push(Block::Lines(unsaid(lines.describe_causes(&new))));
-        view.push(Block::Lines(Vec::from_iter(cause.remainder.clone())));
+        view.push(Block::Lines(cause.remainders.clone()));
         if self.notification.queued.topic() == Topic::Capacity {
             self.add_space(view);
         }
@@ -483,13 +400,8 @@ impl<'a> ContentBuilder<'a> {
         subjects
     }
 
-    /// Returns whether clients wait, or may wait, for OSDs.
     fn are_pools_blocked(&self) -> bool {
-        self.notification
-            .cluster
-            .assessment()
-            .clients()
-            .any(Clients::waits_for_osds)
+        self.notification.cluster.assessment().are_pools_blocked()
     }
 
     fn add_space(&self, view: &mut Content) {

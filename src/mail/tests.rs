@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod agenda;
 mod order;
 mod outside;
 mod overlaps;

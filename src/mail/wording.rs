@@ -1,6 +1,7 @@
 //! What is said, as phrases and lines in the language of the reader. `status`, `history` and the
 //! log use it too.
 
+pub(crate) mod agenda;
 pub(crate) mod answers;
 pub(crate) mod causes;
 pub(crate) mod damage;

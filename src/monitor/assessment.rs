@@ -158,6 +158,11 @@ impl Assessment {
         })
     }
 
+    /// Returns whether clients wait, or may wait, for OSDs.
+    pub(crate) fn are_pools_blocked(&self) -> bool {
+        self.clients().any(Clients::waits_for_osds)
+    }
+
     pub(crate) fn pool_access(&self) -> ClientAccess {
         self.pool_access.unwrap_or(ClientAccess::Unknown)
     }

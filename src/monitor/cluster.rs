@@ -345,7 +345,7 @@ impl Cluster {
     }
 
     /// Returns whether a check got an answer in the last pass.
-    fn is_current(&self, check: CheckName) -> bool {
+    pub(crate) fn is_current(&self, check: CheckName) -> bool {
         (self.checks.get(&check)).is_some_and(|it| it.state != CheckState::Unknown)
     }
 
@@ -369,6 +369,12 @@ impl Cluster {
         (nodes_up.contains(machine) && self.is_current(CheckName::Nodes))
             || (!is_node_down && has_osd_up && self.is_current(CheckName::Osds))
             || (!is_node_down && has_monitor && self.is_current(CheckName::Health))
+    }
+
+    /// Returns whether a check of the last pass has reached no monitor, even for the first time.
+    pub(crate) fn are_monitors_silent(&self) -> bool {
+        let mut problems = self.active(Category::Other);
+        problems.any(|(entity, it)| entity.is_check() && it.detail.is_symptom())
     }
 
     /// Returns the monitors that Ceph misses in its quorum, and the monitors whose machines are down.

@@ -82,6 +82,9 @@ pub struct Diagnosis {
     pub backfill_full_percent: Option<f64>,
     #[serde(skip_serializing_if = "is_default")]
     pub growing_pools: BTreeMap<Name, GrowingPool>,
+    /// The file system that each metadata server serves, while one of them is read-only.
+    #[serde(skip_serializing_if = "is_default")]
+    pub file_systems: BTreeMap<Name, Name>,
 }
 
 impl Diagnosis {
@@ -129,6 +132,12 @@ impl Diagnosis {
         }
         if let Some(pools) = writers::read(&inquiry.growing_pools, evidence) {
             self.growing_pools = pools;
+        }
+        if let Some(ranks) = &evidence.ranks {
+            let served = ranks.iter().filter_map(|it| {
+                Some((it.daemon.as_deref()?.into(), it.file_system.as_str().into()))
+            });
+            self.file_systems = served.collect();
         }
         let mut errors = Vec::from_iter(evidence.crash_errors.clone());
         errors.sort_by_key(|(_, times)| Reverse(*times));

@@ -13,6 +13,7 @@ use super::cluster::Cluster;
 use super::codes::{self, Coverage, Mailed, RECENT_CRASH, SCRUB_CODES, Source, leading_number};
 use super::diagnosis::pg_states::{self, STALE, STUCK, has_missing_copies};
 use super::diagnosis::questions::{FirstAnswers, Inquiry, Questions};
+use super::effect::Restriction;
 use super::problems::entity::{Entity, Name};
 use super::problems::osd_cause::OsdCause;
 use super::problems::usage::used_percent;
@@ -104,6 +105,11 @@ impl Inquiry {
                 details: !detailed.is_empty() || answers.explaining_codes().next().is_some(),
                 log: has_scrub_errors || down.0.iter().any(lacks_reason),
                 places: has_code(codes::is_of_file_systems),
+                // Ceph's warning names only the metadata server.
+                ranks: detailed.iter().any(|(code, check)| {
+                    codes::find(code, check)
+                        .is_some_and(|row| row.restriction == Some(Restriction::FileSystemReadOnly))
+                }),
                 crashes: questions.crashes || (has_manager && has_crashes),
                 disks: has_manager && (2..=MAX_ON_SHARED_DISKS).contains(&down.0.len()),
                 metadata: down.without_metadata(),

@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 
 use self::osds::CrashReports;
 use super::answer::parse_places;
+use super::survey::parse_file_systems;
 use super::{Question, Session, parse};
 use crate::facts::{Evidence, OsdId};
 use crate::logging::Log;
@@ -63,6 +64,11 @@ fn ask_at_once(session: &Session, wanted: &Questions, limit: Duration, log: &Log
             wanted.places,
             Question::to_monitors("node ls"),
             parse_places,
+        );
+        let ranks = asker.start(
+            wanted.ranks,
+            Question::to_monitors("fs dump"),
+            parse_file_systems,
         );
         let osd_map = asker.start(
             wanted.osd_map,
@@ -124,6 +130,7 @@ fn ask_at_once(session: &Session, wanted: &Questions, limit: Duration, log: &Log
             latencies: latencies.finish().unwrap_or_default(),
             balancer: balancer.finish(),
             places: places.finish(),
+            ranks: ranks.finish(),
             details,
             osd_map: osd_map.finish(),
             crush_map: crush_map.finish(),

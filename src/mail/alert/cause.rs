@@ -1,29 +1,27 @@
-//! Writes the answer "Cause": what has failed and why, for the problem that leads the subject.
+//! Writes the answers "Cause" and "Also": what has failed and why, for each fault of the agenda.
 
 use std::collections::BTreeSet;
 
 use super::ContentBuilder;
 use super::suspects::{Suspect, of_damage, of_silent_monitors, of_slow_requests, of_stranded_data};
-use crate::facts::{CheckError, CheckErrorKind, Stop};
-use crate::mail::wording::causes::{CauseGroup, evidence_of_harm};
-use crate::mail::wording::findings::meaning;
+use crate::facts::{CheckError, CheckErrorKind, GatewayKind, Stop};
+use crate::mail::wording::causes::CauseGroup;
+use crate::mail::wording::findings::{
+    describe_last_monitors, describe_metadata_fault, list_gateways, meaning, missing_gateways,
+};
 use crate::mail::wording::fullness::name_fullest_osd;
 use crate::mail::wording::osd_causes::{by_reason, shared_disks};
 use crate::mail::wording::phrases::{self, quote_word};
 use crate::mail::wording::selector::Selector as _;
-use crate::mail::wording::titles::{
-    Headline, cause_titles, domains_down_title, may_be_isolated, title,
-};
-use crate::monitor::Category;
-use crate::monitor::effect::Effect;
+use crate::mail::wording::titles::{cause_titles, domains_down_title, may_be_isolated, title};
 use crate::monitor::harm::Harm;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::filling::Filling;
 use crate::monitor::problems::iscsi_fault::IscsiFault;
 use crate::monitor::problems::osd_cause::Reason;
-use crate::monitor::problems::problem::{ProblemDetail, Suppression};
+use crate::monitor::problems::problem::ProblemDetail;
 use crate::notify::diff::ProblemRef;
-use crate::text::{display_width, is_same_machine, one_line};
+use crate::text::{display_width, is_same_machine, one_line, sanitize_name};
 use crate::tr;
 
 /// With more or longer names, the answer only counts the nodes.
@@ -33,20 +31,48 @@ const MAX_NAME_COLUMNS: usize = 56;
 /// If more OSDs are down for other reasons, the answer only counts them.
 const MAX_FURTHER_OSDS: usize = 3;
 
-/// The answer "Cause", and the words that the rest of the mail need not repeat.
+/// The answers name at most this many faults, and count the others.
+const MAX_FAULTS: usize = 3;
+
+/// The words for one fault.
 #[derive(Default)]
-pub(super) struct Cause<'a> {
-    /// Without a full stop. `None` if the subject or another answer already gives the cause.
-    pub text: Option<String>,
+struct Cause<'a> {
+    /// Without a full stop. `None` if nothing is known beyond the title.
+    text: Option<String>,
     /// The OSDs whose failure `text` explains, or the health check whose meaning `text` gives.
-    pub explained: BTreeSet<&'a Entity>,
+    explained: BTreeSet<&'a Entity>,
     /// The lines about problems that `text` replaces.
-    pub lines: Vec<String>,
+    lines: Vec<String>,
     /// The part of `lines` that `text` lacks. The mail prints this part further down.
-    pub remainder: Option<String>,
+    remainder: Option<String>,
+}
+
+/// The fields of each [`Cause`] that the answers name.
+#[derive(Default)]
+pub(super) struct Causes<'a> {
+    /// Empty if the subject or another answer already gives the only cause.
+    pub texts: Vec<String>,
+    pub explained: BTreeSet<&'a Entity>,
+    pub lines: Vec<String>,
+    pub remainders: Vec<String>,
     pub urgent: UrgentReason,
-    /// Set if the problems under "Cause" include no node and no OSD.
-    pub leaves_out_failures: bool,
+}
+
+impl<'a> Causes<'a> {
+    fn push(&mut self, cause: Cause<'a>) {
+        let text = cause.text.filter(|it| !self.texts.contains(it));
+        self.texts.extend(text);
+        self.explained.extend(cause.explained);
+        self.lines.extend(cause.lines);
+        self.remainders.extend(cause.remainder);
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Detail {
+    Full,
+    /// Each fault after the first gets only its title.
+    Brief,
 }
 
 /// What the answer "Urgent" gives as its reason, so that the mail says nothing twice.
@@ -61,6 +87,13 @@ pub(super) enum UrgentReason {
 }
 
 impl Cause<'_> {
+    fn of_text(text: Option<String>) -> Self {
+        Cause {
+            text,
+            ..Cause::default()
+        }
+    }
+
     fn of_line(line: String) -> Self {
         Cause {
             text: Some(without_full_stop(&line)),
@@ -75,75 +108,73 @@ fn without_full_stop(sentence: &str) -> String {
 }
 
 impl<'a> ContentBuilder<'a> {
-    pub(super) fn cause(&self) -> Cause<'a> {
+    pub(super) fn causes(&self, detail: Detail) -> Causes<'a> {
         let (catalog, cluster) = (&*self.sender.catalog, self.notification.cluster);
-        let lasting = self.notification.lasting_problems();
-        let headline = Headline::of(&self.notification.diff.new, &lasting);
-        let main = headline.filter(|_| !self.is_all_clear()).map(|it| it.main);
-        let mut cause = main
-            .as_ref()
-            .map(|it| self.cause_of(it))
-            .unwrap_or_default();
-        // Unless the weightier problem is named, the reader blames this mail's problem for all harm.
-        let weightier = self.weightier_cause(main.as_ref());
-        let is_main_first = main
-            .as_ref()
-            .zip(weightier.as_ref())
-            .is_some_and(|(it, other)| self.is_mended_before(it, other));
-        let is_main_urgent = main
-            .as_ref()
-            .is_some_and(|it| it.gives_the_urgency(cluster));
-        let is_other_urgent = weightier
-            .as_ref()
-            .is_some_and(|it| it.gives_the_urgency(cluster));
-        cause.leaves_out_failures = main.is_some()
-            && !main
-                .iter()
-                .chain(&weightier)
-                .any(|it| it.entity.is_node_or_osd());
-        let reason = cluster.assessment().hidden_reason();
-        // This reason names the monitors, and says why their repair cannot wait.
-        let is_of_monitors = reason.is_some_and(|it| it.harm() == Harm::LastMonitor);
-        let reason = reason.map(|it| self.answers().describe(it));
-        let other = weightier
-            .map(|it| self.cause_in_short(&it))
-            .unwrap_or_default();
-        cause.lines.extend(other.lines);
-        let other = reason
-            .clone()
-            .filter(|_| is_of_monitors && is_other_urgent)
-            .or(other.text);
-        let is_left_to_reason = is_of_monitors && is_main_urgent;
-        // Beside another problem, a failure needs at least its title.
-        let failure = main
-            .as_ref()
-            .filter(|it| other.is_some() && it.is_failure());
-        let own =
-            (cause.text).or_else(|| cause_titles(catalog, cluster, failure?).into_iter().next());
-        cause.text = match (other, own.filter(|_| !is_left_to_reason)) {
-            (Some(then), Some(first)) if is_main_first => {
-                Some(tr!(catalog, "two-causes", first, then))
-            }
-            (Some(first), Some(then)) => Some(tr!(catalog, "two-causes", first, then)),
-            (first, then) => first.or(then),
-        };
-        cause.text.take_if(|it| reason.as_ref() == Some(it));
         let (_, subject) = title(self.notification, catalog);
-        let separator = tr!(catalog, "note-separator");
-        // The subject may name several problems.
-        let is_title =
-            |text: &str| text == subject || subject.split(&separator).any(|it| it == text);
-        cause.text.take_if(|it| is_title(it));
-        let is_of_storage =
-            main.is_some_and(|it| matches!(it.problem.detail, ProblemDetail::Storage(_)));
-        let topic = self.notification.queued.topic();
-        let is_urgent_elsewhere =
-            cluster.assessment().urgency_from(topic) < self.notification.urgency();
-        cause.urgent = match cause.text {
-            Some(_) if (is_main_urgent || is_other_urgent) && !is_left_to_reason => {
-                UrgentReason::LeftToCause
+        let faults = &self.agenda.faults;
+        let mut named: Vec<_> = faults.iter().take(MAX_FAULTS).collect();
+        if let Some(main) = faults
+            .iter()
+            .skip(MAX_FAULTS)
+            .find(|it| self.agenda.is_main(it))
+        {
+            named[MAX_FAULTS - 1] = main;
+        }
+        let mut causes = Causes::default();
+        // The steps begin with these monitors.
+        let suspects = of_silent_monitors(cluster);
+        causes.texts.extend(
+            suspects
+                .first()
+                .filter(|_| !faults.is_empty())
+                .and_then(|it| self.describe_suspect(it)),
+        );
+        for (place, fault) in named.iter().enumerate() {
+            let mut cause = match self.describe_by_circumstances(fault) {
+                None if place == 0 || detail == Detail::Full => self.cause_of(fault, &subject),
+                text => Cause::of_text(text),
+            };
+            if faults.len() > 1 || !self.agenda.is_main(fault) {
+                cause.text = cause
+                    .text
+                    .or_else(|| cause_titles(catalog, cluster, fault).into_iter().next());
             }
-            None if is_main_urgent && is_of_storage => {
+            causes.push(cause);
+        }
+        if let number @ 1.. = faults.len() - named.len() {
+            causes.texts.push(tr!(catalog, "cause-more", number));
+        }
+        let reason = cluster
+            .assessment()
+            .hidden_reason()
+            .map(|it| self.answers().describe(it));
+        if let [only] = &causes.texts[..] {
+            let separator = tr!(catalog, "note-separator");
+            let mut said = subject
+                .split(&separator)
+                .chain([&*subject])
+                .chain(reason.as_deref());
+            if said.any(|it| it == only) {
+                causes.texts.clear();
+            }
+        }
+        causes.urgent = self.urgent_reason(&named, &causes, reason);
+        causes
+    }
+
+    fn urgent_reason(
+        &self,
+        named: &[&CauseGroup<'_>],
+        causes: &Causes<'_>,
+        reason: Option<String>,
+    ) -> UrgentReason {
+        let (catalog, cluster) = (&*self.sender.catalog, self.notification.cluster);
+        let (assessment, topic) = (cluster.assessment(), self.notification.queued.topic());
+        let is_urgent_elsewhere = assessment.urgency_from(topic) < self.notification.urgency()
+            && named.iter().all(|it| it.entity.topic() == topic);
+        match named.iter().find(|it| it.gives_the_urgency(cluster)) {
+            Some(_) if !causes.texts.is_empty() => UrgentReason::LeftToCause,
+            Some(it) if matches!(it.problem.detail, ProblemDetail::Storage(_)) => {
                 UrgentReason::Reworded(tr!(catalog, "storage-outlook"))
             }
             // "Cause" does not name it, as when it is silenced or acknowledged.
@@ -151,27 +182,38 @@ impl<'a> ContentBuilder<'a> {
                 UrgentReason::Reworded(tr!(catalog, "reason-elsewhere", what))
             }),
             _ => UrgentReason::Usual,
-        };
-        cause
+        }
     }
 
-    /// Names a problem that is not the main one of this mail.
-    fn cause_in_short(&self, other: &CauseGroup<'a>) -> Cause<'a> {
+    /// Describes what is silenced by its silence, and missing monitors by how few are left.
+    fn describe_by_circumstances(&self, fault: &CauseGroup<'_>) -> Option<String> {
         let (catalog, cluster) = (&*self.sender.catalog, self.notification.cluster);
-        // A title would not name the slow or damaged OSD, or say that the monitor may stop.
-        let says_more = other.row().is_some_and(|it| it.is_of_slow_osds)
-            || other.is_of_damage()
-            || other.problem.detail.effect() == Some(Effect::MonitorDisk);
-        let mut cause = match other.problem.detail {
-            ProblemDetail::Node(_) => self.cause_of_nodes(other),
-            ProblemDetail::Osd(_) => self.cause_of_osds(other),
-            _ if says_more => self.cause_of_check(other),
-            _ => Cause::default(),
-        };
-        cause.text = cause
-            .text
-            .or_else(|| cause_titles(catalog, cluster, other).pop());
-        cause
+        if fault
+            .problem
+            .detail
+            .effect()
+            .is_some_and(|it| it.harm() == Harm::LastMonitor)
+        {
+            return Some(describe_last_monitors(catalog, cluster));
+        }
+        let silence = self
+            .silence_of_failure()
+            .filter(|_| fault.entity.is_node_or_osd() && fault.is_silenced())?;
+        let mut machines = fault.entities.iter().map(|(_, it)| it.machine.as_ref());
+        let is_covered =
+            machines.all(|it| it.is_some_and(|name| silence.scope.names_host(&name.0)));
+        if is_covered && self.outage_under(silence).is_some() {
+            return self.note_on_silence();
+        }
+        let osds = &fault.entities;
+        let is_planned =
+            |(entity, it): &ProblemRef<'_>| entity.osd().is_some() && !it.is_announced();
+        osds.iter().all(is_planned).then(|| {
+            let name = phrases::format_osd_ranges(catalog, osds);
+            let host = phrases::list_first(catalog, phrases::hosts_of(catalog, osds), MAX_NODES);
+            let ids = tr!(catalog, "on-host", name, host);
+            tr!(catalog, "cause-silenced-osds", ids, number = osds.len())
+        })
     }
 
     /// Returns `None` if no sentence would say more than the step against the suspect.
@@ -192,7 +234,9 @@ impl<'a> ContentBuilder<'a> {
                 );
                 let silenced = matches!(suspect, Suspect::SilencedMonitors(_)).selector();
                 let needed = all / 2 + 1;
-                let needs = if all.saturating_sub(monitors.len()) >= needed {
+                let mut gone = cluster.missing_monitors();
+                gone.extend(monitors.iter().copied().cloned());
+                let needs = if all.saturating_sub(gone.len()) >= needed {
                     "more"
                 } else if all == 2 {
                     "both"
@@ -224,69 +268,76 @@ impl<'a> ContentBuilder<'a> {
         })
     }
 
-    fn cause_of(&self, main: &CauseGroup<'a>) -> Cause<'a> {
-        if let Some(full) = main.full_osds() {
+    fn cause_of(&self, fault: &CauseGroup<'a>, subject: &str) -> Cause<'a> {
+        if let Some(full) = fault.full_osds() {
             return self.cause_of_full_osds(full);
         }
-        if let Some(cause) = self.cause_beyond_title(main) {
+        if let Entity::Gateways(kind) = fault.entity {
+            return self.cause_of_gateways(*kind);
+        }
+        if let Some(cause) = self.cause_beyond_title(fault, subject) {
             return cause;
         }
-        match &main.problem.detail {
-            ProblemDetail::Node(_) => self.with_silenced_osds(self.cause_of_nodes(main)),
-            ProblemDetail::Osd(_) => {
-                self.with_silenced_osds(self.with_dead_nodes(main, self.cause_of_osds(main)))
+        match &fault.problem.detail {
+            ProblemDetail::Node(_) => self.cause_of_nodes(fault),
+            ProblemDetail::Osd(_) => self.cause_of_osds(fault),
+            ProblemDetail::Health(_) if fault.is_quoted() => self.cause_of_check(fault),
+            ProblemDetail::CheckFailed(why) if fault.entity.is_check() => {
+                self.cause_of_failed_check(fault, why)
             }
-            ProblemDetail::Health(_) if main.is_quoted() => self.cause_of_check(main),
-            ProblemDetail::CheckFailed(why) if main.entity.is_check() => {
-                self.cause_of_failed_check(main, why)
+            ProblemDetail::CheckFailed(_) if *fault.entity == Entity::ConsulLeader => {
+                self.cause_of_lost_leader(fault)
             }
-            ProblemDetail::CheckFailed(_) if *main.entity == Entity::ConsulLeader => {
-                self.cause_of_lost_leader(main)
-            }
-            ProblemDetail::Iscsi(IscsiFault::Leaderless) => self.cause_of_stopped_disks(main),
+            ProblemDetail::Iscsi(IscsiFault::Leaderless) => self.cause_of_stopped_disks(fault),
             // The subject and the section "Space" say how full the storage is.
-            ProblemDetail::Storage(_) if self.lines.describe_cause(main).is_empty() => {
+            ProblemDetail::Storage(_) if self.lines.describe_cause(fault).is_empty() => {
                 Cause::default()
             }
-            ProblemDetail::Storage(_) | ProblemDetail::CheckFailed(_) => self.cause_of_title(main),
+            ProblemDetail::Storage(_) | ProblemDetail::CheckFailed(_) => self.cause_of_title(fault),
             ProblemDetail::Health(_)
             | ProblemDetail::Full(_)
             | ProblemDetail::Filling(_)
             | ProblemDetail::Lost(_)
             | ProblemDetail::Iscsi(_) => {
-                match <[String; 1]>::try_from(self.lines.describe_cause(main)) {
+                match <[String; 1]>::try_from(self.lines.describe_cause(fault)) {
                     Ok([line]) => Cause::of_line(line),
-                    Err(_) => self.cause_of_title(main),
+                    Err(_) => self.cause_of_title(fault),
                 }
             }
         }
     }
 
-    fn cause_of_title(&self, main: &CauseGroup<'a>) -> Cause<'a> {
-        let titles = cause_titles(&self.sender.catalog, self.notification.cluster, main);
+    /// "Clients" says what the loss means. The lines further down say since when.
+    fn cause_of_gateways(&self, kind: GatewayKind) -> Cause<'a> {
+        let catalog = &*self.sender.catalog;
+        let missing = missing_gateways(self.notification.cluster, kind);
+        let (number, names) = (missing.len(), list_gateways(catalog, missing));
+        let what = tr!(catalog, "gateways", kind = kind.as_str(), number);
+        Cause::of_text((number > 0).then(|| tr!(catalog, "cause-gateways", what, names, number)))
+    }
+
+    fn cause_of_title(&self, fault: &CauseGroup<'a>) -> Cause<'a> {
+        let titles = cause_titles(&self.sender.catalog, self.notification.cluster, fault);
         let first = titles.into_iter().next();
-        let mut lines = self.lines.describe_cause(main).into_iter();
+        let mut lines = self.lines.describe_cause(fault).into_iter();
         match lines.find(|line| first.as_ref().is_some_and(|it| line.starts_with(it))) {
             Some(line) => Cause::of_line(line),
-            None => Cause {
-                text: first,
-                ..Cause::default()
-            },
+            None => Cause::of_text(first),
         }
     }
 
     /// Explains a problem whose line would only repeat the subject.
-    fn cause_beyond_title(&self, main: &CauseGroup<'a>) -> Option<Cause<'a>> {
+    fn cause_beyond_title(&self, fault: &CauseGroup<'a>, subject: &str) -> Option<Cause<'a>> {
         let catalog = &*self.sender.catalog;
-        let since = self.lines.describe_since(&main.entities);
-        let names = match main.entity {
-            Entity::BackfillFull | Entity::NearlyFull => name_fullest_osd(catalog, main.problem),
+        let since = self.lines.describe_since(&fault.entities);
+        let names = match fault.entity {
+            Entity::BackfillFull | Entity::NearlyFull => name_fullest_osd(catalog, fault.problem),
             Entity::Pool(pool) | Entity::Quota(pool) => quote_word(catalog, pool),
-            _ => phrases::list_first(catalog, main.names(), phrases::MAX_LISTED),
+            _ => phrases::list_first(catalog, fault.names(), phrases::MAX_LISTED),
         };
         let (since, names) = (since.as_str(), names.as_str());
         let of_kind = |kind: &str| tr!(catalog, "cause-beyond-title", kind, since, names);
-        let text = match (main.entity, &main.problem.detail) {
+        let text = match (fault.entity, &fault.problem.detail) {
             (Entity::BackfillFull, _) => of_kind("very"),
             (Entity::NearlyFull, ProblemDetail::Full(full)) if !full.is_quota => of_kind("nearly"),
             (Entity::Pool(_), _) => of_kind("pool"),
@@ -297,43 +348,38 @@ impl<'a> ContentBuilder<'a> {
             (_, ProblemDetail::Iscsi(IscsiFault::Forgotten)) => of_kind("forgotten"),
             _ => return None,
         };
-        let lines = self.lines.describe_cause(main);
+        let lines = self.lines.describe_cause(fault);
         // The text lacks the title, so it can replace the line only if the subject has that title.
-        let (_, subject) = title(self.notification, catalog);
-        let titles = cause_titles(catalog, self.notification.cluster, main);
+        let titles = cause_titles(catalog, self.notification.cluster, fault);
         let is_named = titles.first().is_some_and(|it| subject.contains(it));
-        (is_named && lines.len() == 1).then(|| Cause {
+        (lines.len() == 1).then(|| Cause {
             text: Some(text),
-            lines,
+            lines: if is_named { lines } else { Vec::new() },
             ..Cause::default()
         })
     }
 
     /// The subject and "Clients" name the disks, so the answer is about Consul.
-    fn cause_of_stopped_disks(&self, main: &CauseGroup<'a>) -> Cause<'a> {
-        let causes = CauseGroup::group(&[&self.new[..], &self.still].concat());
-        let leader = causes.iter().find(|it| *it.entity == Entity::ConsulLeader);
-        // If Ceph blocks clients too, Consul must not stand as the only cause.
-        let is_complete = evidence_of_harm(self.notification.cluster).is_empty()
-            || self.weightier_cause(Some(main)).is_some();
-        match leader.filter(|_| is_complete) {
+    fn cause_of_stopped_disks(&self, fault: &CauseGroup<'a>) -> Cause<'a> {
+        let mut causes = self.agenda.items.iter().map(|it| &it.cause);
+        match causes.find(|it| *it.entity == Entity::ConsulLeader) {
             Some(leader) => self.cause_of_lost_leader(leader),
-            None => self.cause_of_title(main),
+            None => self.cause_of_title(fault),
         }
     }
 
     /// The subject counts the servers that are down, so the answer names them.
-    fn cause_of_lost_leader(&self, main: &CauseGroup<'a>) -> Cause<'a> {
+    fn cause_of_lost_leader(&self, fault: &CauseGroup<'a>) -> Cause<'a> {
         let catalog = &*self.sender.catalog;
         let servers = phrases::consul_servers_down(self.notification.cluster);
         if servers.is_empty() {
-            return self.cause_of_title(main);
+            return self.cause_of_title(fault);
         }
         let nodes = phrases::list_first(catalog, servers, MAX_NODES);
-        let since = self.lines.describe_since(&main.entities);
+        let since = self.lines.describe_since(&fault.entities);
         Cause {
             text: Some(tr!(catalog, "cause-consul-servers", nodes, since)),
-            lines: self.lines.describe_cause(main),
+            lines: self.lines.describe_cause(fault),
             ..Cause::default()
         }
     }
@@ -368,14 +414,16 @@ impl<'a> ContentBuilder<'a> {
         }
     }
 
-    fn cause_of_failed_check(&self, main: &CauseGroup<'a>, why: &CheckError) -> Cause<'a> {
+    fn cause_of_failed_check(&self, fault: &CauseGroup<'a>, why: &CheckError) -> Cause<'a> {
         let catalog = &*self.sender.catalog;
-        let titled = self.cause_of_title(main);
+        let titled = self.cause_of_title(fault);
         let text = match why.kind() {
             // "Clients" says that no monitor answers.
             CheckErrorKind::NoMonitor => {
                 let suspects = of_silent_monitors(self.notification.cluster);
-                suspects.first().and_then(|it| self.describe_suspect(it))
+                let node = quote_word(catalog, sanitize_name(&self.sender.node));
+                let known = suspects.first().and_then(|it| self.describe_suspect(it));
+                known.or_else(|| Some(tr!(catalog, "cause-no-monitor", node)))
             }
             CheckErrorKind::NoManager => titled.text,
             CheckErrorKind::Other => titled.text.map(|what| {
@@ -391,20 +439,20 @@ impl<'a> ContentBuilder<'a> {
                 return titled;
             }
         };
-        let since = self.lines.describe_since(&main.entities);
-        let checks = phrases::list_checks(catalog, &main.entities);
+        let since = self.lines.describe_since(&fault.entities);
+        let checks = phrases::list_checks(catalog, &fault.entities);
         Cause {
             text,
-            lines: self.lines.describe_cause(main),
+            lines: self.lines.describe_cause(fault),
             remainder: Some(tr!(catalog, "unseen-since", since, checks)),
             ..Cause::default()
         }
     }
 
-    fn cause_of_check(&self, main: &CauseGroup<'a>) -> Cause<'a> {
+    fn cause_of_check(&self, fault: &CauseGroup<'a>) -> Cause<'a> {
         let (catalog, cluster) = (&*self.sender.catalog, self.notification.cluster);
-        let finding = main.problem.detail.finding();
-        let of_slowness = main
+        let finding = fault.problem.detail.finding();
+        let of_slowness = fault
             .row()
             .filter(|it| it.is_of_slow_osds)
             .map(|_| of_slow_requests(cluster));
@@ -414,20 +462,21 @@ impl<'a> ContentBuilder<'a> {
         {
             return Cause::of_line(line);
         }
-        let effect = main.problem.detail.effect();
+        let effect = fault.problem.detail.effect();
         let suspect = match finding {
-            _ if main.is_of_pools() => of_stranded_data(cluster),
-            Some(finding) if main.is_found_by_scrub() => of_damage(cluster, finding),
+            _ if fault.is_of_pools() => of_stranded_data(cluster),
+            Some(finding) if fault.is_found_by_scrub() => of_damage(cluster, finding),
             _ => of_slowness,
         };
-        if let Some(text) = suspect.and_then(|it| self.describe_suspect(&it)) {
-            return Cause {
-                text: Some(text),
-                ..Cause::default()
-            };
+        let of_metadata = || describe_metadata_fault(catalog, cluster, fault.restriction()?);
+        if let Some(text) = suspect
+            .and_then(|it| self.describe_suspect(&it))
+            .or_else(of_metadata)
+        {
+            return Cause::of_text(Some(text));
         }
         if effect.is_some_and(|it| it.traits().is_in_impact_lines) {
-            let margin = self.pool_below_min_size().filter(|_| main.is_of_pools());
+            let margin = self.pool_below_min_size().filter(|_| fault.is_of_pools());
             let text = margin.map(|it| {
                 let pool = quote_word(catalog, &it.pool);
                 tr!(
@@ -438,41 +487,40 @@ impl<'a> ContentBuilder<'a> {
                     least = it.min_size
                 )
             });
-            return Cause {
-                text,
-                ..Cause::default()
-            };
+            return Cause::of_text(text);
         }
-        match finding.and_then(|it| meaning(catalog, cluster, main.entity, it)) {
+        match finding.and_then(|it| meaning(catalog, cluster, fault.entity, it)) {
             Some(meaning) => Cause {
                 text: Some(meaning),
-                explained: [main.entity].into(),
+                explained: [fault.entity].into(),
                 ..Cause::default()
             },
-            None => self.cause_of_title(main),
+            None => self.cause_of_title(fault),
         }
     }
 
-    fn cause_of_nodes(&self, main: &CauseGroup<'a>) -> Cause<'a> {
+    fn cause_of_nodes(&self, fault: &CauseGroup<'a>) -> Cause<'a> {
         let (catalog, cluster) = (&*self.sender.catalog, self.notification.cluster);
-        let number = main.entities.len();
+        let number = fault.entities.len();
         let named = phrases::list(
             catalog,
-            main.entities
+            fault
+                .entities
                 .iter()
                 .take(MAX_NODES)
                 .map(|(it, _)| quote_word(catalog, it)),
         );
-        let names = match domains_down_title(catalog, cluster, main) {
+        let names = match domains_down_title(catalog, cluster, fault) {
             Some(domains) => tr!(catalog, "all-nodes-of", domains),
             None if number > MAX_NODES || display_width(&named) > MAX_NAME_COLUMNS => {
                 tr!(catalog, "many-nodes", number)
             }
             None => named,
         };
-        let (alone, osds) = (may_be_isolated(cluster).selector(), main.osds.len());
+        let (alone, osds) = (may_be_isolated(cluster).selector(), fault.osds.len());
         let is_on_them = |monitor: &&Name| {
-            main.entities
+            fault
+                .entities
                 .iter()
                 .any(|(it, _)| is_same_machine(&it.key().0, &monitor.0))
         };
@@ -483,7 +531,7 @@ impl<'a> ContentBuilder<'a> {
             .count();
         let is_orderly =
             |(_, it): &ProblemRef<'_>| it.cause.reason() == Reason::Stopped(Stop::Orderly);
-        let orderly = (osds > 0 && main.osds.iter().all(is_orderly)).selector();
+        let orderly = (osds > 0 && fault.osds.iter().all(is_orderly)).selector();
         Cause {
             text: Some(tr!(
                 catalog,
@@ -499,13 +547,13 @@ impl<'a> ContentBuilder<'a> {
         }
     }
 
-    fn cause_of_osds(&self, main: &CauseGroup<'a>) -> Cause<'a> {
+    fn cause_of_osds(&self, fault: &CauseGroup<'a>) -> Cause<'a> {
         let catalog = &*self.sender.catalog;
         let new: BTreeSet<&Entity> = self.new.iter().map(|(it, _)| *it).collect();
         let has_news = |osds: &[ProblemRef<'_>]| osds.iter().any(|(it, _)| new.contains(it));
         let most_telling =
             |osds: &[ProblemRef<'a>]| by_reason(osds).into_iter().next().unwrap_or_default();
-        let mut osds = main.entities.clone();
+        let mut osds = fault.entities.clone();
         // An old failure is not the cause of a new one.
         if has_news(&osds) && !has_news(&most_telling(&osds)) {
             osds.retain(|(it, _)| new.contains(it));
@@ -533,10 +581,10 @@ impl<'a> ContentBuilder<'a> {
             return Cause::of_line(tr!(catalog, "cause-unknown", ids, number = osds.len()));
         };
         let mut cause = Cause::of_line(line);
-        if let number @ 1.. = main.entities.len() - told.len() {
+        if let number @ 1.. = fault.entities.len() - told.len() {
             let then = if number <= MAX_FURTHER_OSDS {
                 let named: BTreeSet<&Entity> = told.iter().map(|(it, _)| *it).collect();
-                let mut others = main.entities.clone();
+                let mut others = fault.entities.clone();
                 others.retain(|(it, _)| !named.contains(it));
                 let ids = phrases::format_osd_ranges(catalog, &others);
                 tr!(catalog, "cause-also-down", ids, number)
@@ -548,53 +596,6 @@ impl<'a> ContentBuilder<'a> {
                 .map(|first| tr!(catalog, "sentences", first, then));
         }
         cause.explained = told.into_iter().map(|(it, _)| it).collect();
-        cause
-    }
-
-    /// Returns, for example, `node5 is also down`. Leaves out nodes that are silenced, or have no OSD.
-    pub(super) fn describe_dead_nodes(&self) -> Option<String> {
-        let catalog = &*self.sender.catalog;
-        let cluster = self.notification.cluster;
-        let dark = cluster.topology.machines_without_osds_up();
-        let nodes = cluster.active(Category::Nodes);
-        let dead = nodes.filter(|(node, it)| {
-            it.is_announced()
-                && it.suppressed != Some(Suppression::Silenced)
-                && node.node().is_some_and(|name| dark.contains(name))
-        });
-        let names: Vec<String> = dead.map(|(it, _)| quote_word(catalog, it)).collect();
-        let (number, ids) = (names.len(), phrases::list_first(catalog, &names, MAX_NODES));
-        (number > 0).then(|| tr!(catalog, "cause-also-down", ids, number))
-    }
-
-    /// Adds the nodes that are down if pools are blocked, because they may hold the other copies.
-    fn with_dead_nodes(&self, main: &CauseGroup<'a>, mut cause: Cause<'a>) -> Cause<'a> {
-        let is_named =
-            || (self.weightier_cause(Some(main))).is_some_and(|it| it.entity.node().is_some());
-        let then = self.describe_dead_nodes();
-        if let Some(then) = then.filter(|_| self.are_pools_blocked() && !is_named()) {
-            let catalog = &*self.sender.catalog;
-            cause.text = (cause.text).map(|first| tr!(catalog, "sentences", first, then));
-        }
-        cause
-    }
-
-    /// Blocked data waits for the silenced OSDs as much as for the reported ones.
-    fn with_silenced_osds(&self, mut cause: Cause<'a>) -> Cause<'a> {
-        let catalog = &*self.sender.catalog;
-        let mut silenced = self.startable_osds();
-        silenced
-            .retain(|(_, it)| it.suppressed == Some(Suppression::Silenced) && !it.is_announced());
-        if self.are_pools_blocked() && !silenced.is_empty() {
-            let name = phrases::format_osd_ranges(catalog, &silenced);
-            let host =
-                phrases::list_first(catalog, phrases::hosts_of(catalog, &silenced), MAX_NODES);
-            let ids = tr!(catalog, "on-host", name, host);
-            let then = tr!(catalog, "cause-silenced-osds", ids, number = silenced.len());
-            cause.text = cause
-                .text
-                .map(|first| tr!(catalog, "sentences", first, then));
-        }
         cause
     }
 }

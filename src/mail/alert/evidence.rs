@@ -2,7 +2,7 @@
 //! explain it, each with its details.
 
 use super::ContentBuilder;
-use super::cause::Cause;
+use super::cause::Causes;
 use crate::mail::render::blocks::{Block, Quote};
 use crate::mail::wording::causes::{CauseGroup, evidence_of_harm};
 use crate::mail::wording::osd_causes::describe_crash_errors;
@@ -22,7 +22,7 @@ const MAX_EXPLANATIONS: usize = 4;
 const MAX_CHECKS: usize = 10;
 
 impl ContentBuilder<'_> {
-    pub(super) fn evidence_block(&self, cause: &Cause<'_>) -> Block {
+    pub(super) fn evidence_block(&self, cause: &Causes<'_>) -> Block {
         let catalog = &*self.sender.catalog;
         let mut quotes: Vec<Quote> = self.crash_lines().into_iter().map(Quote::from).collect();
         if !self.is_all_clear() {
@@ -59,7 +59,7 @@ impl ContentBuilder<'_> {
     }
 
     /// Quotes the new problems, and the health checks that show how clients suffer.
-    fn quote_problems(&self, cause: &Cause<'_>) -> Vec<Quote> {
+    fn quote_problems(&self, cause: &Causes<'_>) -> Vec<Quote> {
         let (catalog, lines) = (&*self.sender.catalog, &self.lines);
         let mut causes = CauseGroup::group(&self.new);
         if self.notification.queued.topic() == Topic::Outage {

@@ -113,6 +113,13 @@ impl Step {
         let commands = vec![command.to_owned()];
         Step { text, commands }
     }
+
+    pub(crate) fn mentions(&self, words: &str) -> bool {
+        self.commands
+            .iter()
+            .chain([&self.text])
+            .any(|it| it.contains(words))
+    }
 }
 
 /// Sets a command apart that is the whole text, or that follows its last colon.

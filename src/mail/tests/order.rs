@@ -329,7 +329,7 @@ fn subject_names_the_second_problem_and_an_all_clear_has_good_news() {
         .pass("04:00");
     assert_in_order(
         &mail(&play),
-        &["] 1 OSD down on node1: osd.1; the monitors' clocks differ Urgent"],
+        &["] 1 OSD down on node1: osd.1; also the monitors' clocks differ Urgent"],
     );
 }
 
@@ -429,15 +429,15 @@ fn mail_names_the_other_problem_that_makes_it_urgent() {
         .told("02:00");
     let down = full.stopped("osd.1", Stop::Ended);
     let expected = [
-        "] clients cannot write; also 1 OSD down on node1: osd.1 Urgent",
-        "Cause: two problems. (1) Ceph refuses writes",
+        "] Ceph refuses writes: 1 OSD is full; also 1 OSD down on node1: osd.1 Urgent",
+        "Cause: the fullest OSD has been at",
         "osd.1 ended",
     ];
     assert_in_order(&mail(&down.clone().pass("02:14")), &expected);
     let back = down.told("02:14").up("osd.1").calm("02:30");
     let still = [
         "up again; still: Ceph refuses writes",
-        "Cause: Ceph refuses writes",
+        "Cause: the fullest OSD has been at",
         "set-full-ratio",
     ];
     assert_in_order(&mail(&back), &still);

@@ -10,11 +10,11 @@ use super::suspects::{
 use crate::facts::HealthSeverity::{Error, Warning};
 use crate::facts::{DiskRole, Gateway, GatewayKind, NO_MONITOR, OsdId, Stop};
 
-fn without_file_system(play: Play) -> Play {
+pub(super) fn without_file_system(play: Play) -> Play {
     play.reports(Error, "MDS_ALL_DOWN", "1 filesystem is offline")
 }
 
-fn without_node5(play: Play) -> Play {
+pub(super) fn without_node5(play: Play) -> Play {
     play.down("node5 osd.48-59")
 }
 
@@ -22,7 +22,7 @@ fn without_node5(play: Play) -> Play {
 fn node_is_blamed_for_a_file_system_only_if_that_did_not_fail_earlier() {
     let expected = [
         "] a file system is offline; also node down: node5",
-        "two problems",
+        "Also: node5 is down",
         "1. Start the metadata",
         "2. Check node5",
     ];
@@ -32,15 +32,15 @@ fn node_is_blamed_for_a_file_system_only_if_that_did_not_fail_earlier() {
         &together,
         &["] node down: node5; a file system", "1. Check node5"],
     );
-    assert_lacks(&together, &["two problems"]);
+    assert_lacks(&together, &["; also", "more problem"]);
 }
 
 #[test]
 fn reason_for_the_urgency_leads_the_subject_and_the_cause() {
     let osd = |it: Play| it.stopped("osd.50", Stop::Ended);
     let expected = [
-        "] a monitor's disk is almost full; also 1 OSD down",
-        "(1) monitor node1 may stop",
+        "] a monitor's disk is almost full: node1; also 1 OSD down",
+        "Cause: monitor node1 may stop",
     ];
     assert_in_order(&mail_after(with_full_monitor_disk, osd), &expected);
     let text = mail_after(without_monitor_of_node2, osd);
@@ -48,7 +48,7 @@ fn reason_for_the_urgency_leads_the_subject_and_the_cause() {
         &text,
         &[
             "(node2); also 1 OSD down",
-            "(1) monitor node2 is down",
+            "Cause: monitor node2 is down",
             "1. Start monitor",
         ],
     );
@@ -64,7 +64,7 @@ fn step_for_the_other_topic_is_there_and_making_room_comes_last() {
         &of_osd,
         &[
             "] 1 OSD down",
-            "(2) storage 86 % full",
+            "Also: storage 86 % full",
             "1. Start osd.50",
             "2. Delete data",
         ],
@@ -76,7 +76,7 @@ fn whoever_works_on_a_needed_node_is_called_before_it_gets_power() {
     let at_work = |it: Play| without_node5(it.silence("node5", "04:00", None));
     let blocked = |it: Play| with_blocked_data(it.down("node4 osd.36-47"));
     let expected = [
-        "osd.48-59 on node5 are also down, probably for maintenance",
+        "Also: node5 is down; its alerts are silenced",
         "Check node4: power",
         "Clients need node5",
         "Call anyone",
@@ -116,8 +116,8 @@ fn consul_is_blamed_for_stopped_disks_and_for_nothing_in_ceph() {
     assert_in_order(
         &text,
         &[
-            "(1) Consul is down on node2, node3",
-            "(2) a file system is offline",
+            "Cause: Consul is down on node2, node3",
+            "Also: no metadata server (MDS) is active",
         ],
     );
 }
@@ -201,7 +201,7 @@ fn dead_nodes_stay_the_cause_when_consul_loses_its_leader_too() {
     assert_lacks(&text, &["Cause: Consul", "Call anyone"]);
 }
 
-fn with_blocked_data(play: Play) -> Play {
+pub(super) fn with_blocked_data(play: Play) -> Play {
     let summary = "Reduced data availability: 4 pgs inactive";
     play.reports(Warning, "PG_AVAILABILITY", summary)
 }
@@ -218,7 +218,7 @@ fn machine_at_work_and_one_that_failed_get_a_step_each_without_consul() {
         with_blocked_data(it.stopped("osd.36-47", Stop::Silent))
     });
     let expected = [
-        "alerts about node5 are silenced",
+        "all OSDs of node5 are down; their alerts are silenced",
         "Check node4: power",
         "Clients need node5",
     ];
@@ -265,14 +265,14 @@ fn cause_names_the_problem_that_has_the_first_step() {
     assert_in_order(
         &text,
         &[
-            "(1) node5 is down",
-            "(2) No answer from Consul on node4",
+            "Cause: node5 is down",
+            "Also: No answer from Consul on node4",
             "1. Check node5",
         ],
     );
 }
 
-fn with_damage(play: Play) -> Play {
+pub(super) fn with_damage(play: Play) -> Play {
     play.reports(
         Error,
         "PG_DAMAGED",
@@ -288,7 +288,7 @@ fn osd_is_started_before_damage_is_repaired() {
             &text,
             &[
                 "] 1 OSD down",
-                "(1) The process of osd.50",
+                "Cause: The process of osd.50",
                 "1. Start osd.50",
                 "ceph pg repair",
             ],
@@ -303,7 +303,7 @@ fn osd_is_not_the_only_cause_of_blocked_data_while_a_node_is_down() {
     });
     assert_in_order(
         &text,
-        &["osd.4 ended on node1", "node5 is also down", "First:"],
+        &["osd.4 ended on node1", "Also: node5 is down", "First:"],
     );
 }
 
@@ -353,7 +353,7 @@ fn most_monitors_are_not_called_down_while_ceph_answers() {
     assert_lacks(&text, &["monitors down", "2 monitors"]);
 }
 
-fn with_gateway(play: Play) -> Play {
+pub(super) fn with_gateway(play: Play) -> Play {
     let gateway = Gateway {
         host: Some("node2".to_owned()),
         id: Some("s3.a".to_owned()),
@@ -363,7 +363,7 @@ fn with_gateway(play: Play) -> Play {
     play.with(|it| it.health.gateways = Some(running))
 }
 
-fn without_gateway(play: Play) -> Play {
+pub(super) fn without_gateway(play: Play) -> Play {
     play.with(|it| it.health.gateways = Some(Default::default()))
 }
 
@@ -377,7 +377,10 @@ fn subject_names_a_lost_gateway_and_does_not_call_it_unreachable_data() {
             .pass("02:20")
             .pass("02:25"),
     );
-    assert_in_order(&text, &["] no S3 gateway is running; also 1 OSD down"]);
+    assert_in_order(
+        &text,
+        &["] no S3 gateway is running: s3.a on node2; also 1 OSD down"],
+    );
     assert_lacks(&text, &["part of the data", "more problem"]);
     let elsewhere = mail_after(|it| without_node5(with_gateway(it)), without_gateway);
     assert_in_order(&elsewhere, &["1. Start the gateway", "Check node5"]);
@@ -390,7 +393,7 @@ fn scrub_error_is_not_blamed_for_a_file_system() {
         &text,
         &[
             "] a file system is offline; also data may be damaged",
-            "two problems",
+            "Also: data may be damaged",
         ],
     );
 }
@@ -401,11 +404,11 @@ fn mail_about_something_else_says_why_the_data_suffers() {
     let of_space = mail_after(with_damage, nearly_full);
     assert_in_order(
         &of_space,
-        &["Note: data may be damaged. That is another problem"],
+        &["Note: there is a separate alert, \"data may be damaged"],
     );
     assert_lacks(&of_space, &["missing copies"]);
     let of_monitor = mail_after(without_node5, without_monitor_of_node2);
-    assert_in_order(&of_monitor, &["Note: node5 is also down"]);
+    assert_in_order(&of_monitor, &["Also: node5 is down"]);
 }
 
 #[test]
@@ -420,7 +423,7 @@ fn node_that_was_silenced_after_its_failure_is_not_simply_powered_on() {
     assert_in_order(
         &text,
         &[
-            "alerts about node5 are silenced",
+            "node5 is down; its alerts are silenced",
             "Check node4: power",
             "Clients need node5",
             "Call anyone",
@@ -489,7 +492,10 @@ fn mail_about_a_full_osd_names_the_slow_one_that_has_a_step() {
         )
     };
     let text = mail_after(slow, |it| it.reports(Error, "OSD_FULL", "1 full osd(s)"));
-    assert_in_order(&text, &["(2) osd.14 on node2", "Check the disk of osd.14"]);
+    assert_in_order(
+        &text,
+        &["Also: osd.14 on node2", "Check the disk of osd.14"],
+    );
 }
 
 #[test]
@@ -505,7 +511,7 @@ fn silenced_node_is_named_once_beside_a_faulty_disk() {
     let text = mail_after(at_work, crashed);
     assert_in_order(
         &text,
-        &["Cause: osd.4 on node1 crashed", "on node5 are also down"],
+        &["Cause: node5 is down", "Also: osd.4 on node1 crashed"],
     );
-    assert_lacks(&text, &["two problems"]);
+    assert_eq!(text.matches("node5 is down").count(), 1, "{text}");
 }

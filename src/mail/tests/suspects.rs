@@ -98,7 +98,7 @@ fn missing_monitor_is_named_and_the_subject_does_not_frighten() {
     assert_in_order(&mail(&down), &expected);
     assert_in_order(
         &without_monitors(down.told("02:08")),
-        &["First: 1. Power on node2"],
+        &["First: 1. Start monitor node2"],
     );
 }
 
@@ -419,7 +419,7 @@ fn disk_to_replace_is_named_beside_that_of_a_later_failure() {
     let text = mail(&second.pass("02:20").pass("02:31"));
     assert_in_order(
         &text,
-        &["osd.4 is also down", "disk of osd.4 on node1", "Down:"],
+        &["Also: osd.4 crashed", "disk of osd.4 on node1", "Down:"],
     );
     assert_eq!(text.matches("data disk: ").count(), 2, "{text}");
 }

@@ -369,7 +369,7 @@ fn describe_repair(catalog: &Catalog, repair: &Repair, copies: &str) -> String {
             let flags = list(catalog, flags.iter().map(|it| it.as_str()));
             match obstacle {
                 Some(_) => {
-                    answer + &tr!(catalog, "notes", notes = tr!(catalog, "flags-set", flags))
+                    tr!(catalog, "data-also-flagged", data = answer, flags)
                 }
                 None => tr!(catalog, "data-flagged", copies, flags),
             }

@@ -2,7 +2,7 @@
 //! are all written from these groups, so that they cannot contradict each other.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem::discriminant;
 
 use jiff::Timestamp;
@@ -172,6 +172,69 @@ impl<'a> CauseGroup<'a> {
         }
     }
 
+    /// Returns whether one of the two has the first problem of the other.
+    pub(crate) fn overlaps(&self, other: &CauseGroup<'_>) -> bool {
+        let has = |group: &CauseGroup<'_>, entity: &Entity| {
+            group
+                .entities
+                .iter()
+                .chain(&group.osds)
+                .any(|(it, _)| *it == entity)
+        };
+        has(self, other.entity) || has(other, self.entity)
+    }
+
+    /// Returns a group for each key, in the order of the keys. OSDs stay with their nodes.
+    pub(super) fn split_by<K: Ord>(&self, key: impl Fn(&Problem) -> K) -> Vec<Self> {
+        let mut parts: BTreeMap<K, Vec<ProblemRef<'a>>> = BTreeMap::new();
+        for it in &self.entities {
+            parts.entry(key(it.1)).or_default().push(*it);
+        }
+        let groups = parts.into_values().filter_map(|entities| {
+            let (entity, problem) = *entities.first()?;
+            let nodes: BTreeSet<_> = entities.iter().map(|(it, _)| it.node()).collect();
+            let mut osds = self.osds.clone();
+            osds.retain(|(_, it)| nodes.contains(&it.machine.as_ref()));
+            Some(CauseGroup {
+                entity,
+                problem,
+                entities,
+                osds,
+            })
+        });
+        groups.collect()
+    }
+
+    pub(crate) fn is_silenced(&self) -> bool {
+        self.entities.iter().all(|(_, it)| it.is_silenced())
+    }
+
+    /// Returns whether this says that no monitor answers.
+    pub(crate) fn is_of_silent_monitors(&self) -> bool {
+        self.entity.is_check() && self.is_symptom()
+    }
+
+    /// Returns whether this is about slow requests, and Ceph's figures show which OSDs are slow.
+    pub(super) fn has_slow_osds(&self, cluster: &Cluster) -> bool {
+        self.row().is_some_and(|it| it.is_of_slow_osds) && cluster.diagnosis.has_slow_osds()
+    }
+
+    /// Returns `false` only if all monitors are known to be on other machines than these.
+    pub(super) fn may_have_monitor(&self, cluster: &Cluster) -> bool {
+        let topology = &cluster.topology;
+        let own: BTreeSet<&Name> = self
+            .entities
+            .iter()
+            .filter_map(|(_, it)| it.machine.as_ref())
+            .collect();
+        let is_elsewhere = |monitor: &Name| {
+            let is_its = |machine: &Name| is_same_machine(&machine.0, &monitor.0);
+            let mut known = topology.nodes_up.iter().chain(topology.hosts.keys());
+            known.any(is_its) && !own.iter().copied().any(is_its)
+        };
+        topology.monitors.is_empty() || !topology.monitors.iter().all(is_elsewhere)
+    }
+
     pub(crate) fn is_of_damage(&self) -> bool {
         self.problem.detail.effect() == Some(Effect::Damaged)
     }
@@ -233,6 +296,7 @@ impl<'a> CauseGroup<'a> {
         };
         match harm {
             Clients::Paused | Clients::WritesPaused | Clients::PoolsFull => false,
+            Clients::NoMonitor { .. } => self.may_have_monitor(cluster),
             // The recovery after the loss of a machine can make a sound OSD slow.
             Clients::Waiting if cluster.diagnosis.has_slow_osds() => {
                 self.entities.iter().any(is_earlier_loss)
@@ -248,7 +312,22 @@ impl<'a> CauseGroup<'a> {
                     .filter_map(|(it, _)| it.node())
                     .any(is_needed)
             }
-            Clients::FileSystem(_) => self.entities.iter().any(is_earlier_loss),
+            Clients::FileSystem(_) => {
+                let hosts: Vec<&Name> = cluster
+                    .topology
+                    .daemons_of("mds")
+                    .map(|(_, it)| &it.host)
+                    .collect();
+                let may_be_its_host = |(_, failure): &&ProblemRef<'_>| {
+                    let is_among =
+                        |machine: &Name| hosts.iter().any(|it| is_same_machine(&it.0, &machine.0));
+                    hosts.is_empty() || failure.machine.as_ref().is_none_or(is_among)
+                };
+                self.entities
+                    .iter()
+                    .filter(may_be_its_host)
+                    .any(is_earlier_loss)
+            }
             Clients::NoGateway { kind, .. } => {
                 let may_be_its_host = |(_, failure): &&ProblemRef<'_>| {
                     let mut missing = cluster
@@ -288,7 +367,7 @@ impl<'a> CauseGroup<'a> {
 
     /// Returns whether this symptom is about more than OSDs, for example about a file system or a
     /// paused cluster.
-    fn has_cause_of_its_own(&self) -> bool {
+    pub(super) fn has_cause_of_its_own(&self) -> bool {
         self.restriction()
             .is_some_and(|it| it != Restriction::Pools)
     }

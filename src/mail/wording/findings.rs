@@ -45,8 +45,11 @@ pub(crate) fn meaning(
     let restriction = row.and_then(|row| row.restriction);
     let of_file_system = restriction.filter(|it| Restriction::OF_FILE_SYSTEMS.contains(it));
     let named = of_file_system.and_then(|state| {
-        let names = finding.details.iter().filter_map(|it| file_system_name(it));
-        named_file_systems(catalog, &names.map(Name::from).collect(), state)
+        let names = finding
+            .details
+            .iter()
+            .filter_map(|it| file_system_of(cluster, it));
+        named_file_systems(catalog, &names.collect(), state)
     });
     let is_total = restriction == Some(Restriction::Pools)
         && cluster
@@ -90,7 +93,7 @@ pub(crate) fn meaning(
 }
 
 /// Returns, for example, `monitor node3 is down, and Ceph needs the other 2`.
-pub(super) fn describe_last_monitors(catalog: &Catalog, cluster: &Cluster) -> String {
+pub(crate) fn describe_last_monitors(catalog: &Catalog, cluster: &Cluster) -> String {
     let missing = cluster.missing_monitors();
     let left = cluster.topology.monitors.difference(&missing).count();
     let names = list_first(
@@ -139,7 +142,10 @@ pub(super) fn finding_titles(
         _ if entity.is_client_secret() => return vec![summary],
         // Always say who gets no alerts, even in a short subject.
         Entity::Contact(name) => return vec![with(&name.to_string())],
-        Entity::Gateways(kind) => vec![with(&missing_gateways(catalog, cluster, *kind))],
+        Entity::Gateways(kind) => vec![with(&list_gateways(
+            catalog,
+            missing_gateways(cluster, *kind),
+        ))],
         Entity::Disk(_) | Entity::Job(_) => vec![with(text), with(&entity.to_string())],
         // The reason under "Urgent" says what may follow.
         _ if finding.effect == Some(Effect::MonitorDisk) => {
@@ -196,12 +202,41 @@ pub(crate) fn fill_step(catalog: &Catalog, step: &str, details: &[String]) -> St
     catalog.message(step, &values)
 }
 
-/// Returns `a` for a line that begins with `mds.a(mds.0)`, or on Ceph 14 with `mdsa(mds.0)`.
 pub(crate) fn reporting_metadata_server(details: &[String]) -> Option<&str> {
-    let name = details
-        .iter()
-        .find_map(|line| line.split_once("(mds.")?.0.strip_prefix("mds"))?;
+    details.iter().find_map(|line| metadata_server_of(line))
+}
+
+/// Returns `a` for a line that begins with `mds.a(mds.0)`, or on Ceph 14 with `mdsa(mds.0)`.
+fn metadata_server_of(line: &str) -> Option<&str> {
+    let name = line.split_once("(mds.")?.0.strip_prefix("mds")?;
     Some(name.trim_start_matches('.'))
+}
+
+/// Returns the file system that a line of `ceph health detail` is about.
+fn file_system_of(cluster: &Cluster, line: &str) -> Option<Name> {
+    let served = || {
+        cluster
+            .diagnosis
+            .file_systems
+            .get(&Name::from(metadata_server_of(line)?))
+            .cloned()
+    };
+    file_system_name(line).map(Name::from).or_else(served)
+}
+
+/// Says what the metadata servers have to do with a file system that is offline or read-only.
+pub(crate) fn describe_metadata_fault(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    state: Restriction,
+) -> Option<String> {
+    let (number, names) = file_system_names(catalog, cluster, state);
+    let what = tr!(catalog, "file-systems", number, names);
+    match state {
+        Restriction::FileSystemOffline => Some(tr!(catalog, "cause-no-mds", what)),
+        Restriction::FileSystemReadOnly => Some(tr!(catalog, "cause-read-only-mds", what)),
+        _ => None,
+    }
 }
 
 /// Lists the monitors that a health check names. Returns `None` if it names none.
@@ -275,21 +310,22 @@ pub(super) fn list_zones(catalog: &Catalog, zones: &[&Name]) -> String {
     )
 }
 
-/// Returns, for example, `s3.a on node1`. While zones have no gateway, it names only theirs.
-pub(crate) fn missing_gateways(catalog: &Catalog, cluster: &Cluster, kind: GatewayKind) -> String {
+/// While zones have no gateway, it returns only theirs.
+pub(crate) fn missing_gateways(cluster: &Cluster, kind: GatewayKind) -> Vec<&Gateway> {
     let service = cluster.gateways.get(&kind);
     let lost = service.map(GatewayService::lost_zones).unwrap_or_default();
     if lost.is_empty() {
-        list_gateways(
-            catalog,
-            service.into_iter().flat_map(GatewayService::missing),
-        )
+        service
+            .into_iter()
+            .flat_map(GatewayService::missing)
+            .collect()
     } else {
-        list_gateways(catalog, lost.into_iter().flat_map(|it| it.missing))
+        lost.into_iter().flat_map(|it| it.missing).collect()
     }
 }
 
-pub(super) fn list_gateways<'a>(
+/// Returns, for example, `s3.a on node1 and s3.b on node2`.
+pub(crate) fn list_gateways<'a>(
     catalog: &Catalog,
     gateways: impl IntoIterator<Item = &'a Gateway>,
 ) -> String {
@@ -308,7 +344,10 @@ pub(super) fn list_gateways<'a>(
             [id, host] => id.or(host).unwrap_or_default(),
         }
     });
-    list_first(catalog, names, MAX_NAMES)
+    match &names.collect::<Vec<_>>()[..] {
+        [list, last] => tr!(catalog, "list-and", list, last),
+        names => list_first(catalog, names, MAX_NAMES),
+    }
 }
 
 /// Returns the file systems that are in this `state`: how many are known by name, and their names.
@@ -350,7 +389,7 @@ fn file_systems_in(cluster: &Cluster, state: Restriction) -> BTreeSet<Name> {
             (finding.row(entity)?.restriction == Some(state)).then_some(&finding.details)
         })
         .flatten()
-        .filter_map(|line| file_system_name(line).map(Name::from))
+        .filter_map(|line| file_system_of(cluster, line))
         .collect()
 }
 

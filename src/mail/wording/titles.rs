@@ -1,9 +1,12 @@
 //! Writes the subject of a mail: the most serious cause, what it means for clients, and the next
 //! problem. Tries several wordings, and uses the most detailed one that fits.
 
+mod several;
+
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use super::agenda::Agenda;
 use super::causes::{CauseGroup, is_included, partition_active, pending_problems};
 use super::filling::filling_titles;
 use super::findings::{describe_file_systems, describe_gateways, finding_titles};
@@ -24,7 +27,7 @@ use crate::monitor::problems::incident::Ack;
 use crate::monitor::problems::iscsi_fault::IscsiFault;
 use crate::monitor::problems::problem::{MaintenanceStage, ProblemDetail, Suppression};
 use crate::monitor::timing::FOLLOW_UP_HOLD;
-use crate::monitor::{Category, Topic, age};
+use crate::monitor::{Category, Topic, age, codes};
 use crate::notify::diff::ProblemRef;
 use crate::notify::queue::MailKind;
 use crate::notify::stages;
@@ -132,9 +135,12 @@ fn news_headlines(notification: &Notification<'_>, catalog: &Catalog) -> Vec<Str
     let Some(first) = urgent_elsewhere(notification, catalog).filter(|_| !is_said) else {
         return own;
     };
-    let both = own
-        .iter()
-        .map(|title| tr!(catalog, "title-also", first = first.as_str(), title));
+    let both = own.iter().map(|title| {
+        if title.contains(&first) {
+            return title.clone();
+        }
+        tr!(catalog, "title-also", first = first.as_str(), title)
+    });
     both.chain(own.iter().cloned()).collect()
 }
 
@@ -156,7 +162,10 @@ fn alert_headlines(notification: &Notification<'_>, catalog: &Catalog) -> Vec<St
         }));
         lasting.sort_by_key(|(entity, _)| *entity);
     }
-    active_headlines(catalog, notification.cluster, &new, &lasting)
+    let cluster = notification.cluster;
+    let mut headlines = several::headlines(catalog, cluster, &Agenda::of(notification), &lasting);
+    headlines.extend(active_headlines(catalog, cluster, &new, &lasting));
+    headlines
 }
 
 /// The problems that last, arranged for a headline.
@@ -300,6 +309,14 @@ fn with_count(catalog: &Catalog, title: String, number: usize) -> String {
     }
 }
 
+/// A comma joins a failure and its result, but after a list it would announce one more name.
+fn with_effect(catalog: &Catalog, title: &str, effect: &str, is_result: bool) -> String {
+    if is_result && !title.contains(LIST_MARKS) {
+        return tr!(catalog, "clauses", first = title, then = effect);
+    }
+    [title, effect].join(&tr!(catalog, "note-separator"))
+}
+
 /// Returns alternative headlines about the current problems, the most detailed first.
 pub(super) fn active_headlines(
     catalog: &Catalog,
@@ -342,7 +359,6 @@ pub(super) fn active_headlines(
         .iter()
         .any(|it| it.entity == headline.main.entity);
     let is_result = harm.is_some() && headline.main.entity.is_node_or_osd();
-    let separator = tr!(catalog, "note-separator");
     let full: Vec<String> = titles
         .iter()
         .map(|title| match &effect {
@@ -350,11 +366,7 @@ pub(super) fn active_headlines(
             Some(effect) if is_unrelated => {
                 tr!(catalog, "title-also", first = title, title = effect)
             }
-            // A comma joins a failure and its result, but after a list it would announce one more name.
-            Some(then) if is_result && !title.contains(LIST_MARKS) => {
-                tr!(catalog, "clauses", first = title, then)
-            }
-            Some(effect) => format!("{title}{separator}{effect}"),
+            Some(effect) => with_effect(catalog, title, effect, is_result),
             None => title.clone(),
         })
         .collect();
@@ -497,7 +509,11 @@ pub(crate) fn cause_titles(
         ProblemDetail::CheckFailed(why) => vec![failed_check_title(catalog, cause, why)],
         ProblemDetail::Lost(_) => {
             let nodes = phrases::list_first(catalog, cause.names(), 3);
-            vec![tr!(catalog, "lost-title", nodes)]
+            let nodes = nodes.as_str();
+            vec![
+                tr!(catalog, "lost-title", nodes),
+                tr!(catalog, "lost-title-short", nodes),
+            ]
         }
         ProblemDetail::Iscsi(fault) => iscsi_disk_lists(catalog, cause)
             .map(|disks| match fault {
@@ -828,7 +844,15 @@ fn good_news_of_finding(
         .map(Effect::selector)
         .filter(|_| !has_like_effect || cause.entity.is_contact()));
     let name = cause.entity.to_string();
-    let kinds = [own_kind.filter(|_| !has_like_title), None].map(|it| it.unwrap_or("other"));
+    // Ceph may drop its lesser warnings about a file system when that fails.
+    let is_outdone = cause.restriction().is_none()
+        && cause
+            .entity
+            .health_code()
+            .is_some_and(codes::is_of_file_systems)
+        && cluster.assessment().consequences.file_system().is_some();
+    let kinds =
+        [own_kind.filter(|_| !has_like_title && !is_outdone), None].map(|it| it.unwrap_or("other"));
     let of_kind = kinds.map(|kind| tr!(catalog, "solved-finding", kind, name = name.as_str()));
     of_effect.into_iter().chain(of_kind).collect()
 }

@@ -45,6 +45,7 @@ pub struct Questions {
     pub latencies: bool,
     pub balancer: bool,
     pub places: bool,
+    pub ranks: bool,
     pub metadata: Vec<OsdId>,
 }
 

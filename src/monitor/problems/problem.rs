@@ -149,6 +149,10 @@ impl ProblemDetail {
         self.finding().is_some_and(|it| it.is_side_issue)
     }
 
+    pub(crate) fn is_of_missing_manager(&self) -> bool {
+        matches!(self, ProblemDetail::CheckFailed(why) if why.kind() == CheckErrorKind::NoManager)
+    }
+
     pub fn osd(&self) -> Option<&DownOsd> {
         match self {
             ProblemDetail::Osd(osd) => Some(osd),
@@ -353,6 +357,10 @@ impl Problem {
     /// count if the problem has become more severe.
     pub(crate) fn is_acknowledged(&self) -> bool {
         self.is_announced() && self.acknowledged >= self.announced_severity()
+    }
+
+    pub(crate) fn is_silenced(&self) -> bool {
+        self.suppressed == Some(Suppression::Silenced)
     }
 
     pub(crate) fn last_onset(&self) -> Timestamp {

@@ -39,10 +39,19 @@ pub(super) fn pool_access(cluster: &Cluster) -> ClientAccess {
     let shown = cluster
         .impact
         .map_or(ClientAccess::Unknown, |it| it.clients);
+    // A first timeout may be due to an election, unless too few monitors are left for one.
+    if shown == ClientAccess::Pausing && cluster.are_monitors_silent() && lacks_majority(cluster) {
+        return ClientAccess::NoMonitor;
+    }
     // A symptom that has lasted is no passing state, and only its problem shows that a file system
     // hangs. Both values for "unknown" compare higher.
     let lasting = current_harms(cluster).filter_map(ClientAccess::from_harm);
     lasting.fold(shown, Ord::max)
+}
+
+fn lacks_majority(cluster: &Cluster) -> bool {
+    let all = cluster.topology.monitors.len();
+    all > 0 && cluster.missing_monitors().len() * 2 >= all
 }
 
 /// Returns the harm of each health check that has lasted, with its code.

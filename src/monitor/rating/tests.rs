@@ -148,7 +148,7 @@ fn urgent_problem_of_the_other_topic_leads_the_mail() {
     let said = [
         "61 % full",
         "] a monitor's disk is almost full; also storage",
-        "Urgent: yes, now. Cause: two problems. (1) monitor node1 may stop soon",
+        "Urgent: yes, now. Cause: monitor node1 may stop soon",
         "1. Make room for monitor node1",
     ];
     assert_says(&mail, &said, &[]);
@@ -420,8 +420,8 @@ fn each_osd_and_gateway_has_its_own_times() {
     let mut night = Night::of(running(&["gw1", "gw2"])(Play::small()));
     night.then(running(&["gw2"])).minutes(30);
     let said = [
-        "gw1: down since 02:01 UTC (30 min).",
-        "gw2: down since 02:31 UTC.",
+        "Down since 02:01 UTC (30 min): gw1.",
+        "Down since 02:31 UTC: gw2.",
     ];
     assert_says(&night.then(running(&[])).only_mail(2), &said, &[]);
 }

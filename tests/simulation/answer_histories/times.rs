@@ -152,12 +152,6 @@ pub(super) struct TimeJudge<'a> {
 impl TimeJudge<'_> {
     /// Judges a line of a mail or a screen, other than the answers.
     pub(super) fn judge_line(&self, line: &str) -> Result<(), Fault> {
-        if let Some((first, then)) = line
-            .split_once("two problems. (1) ")
-            .and_then(|(_, both)| both.split_once(". (2) "))
-        {
-            return self.judge_line(first).and(self.judge_line(then));
-        }
         if line.contains("not come back from the maintenance") {
             return self.judge_maintenance(line);
         }

@@ -81,7 +81,7 @@ class Mail:
         return messages.plain(" ".join(re.findall(rf"(?m)^(?:{labels}):(.*(?:\n .*)*)", self._body)))
 
     def alarms(self, harm):
-        said = f"{self.subject} {self.part('Urgent|Cause|Clients|Still wrong')}"
+        said = f"{self.subject} {self.part('Urgent|Cause|Also|Clients|Still wrong')}"
         return self.is_urgent and re.search(HARMS[harm], said) is not None
 
     @functools.cached_property
@@ -91,7 +91,7 @@ class Mail:
         for node, row in itertools.pairwise(re.split(f"({'|'.join(NODES)})", table)):
             if node in NODES and "the whole node" in row:
                 found |= {node, *(f"osd.{osd}" for osd in osds_of(node))}
-        said = f"{self.subject} {self.part('Urgent|Cause|Still wrong|In Ceph.s words')}"
+        said = f"{self.subject} {self.part('Urgent|Cause|Also|Still wrong|In Ceph.s words')}"
         return found | ({MONITOR} if re.search(r"mon(itor)?s down", said) else set())
 
 

@@ -19,7 +19,7 @@ class Mail:
         parts = parts_of(text)
         self.subject, self.urgent = parts["subject"], parts["urgent"]
         self.clients, self.data = parts.get("clients", ""), parts.get("data", "")
-        self.cause = parts.get("cause", "")
+        self.cause = one_line(" ".join(re.findall(r"(?m)^(?:Cause|Also):(.*(?:\n .*)*)", text)))
         self.solved = parts.get("solved", "")
         self.topic = re.search(r"(?m)^incident ([a-z]+)", text)[1]
         answer = self.urgent.partition(".")[0]

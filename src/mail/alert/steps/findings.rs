@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use super::{Steps, has_systemd_units, shell};
-use crate::facts::{Deployment, Flag, GatewayKind, OsdId};
+use crate::facts::{Deployment, Flag, Gateway, GatewayKind, OsdId};
 use crate::mail::alert::ContentBuilder;
 use crate::mail::alert::suspects::{Suspect, of_damage, of_slow_requests, of_stranded_data};
 use crate::mail::render::blocks::Step;
 use crate::mail::wording::causes::CauseGroup;
 use crate::mail::wording::findings::{
-    failed_daemons, fill_step, missing_gateways, reporting_metadata_server,
+    failed_daemons, fill_step, list_gateways, missing_gateways, reporting_metadata_server,
 };
 use crate::mail::wording::osd_causes::describe_role;
 use crate::mail::wording::phrases::quote_word;
@@ -20,6 +20,7 @@ use crate::monitor::diagnosis::margins::PoolMargin;
 use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::finding::Finding;
+use crate::text::is_same_machine;
 use crate::tr;
 
 /// Steps of the table of codes, each with the one that follows it.
@@ -83,15 +84,14 @@ impl ContentBuilder<'_> {
         if unreadable.is_some_and(|it| it.explains_all(finding)) {
             return steps.push(fill_step(catalog, "step-rewrite-copy", &finding.details));
         }
+        steps.extend(self.step_for_hosts_of_service(entity, finding));
         let mut step = self.step_for_finding(cause, finding);
         step.commands
             .extend(self.commands_to_start(entity, finding).unwrap_or_default());
-        let lacks_id = step
-            .commands
-            .iter()
-            .chain([&step.text])
-            .any(|it| it.contains(" ID"));
-        steps.extend(lacks_id.then(|| tr!(catalog, "step-find-group")));
+        steps.extend(
+            step.mentions(" ID")
+                .then(|| tr!(catalog, "step-find-group")),
+        );
         steps.push(step);
         if matches!(
             cause.restriction(),
@@ -152,6 +152,55 @@ impl ContentBuilder<'_> {
             .map(|it| &it.host);
         let (off, running): (BTreeSet<_>, _) = hosts.partition(|it| self.seems_switched_off(it));
         if running.is_empty() { off } else { running }
+    }
+
+    /// Returns the missing gateways that can be started, and the hosts of the others, which are off.
+    fn startable_gateways(&self, kind: GatewayKind) -> (Vec<&Gateway>, BTreeSet<Name>) {
+        let host_of = |gateway: &Gateway| gateway.host.as_deref().map(Name::from);
+        let (off, startable): (Vec<_>, _) = missing_gateways(self.notification.cluster, kind)
+            .into_iter()
+            .partition(|it| host_of(it).is_some_and(|host| self.seems_switched_off(&host)));
+        (startable, off.into_iter().filter_map(host_of).collect())
+    }
+
+    fn step_to_start_gateways(&self, kind: GatewayKind) -> String {
+        let catalog = &self.sender.catalog;
+        let (startable, off) = self.startable_gateways(kind);
+        if startable.is_empty() && !off.is_empty() {
+            let (number, hosts) = self.count_and_list(off);
+            return tr!(catalog, "step-start-gateways-later", number, hosts);
+        }
+        let (number, names) = (startable.len(), list_gateways(catalog, startable));
+        tr!(catalog, "step-start-gateways", number, names)
+    }
+
+    /// If all hosts of a service that clients need are off, brings back those that have no step of
+    /// their own, as when they are silenced.
+    fn step_for_hosts_of_service(&self, entity: &Entity, finding: &Finding) -> Option<String> {
+        let mut hosts = match entity {
+            Entity::Gateways(kind) => {
+                let (startable, off) = self.startable_gateways(*kind);
+                startable.is_empty().then_some(off)?
+            }
+            _ if finding.row(entity)?.step == Some("step-start-mds") => self
+                .hosts_of_metadata_servers()
+                .into_iter()
+                .cloned()
+                .collect(),
+            _ => return None,
+        };
+        let mended = self.agenda.items.iter().flat_map(|it| &it.cause.entities);
+        let mended: BTreeSet<&Name> = mended
+            .filter(|(it, _)| it.is_node_or_osd())
+            .filter_map(|(_, it)| it.machine.as_ref())
+            .collect();
+        hosts.retain(|host| {
+            self.seems_switched_off(host)
+                && !mended.iter().any(|it| is_same_machine(&it.0, &host.0))
+        });
+        let (number, names) = self.count_and_list(hosts);
+        (number > 0 && finding.blocks_clients())
+            .then(|| tr!(self.sender.catalog, "step-start-needed-node", number, names))
     }
 
     /// A metadata server stays read-only until it is restarted.
@@ -241,13 +290,17 @@ impl ContentBuilder<'_> {
         if running.is_empty() { off } else { running }
     }
 
-    /// Returns `None` if there are no monitors.
-    pub(super) fn step_to_start_monitors(&self, down: &BTreeSet<Name>) -> Option<Step> {
+    pub(super) fn ask_to_start_monitors(&self, down: impl IntoIterator<Item: ToString>) -> String {
         let catalog = &self.sender.catalog;
         let (number, names) = self.count_and_list(down);
         let what = tr!(catalog, "named-monitors", number, names);
-        (number > 0).then(|| Step {
-            text: tr!(catalog, "step-stopped", what, number),
+        tr!(catalog, "step-stopped", what, number)
+    }
+
+    /// Returns `None` if there are no monitors.
+    pub(super) fn step_to_start_monitors(&self, down: &BTreeSet<Name>) -> Option<Step> {
+        (!down.is_empty()).then(|| Step {
+            text: self.ask_to_start_monitors(down),
             commands: self.commands_to_start_monitors(down).unwrap_or_default(),
         })
     }
@@ -328,18 +381,13 @@ impl ContentBuilder<'_> {
             }
             (Entity::Job(_), _) => tr!(catalog, "step-petasan-jobs"),
             (Entity::Contact(_), _) => self.step_to_check_config(),
-            (Entity::Gateways(kind), _) => {
-                let names = missing_gateways(catalog, cluster, *kind);
-                tr!(catalog, "step-start-gateways", names)
-            }
+            (Entity::Gateways(kind), _) => self.step_to_start_gateways(*kind),
             (_, Some(Effect::Monitors { .. })) if !monitors_down.is_empty() => {
-                let (number, names) = self.count_and_list(&monitors_down);
-                if monitors_down.iter().all(|it| self.seems_switched_off(it)) {
-                    tr!(catalog, "step-missing-monitors", number, names)
-                } else {
-                    let what = tr!(catalog, "named-monitors", number, names);
-                    tr!(catalog, "step-stopped", what, number)
+                if !monitors_down.iter().all(|it| self.seems_switched_off(it)) {
+                    return self.ask_to_start_monitors(&monitors_down).into();
                 }
+                let (number, names) = self.count_and_list(&monitors_down);
+                tr!(catalog, "step-missing-monitors", number, names)
             }
             _ if cause.is_of_pools()
                 && row.is_some_and(|it| it.is_transient)

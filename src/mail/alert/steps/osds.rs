@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, HashSet};
 use jiff::Timestamp;
 
 use super::{Purpose, Steps, shell};
+use crate::config::CheckName;
 use crate::facts::{Deployment, DiskRole, DownOsd, Flag, OsdId, Stop};
 use crate::mail::alert::ContentBuilder;
 use crate::mail::render::blocks::Step;
@@ -19,7 +20,6 @@ use crate::mail::wording::titles::domains_down_title;
 use crate::monitor::assessment::statement::Data;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::osd_cause::{Reason, common_crash_error};
-use crate::monitor::problems::problem::Suppression;
 use crate::notify::diff::ProblemRef;
 use crate::text::is_same_machine;
 use crate::tr;
@@ -48,8 +48,7 @@ impl Machine<'_> {
 
 /// Returns whether somebody may be working on this node or OSD, even if it failed before that.
 fn is_at_work((_, problem): &ProblemRef<'_>) -> bool {
-    problem.suppressed == Some(Suppression::Silenced)
-        || Mark::of_withheld(problem) == Some(Mark::Maintenance)
+    problem.is_silenced() || Mark::of_withheld(problem) == Some(Mark::Maintenance)
 }
 
 /// What the OSDs of a machine show about the machine itself.
@@ -95,7 +94,12 @@ fn stop_of((_, osd): &ProblemRef<'_>) -> Option<Stop> {
 }
 
 impl ContentBuilder<'_> {
-    pub(super) fn add_steps_for_nodes(&self, cause: &CauseGroup<'_>, steps: &mut Steps) {
+    pub(super) fn add_steps_for_nodes(
+        &self,
+        cause: &CauseGroup<'_>,
+        purpose: Purpose,
+        steps: &mut Steps,
+    ) {
         steps.extend(self.step_for_shared_cause(cause, cause.entities.len()));
         let mut nodes = cause.entities.clone();
         nodes.sort_by_key(|(_, it)| Reverse(it.last_onset()));
@@ -104,13 +108,26 @@ impl ContentBuilder<'_> {
         let is_needed = |(node, _): &ProblemRef<'_>| {
             let (name, mut osds) = (node.node(), cause.osds.clone());
             osds.retain(|(_, it)| it.machine.as_ref() == name);
-            self.purpose(cause) == Purpose::Restore
+            purpose <= Purpose::Restore
                 && (!self.are_pools_blocked() || self.is_needed(&Machine { name, osds }))
         };
         let (needed, spared): (Vec<_>, Vec<_>) = at_work.into_iter().partition(is_needed);
         let listed = |some: &[ProblemRef<'_>]| self.count_and_list(some.iter().map(|(it, _)| it));
         if let (number @ 1.., names) = listed(&failed) {
             steps.push(tr!(catalog, "step-start-node", number, names));
+        }
+        let mut in_doubt = failed;
+        in_doubt.retain(|(node, _)| {
+            node.node()
+                .is_some_and(|it| self.has_osds_counted_as_up(it))
+        });
+        if let (number @ 1.., nodes) = listed(&in_doubt) {
+            steps.push(self.step_to_start_consul(tr!(
+                catalog,
+                "step-agent-if-running",
+                number,
+                nodes
+            )));
         }
         if let (number @ 1.., names) = listed(&needed) {
             steps.push(tr!(catalog, "step-start-needed-node", number, names));
@@ -120,6 +137,15 @@ impl ContentBuilder<'_> {
         }
         steps.extend(self.step_to_unset_noup().filter(|_| !cause.osds.is_empty()));
         steps.extend(self.step_for_disks(&mut cause.osds.clone()));
+    }
+
+    /// With few hosts left, Ceph is slow to notice a dead one. So a node that Consul has lost counts
+    /// as down even then, although only its agent may have failed.
+    fn has_osds_counted_as_up(&self, node: &Name) -> bool {
+        let cluster = self.notification.cluster;
+        let mut hosts = cluster.topology.hosts.values();
+        cluster.is_current(CheckName::Osds)
+            && hosts.any(|it| it.up > 0 && it.node.as_ref() == Some(node))
     }
 
     pub(super) fn add_steps_for_osds(&self, cause: &CauseGroup<'_>, steps: &mut Steps) {
@@ -197,10 +223,15 @@ impl ContentBuilder<'_> {
         } else {
             steps.extend(checks.drain(..));
         }
+        let has_starts = !starts.is_empty();
         steps.extend(starts.into_iter().map(|(_, step)| step));
         steps.extend(self.step_for_monitors_beside(&others));
-        steps.extend(if_again);
-        steps.extend(checks.into_iter().chain(look_up));
+        let searches = if_again.into_iter().chain(checks).chain(look_up);
+        if has_starts && self.are_pools_blocked() {
+            steps.follow_ups.extend(searches);
+        } else {
+            steps.extend(searches);
+        }
         if !destroyed.is_empty() {
             let ids = format_osd_ranges(catalog, &destroyed);
             steps.push(tr!(catalog, "step-replace-destroyed", ids));
@@ -402,7 +433,8 @@ impl ContentBuilder<'_> {
             .map(|it| Some((it.name?, ids_on(it))))
             .collect::<Option<_>>()?;
         let on_each_host = tr!(catalog, "on-each-host");
-        let commands = shell::start_osds(self.usable_deployment()?, &named, stop, &on_each_host)?;
+        let deployment = self.usable_deployment()?;
+        let mut commands = shell::start_osds(deployment, &named, stop, &on_each_host)?;
         let number: usize = named.iter().map(|(_, ids)| ids.len()).sum();
         let cluster = self.notification.cluster;
         let mut osds = machines.iter().flat_map(|it| &it.osds);
@@ -430,6 +462,8 @@ impl ContentBuilder<'_> {
         };
         let text = match &named[..] {
             [(host, ids)] => {
+                let failed = ids.first().filter(|_| stop == Stop::Ended.selector());
+                commands.extend(failed.map(|it| shell::show_log(deployment, *it)));
                 let what = phrases::format_osd_ids(catalog, ids);
                 tr!(
                     catalog,

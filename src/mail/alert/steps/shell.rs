@@ -42,9 +42,13 @@ pub(super) fn kernel_logs<'a>(hosts: impl Iterator<Item = &'a Name>) -> Vec<Stri
 /// Shows the end of an OSD's log, on its machine.
 pub(super) fn show_log(deployment: Deployment, osd: OsdId) -> String {
     match deployment {
-        Deployment::Systemd => format!("journalctl -n 100 -u {}", units(&[osd])),
+        Deployment::Systemd => journal(&units(&[osd])),
         Deployment::Cephadm => format!("cephadm logs --name {osd} -- -n 100"),
     }
+}
+
+fn journal(unit: &str) -> String {
+    format!("journalctl -n 100 -u {unit}")
 }
 
 pub(super) fn fits(command: &str) -> bool {
@@ -61,11 +65,12 @@ fn reset_all(service: &str) -> String {
     format!("systemctl reset-failed '{service}@*'")
 }
 
-/// Starts all daemons of a `service`, such as `ceph-mgr`, on one machine.
+/// Starts all daemons of a `service`, such as `ceph-mgr`, on one machine, and shows their log.
 pub(super) fn start_all(service: &str) -> Vec<String> {
     vec![
         reset_all(service),
         format!("systemctl start {service}.target"),
+        journal(&format!("'{service}@*'")),
     ]
 }
 
@@ -73,9 +78,9 @@ pub(super) fn start_all(service: &str) -> Vec<String> {
 pub(super) fn start_monitors(monitors: &[&Name], on_each_host: &str) -> Vec<String> {
     let unit = |name: &Name| word(&format!("ceph-mon@{name}"));
     if let [name] = monitors {
-        return ["reset-failed", "start"]
-            .map(|verb| format!("systemctl {verb} {}", unit(name)))
-            .into();
+        let [reset, start] =
+            ["reset-failed", "start"].map(|verb| format!("systemctl {verb} {}", unit(name)));
+        return vec![reset, start, journal(&unit(name))];
     }
     let starts = monitors
         .iter()

@@ -7,7 +7,7 @@ use crate::facts::OsdId;
 use crate::mail::alert::ContentBuilder;
 use crate::mail::alert::suspects::Suspect;
 use crate::mail::render::blocks::Step;
-use crate::mail::wording::phrases::{format_osd_ids, list_osds_on_hosts};
+use crate::mail::wording::phrases::{format_osd_ids, list_osds_on_hosts, quote_word};
 use crate::monitor::problems::entity::Name;
 use crate::text::{is_same_machine, sanitize_name};
 use crate::tr;
@@ -21,7 +21,12 @@ impl ContentBuilder<'_> {
                 .then(commands)
                 .unwrap_or_default()
         };
-        let is_on = |machine: &Name| is_same_machine(&machine.0, &self.sender.node);
+        // Whoever works on a silenced machine is asked first, unless it has sent this mail.
+        let can_start_at_once = |machine: &Name| {
+            is_same_machine(&machine.0, &self.sender.node)
+                || (matches!(suspect, Suspect::MissingMonitors(_))
+                    && cluster.does_machine_answer(machine))
+        };
         let (text, commands) = match suspect {
             Suspect::RemovedOsds(osds) => {
                 let ids =
@@ -33,11 +38,9 @@ impl ContentBuilder<'_> {
                 (text, vec!["ceph-volume lvm list".to_owned()])
             }
             Suspect::SilencedMonitors(monitors) | Suspect::MissingMonitors(monitors)
-                if monitors.iter().all(|it| is_on(it)) =>
+                if monitors.iter().all(|it| can_start_at_once(it)) =>
             {
-                let (number, monitor) = self.count_and_list(monitors);
-                let what = tr!(catalog, "with-monitor", monitor);
-                (tr!(catalog, "step-stopped", what, number), start(monitors))
+                (self.ask_to_start_monitors(monitors), start(monitors))
             }
             Suspect::SilencedMonitors(monitors) => {
                 let (number, names) = self.count_and_list(monitors);
@@ -62,7 +65,7 @@ impl ContentBuilder<'_> {
                 )
             }
             Suspect::OwnNetwork => {
-                let node = sanitize_name(&self.sender.node);
+                let node = quote_word(catalog, sanitize_name(&self.sender.node));
                 (
                     tr!(catalog, "step-own-network", node),
                     vec![shell::SHOW_LINKS.to_owned()],

@@ -1,0 +1,207 @@
+//! The subject, the causes and the steps name the same faults in the same order.
+
+use super::order::{assert_in_order, mail};
+use super::overlaps::{
+    with_blocked_data, with_damage, with_gateway, without_file_system, without_gateway,
+    without_node5,
+};
+use super::play::Play;
+use super::suspects::{
+    OF_CEPH, assert_lacks, mail_after, with_full_monitor_disk, with_monitors,
+    without_monitor_of_node2,
+};
+use crate::facts::HealthSeverity::Warning;
+use crate::facts::{DiskRole, NO_MONITOR, Rank, Stop};
+
+/// How a fault happens, and the words that name it in the subject, the causes and the steps.
+type Fault = (fn(Play) -> Play, [&'static str; 3]);
+
+const FAULTS: [Fault; 8] = [
+    (without_node5, ["node5", "node5", "Check node5"]),
+    (
+        without_monitor_of_node2,
+        ["monitors down", "monitor node2", "Start monitor"],
+    ),
+    (
+        without_file_system,
+        ["file system", "file system", "Start the metadata"],
+    ),
+    (without_gateway, ["gateway", "gateway", "Start the gateway"]),
+    (without_manager, ["manager", "manager", "ceph-mgr"]),
+    (
+        with_full_monitor_disk,
+        ["monitor's disk", "almost full", "Make room"],
+    ),
+    (with_damage, ["damaged", "damaged", "pg repair"]),
+    (paused, ["paused", "paused", "unpause"]),
+];
+
+fn without_manager(play: Play) -> Play {
+    play.with(|it| it.usage.mgr_available = false)
+}
+
+fn paused(play: Play) -> Play {
+    play.reports(Warning, "OSDMAP_FLAGS", "pauserd,pausewr flag(s) set")
+}
+
+#[test]
+fn any_two_faults_have_one_order() {
+    for (earlier, of_earlier) in FAULTS {
+        for (later, of_later) in FAULTS.into_iter().filter(|(_, it)| *it != of_earlier) {
+            // Without a manager, Ceph learns nothing new about scrubs and gateways.
+            if of_earlier[0] == "manager" && ["damaged", "gateway"].contains(&of_later[0]) {
+                continue;
+            }
+            println!("{of_earlier:?}, then {of_later:?}");
+            let text = mail_after(|it| earlier(with_gateway(it).told("02:00")), later);
+            let parts = [
+                ("]", "Urgent:"),
+                ("Urgent:", "Clients:"),
+                ("First:", "Down:"),
+            ];
+            let orders = [0, 1, 2].map(|index| {
+                let (begin, end) = parts[index];
+                let part = text.split_once(begin).unwrap().1.split(end).next().unwrap();
+                let place = |words: &str| {
+                    part.find(words)
+                        .unwrap_or_else(|| panic!("no {words:?} in {part:?} of {text}"))
+                };
+                place(of_earlier[index]) < place(of_later[index])
+            });
+            assert_eq!(orders, [orders[0]; 3], "{text}");
+        }
+    }
+}
+
+#[test]
+fn three_faults_are_named_above_the_steps() {
+    let before =
+        |it: Play| without_monitor_of_node2(without_node5(it.silence("node5", "04:00", None)));
+    let crashed = |it: Play| {
+        with_blocked_data(it.stopped("osd.4", Stop::Ended).crashed(
+            "osd.4",
+            "02:19",
+            Some(DiskRole::Data),
+        ))
+    };
+    let expected = [
+        "] node5 and osd.4 down",
+        "Cause: node5 is down",
+        "osd.4",
+        "monitor node2",
+        "Do not wipe",
+        "1. Clients need node5",
+        "osd.4",
+        "Start monitor node2",
+    ];
+    assert_in_order(&mail_after(before, crashed), &expected);
+}
+
+#[test]
+fn manager_is_started_before_the_commands_that_need_it() {
+    assert_in_order(
+        &mail_after(with_damage, without_manager),
+        &["start ceph-mgr", "ceph pg repair"],
+    );
+}
+
+#[test]
+fn gateway_is_not_started_on_a_node_that_is_off() {
+    let at_work = |it: Play| {
+        with_gateway(it)
+            .silence("node2", "04:00", None)
+            .down("node2 osd.12-23")
+    };
+    let text = mail_after(at_work, without_gateway);
+    assert_in_order(
+        &text,
+        &[
+            "1. Clients need node2",
+            "2. When node2 is up again",
+            "journalctl",
+        ],
+    );
+}
+
+#[test]
+fn node_without_a_monitor_is_not_blamed_for_the_lost_quorum() {
+    let text = mail_after(without_node5, |it| it.blind(&OF_CEPH, NO_MONITOR));
+    assert_in_order(
+        &text,
+        &[
+            "] no monitor",
+            "Also: node5",
+            "1. On each monitor host",
+            "Check node5",
+        ],
+    );
+}
+
+#[test]
+fn first_timeout_is_no_election_if_most_monitors_are_on_dead_nodes() {
+    let text = mail(
+        &with_monitors(3)
+            .down("node2 node3")
+            .blind(&OF_CEPH, NO_MONITOR)
+            .pass("02:01"),
+    );
+    assert_in_order(&text, &["Clients: may be blocked", "1. Check node2, node3"]);
+    assert_lacks(
+        &text,
+        &["for some seconds", "ceph status", "would stop Ceph"],
+    );
+}
+
+#[test]
+fn read_only_file_system_has_the_name_that_its_server_serves() {
+    let ranks = [("home", "a"), ("projects", "b")].map(|(name, daemon)| Rank {
+        file_system: name.to_owned(),
+        daemon: Some(daemon.to_owned()),
+        ..Rank::default()
+    });
+    let play = with_monitors(3)
+        .with(|it| it.evidence.ranks = Some(ranks.into()))
+        .reports(Warning, "MDS_READ_ONLY", "1 MDSs are read only")
+        .detailed("MDS_READ_ONLY", "mds.b(mds.0): MDS in read-only mode");
+    let text = mail(&play.pass("02:01").pass("02:02"));
+    assert_in_order(
+        &text,
+        &[
+            "] file system projects is read-only",
+            "cannot write to file system projects",
+        ],
+    );
+    assert_lacks(&text, &["home"]);
+}
+
+#[test]
+fn agent_is_a_suspect_while_ceph_counts_the_osds_of_its_node_as_up() {
+    let two_hosts = Play::of((1..=2).map(|it| format!("node{it}")), 1).told("02:00");
+    let text = |play: Play| mail(&play.pass("02:01").pass("02:02"));
+    let dead = two_hosts.down("node2 osd.1");
+    assert_in_order(
+        &text(dead.clone().up("osd.1")),
+        &["Check node2", "restart the Consul agent"],
+    );
+    assert_lacks(&text(dead), &["Consul agent"]);
+}
+
+#[test]
+fn crash_is_looked_up_before_its_osd_is_started_also_beside_another_failure() {
+    let looping = |it: Play| {
+        let times = ["01:58", "01:59", "02:00"].into_iter();
+        let crashed = times.fold(it.stopped("osd.4", Stop::Ended), |play, time| {
+            play.crashed("osd.4", time, None)
+        });
+        crashed.failing_at("osd.4", "A.cc: 1: FAILED")
+    };
+    let text = mail_after(looping, |it| it.stopped("osd.5", Stop::Silent));
+    let expected = [
+        "Cause: osd.5",
+        "Also: osd.4 crashed 3 times",
+        "Restart osd.5",
+        "Search tracker",
+        "When the cause is fixed",
+    ];
+    assert_in_order(&text, &expected);
+}

@@ -1,0 +1,354 @@
+//! Puts the problems of a mail into the order in which they must be mended. The subject, the
+//! answers "Cause" and "Also", and the steps all follow this order.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use jiff::Timestamp;
+
+use super::causes::{CauseGroup, partition_active};
+use super::titles::Headline;
+use crate::facts::Deployment;
+use crate::mail::Notification;
+use crate::monitor::assessment::statement::Data;
+use crate::monitor::cluster::Cluster;
+use crate::monitor::effect::{Effect, Restriction};
+use crate::monitor::harm::{HarmKind, Urgency};
+use crate::monitor::memory::impact::ClientAccess;
+use crate::monitor::problems::entity::Entity;
+use crate::monitor::problems::incident::TopicState;
+use crate::monitor::problems::iscsi_fault::IscsiFault;
+use crate::monitor::problems::osd_cause::common_crash_error;
+use crate::monitor::problems::problem::{Problem, ProblemDetail};
+use crate::notify::diff::ProblemRef;
+use crate::notify::queue::MailKind;
+use crate::notify::stages;
+
+/// What the steps against a cause achieve, in the order in which a mail lists them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Purpose {
+    /// Without monitors, no daemon starts and no `ceph` command ends.
+    RegainQuorum,
+    /// A flag or a limit blocks clients, so nothing else helps before it is changed.
+    Unblock,
+    /// Brings clients back.
+    Restore,
+    /// Deals with any other reason to get up.
+    Avert,
+    /// Brings back copies, monitors, the manager or Consul's leader, which other repairs may need.
+    Safeguard,
+    Repair,
+    CanWait,
+}
+
+#[derive(Debug)]
+pub(crate) struct Item<'a> {
+    pub cause: CauseGroup<'a>,
+    pub purpose: Purpose,
+    /// Set if the recipient's last mail lacks one of these problems.
+    pub is_news: bool,
+}
+
+#[derive(Debug)]
+pub(crate) struct Agenda<'a> {
+    /// Everything that gets steps.
+    pub items: Vec<Item<'a>>,
+    /// The causes to name, in the same order. Leaves out those that only follow from another.
+    pub faults: Vec<CauseGroup<'a>>,
+    /// The most serious news, or else the most serious problem of the mail's own thread.
+    pub main: Option<CauseGroup<'a>>,
+}
+
+impl<'a> Agenda<'a> {
+    pub(crate) fn of(notification: &Notification<'a>) -> Self {
+        let cluster = notification.cluster;
+        let new: BTreeSet<&Entity> = notification.diff.new.iter().map(|(it, _)| *it).collect();
+        let causes = group_for_steps(cluster, problems_to_mend(notification)).into_iter();
+        let mut items: Vec<Item<'a>> = causes
+            .map(|cause| {
+                let is_news = cause.entities.iter().any(|(it, _)| new.contains(it));
+                let purpose = Purpose::of(&cause, is_news, cluster);
+                Item {
+                    cause,
+                    purpose,
+                    is_news,
+                }
+            })
+            .collect();
+        items.sort_by_cached_key(|it| it.place(cluster));
+
+        let main = Headline::of(&notification.diff.new, &notification.lasting_problems())
+            .filter(|_| notification.queued.kind != MailKind::Cleared)
+            .map(|it| it.main);
+        let causes = || items.iter().map(|it| &it.cause);
+        let without_steps = main
+            .iter()
+            .filter(|main| !causes().any(|it| it.overlaps(main)));
+        let faults = causes()
+            .chain(without_steps)
+            .filter(|cause| !items.iter().any(|it| it.accounts_for(cause, cluster)))
+            .map(|cause| match &main {
+                // Of several limits of the storage, this has only the new ones.
+                Some(main)
+                    if main.overlaps(cause)
+                        && cause.full_osds().is_none()
+                        && !cause.entity.is_node_or_osd() =>
+                {
+                    main
+                }
+                _ => cause,
+            });
+        Agenda {
+            faults: faults.cloned().collect(),
+            items,
+            main,
+        }
+    }
+
+    pub(crate) fn is_main(&self, cause: &CauseGroup<'_>) -> bool {
+        self.main.as_ref().is_some_and(|it| it.overlaps(cause))
+    }
+}
+
+impl Item<'_> {
+    fn place(&self, cluster: &Cluster) -> impl Ord + use<> {
+        let is_news = self.is_news && !self.cause.is_symptom();
+        (
+            self.purpose,
+            // What failed last has the newest copies.
+            Reverse(self.last_awaited_failure()),
+            // A warning that has lasted for weeks must not push the news aside.
+            self.purpose >= Purpose::Repair && !is_news,
+            self.cause.is_silenced(),
+            !self.cause.gives_the_urgency(cluster),
+            self.purpose == Purpose::Safeguard && !is_news,
+        )
+    }
+
+    fn last_awaited_failure(&self) -> Option<Timestamp> {
+        let is_awaited = self.cause.entity.is_node_or_osd() && self.purpose <= Purpose::Restore;
+        let problems = self.cause.entities.iter().map(|(_, it)| it);
+        let startable = problems.filter(|it| is_awaited && !it.cause.blames_disk());
+        startable.map(|it| it.last_onset()).max()
+    }
+
+    /// Returns whether the words for this item make it needless to name `other`.
+    fn accounts_for(&self, other: &CauseGroup<'_>, cluster: &Cluster) -> bool {
+        let own = &self.cause;
+        if other.is_of_silent_monitors() {
+            return own.entity.node().is_some() && self.purpose == Purpose::RegainQuorum;
+        }
+        match &own.problem.detail {
+            ProblemDetail::Node(_) | ProblemDetail::Osd(_) => {
+                other.is_symptom() && !other.has_cause_of_its_own() && !other.has_slow_osds(cluster)
+            }
+            ProblemDetail::Iscsi(IscsiFault::Leaderless) => *other.entity == Entity::ConsulLeader,
+            detail @ ProblemDetail::Filling(it) if !it.has_stopped_writes() => {
+                let mut limits = other.entities.iter();
+                other.entity.filling_pool().is_none()
+                    && other.full_osds().is_none()
+                    && limits.all(|(entity, it)| {
+                        stages::covers(cluster, (own.entity, detail), (entity, &it.detail))
+                    })
+            }
+            _ => {
+                let filling = other.problem.detail.filling();
+                own.full_osds().is_some() && filling.is_some_and(|it| it.has_stopped_writes())
+            }
+        }
+    }
+}
+
+impl Purpose {
+    fn of(cause: &CauseGroup<'_>, is_news: bool, cluster: &Cluster) -> Purpose {
+        let (assessment, detail) = (cluster.assessment(), &cause.problem.detail);
+        let is_urgent = assessment.urgency() == Urgency::Now;
+        let is_setting = matches!(
+            cause.restriction(),
+            Some(Restriction::Paused | Restriction::WritesPaused | Restriction::Full)
+        );
+        let is_full = (cause.entities.iter())
+            .any(|(_, it)| matches!(&it.detail, ProblemDetail::Full(full) if full.is_read_only));
+        let restores = match detail {
+            ProblemDetail::Node(_) => {
+                is_urgent
+                    && assessment.are_clients_served() != Some(true)
+                    && !cause.is_beside_the_harm(cluster)
+            }
+            ProblemDetail::Osd(_) => assessment.are_pools_blocked(),
+            ProblemDetail::Health(finding) => finding.blocks_clients(),
+            ProblemDetail::Iscsi(fault) => fault.is_outage(),
+            // Only the manager knows which OSDs are slow, and cephadm starts daemons through it.
+            _ if detail.is_of_missing_manager() => {
+                assessment.pool_access() == ClientAccess::Waiting
+                    || (is_urgent && cluster.diagnosis.deployment == Some(Deployment::Cephadm))
+            }
+            ProblemDetail::CheckFailed(_) => ends_iscsi(cluster, cause.entity),
+            ProblemDetail::Storage(_) | ProblemDetail::Full(_) => is_full,
+            ProblemDetail::Filling(filling) => filling.urgency == Urgency::Now,
+            ProblemDetail::Lost(_) => false,
+        };
+        let averts = cause.gives_the_urgency(cluster)
+            || (detail
+                .finding()
+                .is_some_and(|it| it.urgency() == Urgency::Now)
+                && !cause.is_found_by_scrub());
+        let safeguards = if cause.entity.is_node_or_osd() {
+            let is_missed = !assessment.data().eq([&Data::Complete])
+                || (assessment.has_harm(HarmKind::LastMonitor) && cause.may_have_monitor(cluster));
+            (is_news || is_missed) && !cause.is_silenced()
+        } else {
+            detail.is_of_missing_monitors()
+                || detail.is_of_missing_manager()
+                || *cause.entity == Entity::ConsulLeader
+        };
+        let has_ended_quorum = cluster.are_monitors_silent()
+            && cause.entity.node().is_some()
+            && cause.may_have_monitor(cluster);
+        let purposes = [
+            (
+                Purpose::RegainQuorum,
+                cause.is_of_silent_monitors() || has_ended_quorum,
+            ),
+            // Data that nobody can read comes before data that nobody can write.
+            (
+                Purpose::Unblock,
+                is_setting || (is_full && !assessment.are_pools_blocked()),
+            ),
+            (Purpose::Restore, restores),
+            (Purpose::Avert, is_urgent && averts),
+            (Purpose::Safeguard, safeguards),
+            (Purpose::Repair, !detail.is_side_issue()),
+        ];
+        let first = purposes.into_iter().find(|(_, applies)| *applies);
+        first.map_or(Purpose::CanWait, |(it, _)| it)
+    }
+}
+
+/// Returns whether PetaSAN is about to stop its disks because of this problem.
+fn ends_iscsi(cluster: &Cluster, entity: &Entity) -> bool {
+    *entity == Entity::ConsulLeader && cluster.assessment().has_harm(HarmKind::IscsiEnding)
+}
+
+/// Returns the problems of this mail, and the others that its reader must deal with.
+fn problems_to_mend<'a>(notification: &Notification<'a>) -> Vec<ProblemRef<'a>> {
+    let is_all_clear = notification.queued.kind == MailKind::Cleared;
+    let (mut problems, _) = partition_active(&notification.lasting_problems());
+    problems.retain(|(_, it)| !it.is_acknowledged() && !is_all_clear);
+    let own: BTreeSet<&Entity> = problems.iter().map(|(it, _)| *it).collect();
+    let all = notification
+        .cluster
+        .topics
+        .values()
+        .flat_map(TopicState::active);
+    problems.extend(
+        all.filter(|(entity, it)| {
+            !own.contains(entity) && concerns_reader(notification, entity, it)
+        }),
+    );
+    problems.sort_by_key(|(entity, _)| *entity);
+    problems
+}
+
+/// Returns whether a problem that the mail does not report needs a step in it. It does if it stops
+/// clients, makes the mail urgent, or leaves the answers unknown.
+fn concerns_reader(notification: &Notification<'_>, entity: &Entity, problem: &Problem) -> bool {
+    let (cluster, topic) = (notification.cluster, notification.queued.topic());
+    let assessment = cluster.assessment();
+    let is_alert = notification.queued.kind != MailKind::Cleared;
+    let is_urgent = notification.urgency() == Urgency::Now;
+    let is_open = is_alert && !problem.is_acknowledged() && !problem.is_silenced();
+    let is_elsewhere = entity.topic() != topic;
+    if entity.is_node_or_osd() {
+        let may_give_urgency = is_elsewhere
+            && assessment.urgency_from(topic) < notification.urgency()
+            && assessment.urgent_problem().is_none();
+        return assessment.are_pools_blocked()
+            || (may_give_urgency && is_open && problem.is_announced());
+    }
+    if entity.is_check() && problem.detail.is_symptom() {
+        return is_urgent && is_alert;
+    }
+    // Checks usually fail together.
+    let is_alike = |it: &Entity| it == entity || (it.is_check() && entity.is_check());
+    let is_reason = assessment.urgent_problem().is_some_and(is_alike)
+        || ends_iscsi(cluster, entity)
+        || problem.detail.is_of_missing_manager();
+    // Only this problem knows which pool has reached its quota.
+    let is_at_quota = match &problem.detail {
+        ProblemDetail::Full(it) => it.quota.is_some_and(|quota| quota.percent() >= 100.0),
+        _ => false,
+    };
+    let stops_clients = || {
+        let mut alone = CauseGroup::group(&[(entity, problem)]).into_iter();
+        problem.is_announced()
+            && alone.any(|it| Purpose::of(&it, false, cluster) <= Purpose::Restore)
+    };
+    (is_reason && is_open) || (is_urgent && is_elsewhere && (is_at_quota || stops_clients()))
+}
+
+/// What brings a node or an OSD back. This order holds unless [`Item::place`] decides.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Remedy {
+    CheckDisk,
+    Start,
+    FixCrash,
+    EndMaintenance,
+}
+
+/// Makes separate faults of nodes or OSDs that need different remedies.
+fn split_by_remedy<'a>(cluster: &Cluster, cause: CauseGroup<'a>) -> Vec<CauseGroup<'a>> {
+    if !cause.entity.is_node_or_osd() {
+        return vec![cause];
+    }
+    // While clients wait, any start is worth a try. OSDs that have crashed alike are one fault.
+    let are_loops_apart = !cluster.assessment().are_pools_blocked()
+        && common_crash_error(cause.entities.iter().map(|(_, it)| &it.cause)).is_none();
+    cause.split_by(|it| {
+        if it.cause.blames_disk() {
+            Remedy::CheckDisk
+        } else if it.is_silenced() {
+            Remedy::EndMaintenance
+        } else if are_loops_apart && it.cause.equal_crashes.is_some() {
+            Remedy::FixCrash
+        } else {
+            Remedy::Start
+        }
+    })
+}
+
+/// Groups these problems, and leaves out those whose steps cannot help.
+fn group_for_steps<'a>(
+    cluster: &Cluster,
+    mut problems: Vec<ProblemRef<'a>>,
+) -> Vec<CauseGroup<'a>> {
+    // These monitors are among the suspects.
+    let is_silent = cluster.assessment().pool_access() == ClientAccess::NoMonitor;
+    problems.retain(|(_, it)| !(is_silent && it.detail.is_of_missing_monitors()));
+    let groups = CauseGroup::group(&problems).into_iter();
+    let mut causes: Vec<_> = groups.flat_map(|it| split_by_remedy(cluster, it)).collect();
+    // A failure stands for its symptoms, unless these have a better step.
+    let is_any_down = causes.iter().any(|it| it.entity.is_node_or_osd());
+    problems.retain(|(_, it)| it.detail.is_symptom());
+    let mut symptoms = CauseGroup::group(&problems);
+    let are_groups_blocked = symptoms.iter().any(CauseGroup::is_of_pools);
+    symptoms.retain(|it| {
+        let has_better_step = it.entity.is_check()
+            || it.has_slow_osds(cluster)
+            || (it.is_of_pools() && it.row().is_some_and(|row| !row.is_transient));
+        (!is_any_down || has_better_step) && !causes.iter().any(|known| known.entity == it.entity)
+    });
+    causes.extend(symptoms);
+    // Requests wait for such groups, however fast the OSDs are.
+    if are_groups_blocked && !cluster.diagnosis.has_slow_osds() {
+        causes.retain(|it| it.problem.detail.effect() != Some(Effect::Waiting));
+    }
+    // No OSD can start without the monitors.
+    if causes
+        .iter()
+        .any(|it| it.is_of_silent_monitors() && it.problem.has_lasted())
+    {
+        causes.retain(|it| it.entity.osd().is_none());
+    }
+    causes
+}

@@ -1,0 +1,177 @@
+//! Writes the subject of a mail about several faults. It names the one that has the first step, and
+//! then the news.
+
+use super::{cause_titles, effect_clause, with_count, with_effect};
+use crate::i18n::Catalog;
+use crate::mail::wording::agenda::{Agenda, Purpose};
+use crate::mail::wording::causes::{CauseGroup, partition_active};
+use crate::mail::wording::phrases::{format_osd_ranges, list, quote_word};
+use crate::monitor::cluster::Cluster;
+use crate::monitor::harm::Urgency;
+use crate::notify::diff::ProblemRef;
+use crate::tr;
+
+/// The alternative titles of one fault, the most detailed first.
+struct Part {
+    titles: Vec<String>,
+    is_main: bool,
+}
+
+/// Returns alternative headlines, the most detailed first, or none if there is only one fault.
+/// `counted` may have nodes and OSDs that are down, but get no step.
+pub(super) fn headlines(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    agenda: &Agenda<'_>,
+    counted: &[ProblemRef<'_>],
+) -> Vec<String> {
+    if agenda.faults.len() < 2 || agenda.main.is_none() {
+        return Vec::new();
+    }
+    let parts = parts(catalog, cluster, agenda, counted);
+    let Some((first, others)) = parts.split_first() else {
+        return Vec::new();
+    };
+    let Some(second) = others.iter().find(|it| it.is_main).or(others.first()) else {
+        return first.titles.clone();
+    };
+    let mut pairs = Vec::new();
+    for (first_place, first) in first.titles.iter().enumerate() {
+        for (place, title) in second.titles.iter().enumerate() {
+            pairs.push((
+                first_place + place,
+                tr!(catalog, "title-also", first, title),
+            ));
+        }
+    }
+    pairs.sort_by_key(|(omissions, _)| *omissions);
+    let pairs: Vec<String> = pairs.into_iter().map(|(_, it)| it).collect();
+    // If only one fits, it is the reason to get up, or else the news.
+    let is_urgent = cluster.assessment().urgency() == Urgency::Now;
+    let alone = if second.is_main && !is_urgent {
+        second
+    } else {
+        first
+    };
+    [
+        (&pairs, others.len() - 1),
+        (&pairs, 0),
+        (&alone.titles, others.len()),
+        (&alone.titles, 0),
+    ]
+    .into_iter()
+    .flat_map(|(titles, rest)| {
+        titles
+            .iter()
+            .map(move |it| with_count(catalog, it.clone(), rest))
+    })
+    .collect()
+}
+
+/// Returns a part for each fault. Nodes and OSDs share one, which also has their effect.
+fn parts(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    agenda: &Agenda<'_>,
+    counted: &[ProblemRef<'_>],
+) -> Vec<Part> {
+    let (down, others): (Vec<_>, Vec<_>) = agenda
+        .faults
+        .iter()
+        .partition(|it| it.entity.is_node_or_osd());
+    let mut parts: Vec<Part> = (others.into_iter())
+        .map(|it| Part {
+            titles: cause_titles(catalog, cluster, it),
+            is_main: agenda.is_main(it),
+        })
+        .collect();
+    parts.dedup_by(|one, other| one.titles.last() == other.titles.last());
+    let is_harmed = cluster.assessment().newest_harm_to_clients().is_some();
+    if let Some(place) = agenda
+        .faults
+        .iter()
+        .position(|it| it.entity.is_node_or_osd())
+    {
+        let fault = &agenda.faults[place];
+        let mut titles = outage_titles(catalog, cluster, &down, counted);
+        let is_to_blame = !fault.is_beside_the_harm(cluster) && (place == 0 || !is_harmed);
+        if let Some(effect) = effect_clause(catalog, cluster, fault, &[]).filter(|_| is_to_blame) {
+            parts.retain(|it| !it.titles.contains(&effect));
+            let full = titles
+                .iter()
+                .map(|it| with_effect(catalog, it, &effect, is_harmed));
+            titles = full
+                .chain(titles.iter().filter(|_| !is_harmed).cloned())
+                .collect();
+        }
+        let is_main = down.iter().any(|it| agenda.is_main(it));
+        parts.insert(place.min(parts.len()), Part { titles, is_main });
+    }
+    // A harm leads even if it has no step, as when its cause is acknowledged.
+    let first = agenda
+        .items
+        .first()
+        .filter(|it| is_harmed && it.purpose > Purpose::Avert);
+    if let Some(harm) = first.and_then(|it| effect_clause(catalog, cluster, &it.cause, &[]))
+        && !parts
+            .iter()
+            .flat_map(|it| &it.titles)
+            .any(|it| it.contains(&harm))
+    {
+        parts.insert(
+            0,
+            Part {
+                titles: vec![harm],
+                is_main: false,
+            },
+        );
+    }
+    parts
+}
+
+/// Returns titles for all nodes and OSDs that are down, such as `node3 and osd.4 down`.
+fn outage_titles<'a>(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    faults: &[&CauseGroup<'a>],
+    counted: &[ProblemRef<'a>],
+) -> Vec<String> {
+    let (mut down, _) = partition_active(counted);
+    down.retain(|(it, _)| it.is_node_or_osd());
+    down.extend(
+        faults
+            .iter()
+            .flat_map(|it| it.entities.iter().chain(&it.osds)),
+    );
+    down.sort_by_key(|(it, _)| *it);
+    down.dedup_by_key(|(it, _)| *it);
+    let mut groups = CauseGroup::group(&down);
+    groups.sort_by_key(|group| faults.first().is_none_or(|it| !it.overlaps(group)));
+    let title = |has_node_names: bool, has_osd_names: bool| {
+        let names = groups.iter().map(|group| match group.entity.node() {
+            Some(_) if has_node_names => list(
+                catalog,
+                group.names().iter().map(|it| quote_word(catalog, it)),
+            ),
+            Some(_) => tr!(catalog, "many-nodes", number = group.entities.len()),
+            None if has_osd_names => format_osd_ranges(catalog, &group.entities),
+            None => tr!(catalog, "counted-osds", number = group.entities.len()),
+        });
+        let names = names.reduce(|list, last| tr!(catalog, "list-and", list, last));
+        tr!(
+            catalog,
+            "named-down-title",
+            names = names.unwrap_or_default()
+        )
+    };
+    match &groups[..] {
+        [only] => {
+            let mut titles = cause_titles(catalog, cluster, only);
+            titles.dedup();
+            // The last title does not say which.
+            titles.insert(titles.len().saturating_sub(1).max(1), title(true, true));
+            titles
+        }
+        _ => vec![title(true, true), title(true, false), title(false, false)],
+    }
+}
