@@ -27,7 +27,7 @@ pub struct Evidence {
     pub balancer: Option<Balancer>,
     /// The host name that each daemon reports, by names such as `mds.a`.
     pub places: Option<BTreeMap<String, String>>,
-    /// Of all file systems.
+    /// The ranks of all file systems.
     pub ranks: Option<Vec<super::Rank>>,
     pub metadata: BTreeMap<OsdId, OsdMetadata>,
     /// Every disk, with the OSDs that use it.

@@ -206,7 +206,7 @@ no-leader-title = Consul hat keinen Leader
 no-writes-title = Consul speichert keine Änderungen
 paths-cannot-move = iSCSI-Pfade können nicht wechseln
 lost-title = der Consul-Agent auf { $nodes } antwortet nicht
-lost-title-short = Consul fehlt auf { $nodes }
+lost-title-short = Consul auf { $nodes } gestört
 iscsi-unserved-title = { $disks } { $number ->
     [one] ist
    *[other] sind
@@ -424,16 +424,17 @@ cause-monitors = Monitor { $names } { $silenced ->
     [true] { $number ->
         [one] ist
        *[other] sind
-    } wohl zur Wartung abgeschaltet
+    } in Wartung
    *[false] { $number ->
         [one] war
        *[other] waren
     } schon ausgefallen
 }{ $needs ->
     [both] , und Ceph braucht beide Monitore
-    [more] . Wahrscheinlich ist jetzt ein weiterer Monitor ausgefallen
+    [more] . Jetzt antworten auch die anderen nicht
    *[most] , und Ceph braucht { $needed } seiner { $all } Monitore
 }
+cause-thin-quorum = ohne { $down } hat Ceph nur { $left } Monitore. Das ist das Minimum
 cause-no-monitor = zu viele Monitore sind ausgefallen, oder { $node } erreicht sie nicht
 cause-beyond-title = { $kind ->
     [very] { $names } liegt { $since } über Cephs Grenze für das Verschieben von Daten. Ceph kann dort keine Kopien wiederherstellen
@@ -765,7 +766,7 @@ step-hangs-again = Fällt { $number ->
     [one] { $ids }
    *[other] eines von { $ids }
 } wieder aus, seine Platte und das Speichernetz prüfen.
-step-look-up-crash = Den Fehler unten auf tracker.ceph.com suchen: Es kann ein bekannter Bug sein, der bei jedem Start wiederkehrt. Das zeigt mehr dazu:
+step-look-up-crash = Nachlesen, warum { $osd } abgestürzt ist, und den Fehler auf tracker.ceph.com suchen. Es kann ein bekannter Bug sein, der bei jedem Start wiederkehrt.
 step-mark-out = { $number ->
     [one] Falls { $ids } nicht bald zurückkommt, Ceph die Kopien anderswo wiederherstellen lassen:
    *[other] Falls { $ids } nicht bald zurückkommen, Ceph die Kopien anderswo wiederherstellen lassen:
@@ -800,7 +801,7 @@ step-start-gateways-later = Wenn { $hosts } wieder { $number ->
     [one] läuft
    *[other] laufen
 }, dort das Gateway starten, falls es nicht von selbst startet.
-step-retire-gateways = Falls es absichtlich entfernt wurde, stattdessen diesen Alarm bestätigen (petanotify ack health).
+step-retire-gateways = Wurde ein Gateway absichtlich entfernt, bleibt es aus. Das bestätigt alle aktuellen Alarme der Prüfung health: petanotify ack health
 step-start-daemons = { $number ->
     [one] Den ausgefallenen Daemon starten. Fällt er wieder aus, nennt sein Log den Grund.
    *[other] Die ausgefallenen Daemons starten. Fällt einer wieder aus, nennt sein Log den Grund.
@@ -865,7 +866,7 @@ step-monitors = Strom, Netzwerk und freien Platz der Monitore{ $number ->
     [0] { "" }
    *[other] { " " }{ $names }
 } prüfen und ceph-mon starten, wo er nicht läuft.
-step-silenced-monitors = Erst anrufen, wer an { $names } arbeitet. Dann einschalten, auch wenn der Stopp geplant war. { $number ->
+step-silenced-monitors = Erst anrufen, wer an { $names } arbeitet. Dann einschalten, sobald das gefahrlos ist. { $number ->
     [one] Läuft die Maschine, ihren Monitor starten
    *[other] Laufen die Maschinen, ihre Monitore starten
 }.
@@ -887,7 +888,10 @@ step-consul-servers = Consul auf { $nodes } starten.{ $iscsi ->
     [true] { "" }
    *[false] { " " }Bis dahin speichert Consul keine Änderung; Ceph hängt nicht davon ab.
 }
-step-consul-machines = Consul braucht { $nodes }. { $silenced ->
+step-consul-machines = { $spare ->
+    [true] Hilft das nicht, braucht Consul
+   *[false] Consul braucht
+} { $nodes }. { $silenced ->
     [true] Erst anrufen, wer dort arbeitet, dann einschalten.
    *[false] Einschalten, was aus ist.
 } { $number ->
@@ -1075,6 +1079,7 @@ heading-unanswered = Noch hat niemand übernommen
 step-take-over = Wer übernimmt, bestätigt das auf einem Knoten. Das beendet die Wiederholungen und informiert die anderen:
 silenced-until = bis { $time }: { $what }{ $why }
 silenced-briefly = Alarme zu { $what } sind bis { $time } stummgeschaltet{ $why }
+silence-comment = Kommentar: „{ $why }“
 silenced-and-down = { $what } { $number ->
     [one] fehlt
    *[other] fehlen

@@ -212,7 +212,7 @@ no-leader-title = Consul has no leader
 no-writes-title = Consul accepts no writes
 paths-cannot-move = iSCSI paths cannot move
 lost-title = the Consul agent on { $nodes } does not answer
-lost-title-short = no Consul agent on { $nodes }
+lost-title-short = Consul fails on { $nodes }
 iscsi-unserved-title = { $disks } { $number ->
     [one] is
    *[other] are
@@ -436,19 +436,20 @@ cause-monitors = { $number ->
     [true] { $number ->
         [one] is
        *[other] are
-    } probably off for maintenance
+    } under maintenance
    *[false] { $number ->
         [one] was
        *[other] were
     } already down
 }{ $needs ->
     [both] , and Ceph needs both monitors
-    [more] . Now another monitor seems to be down too
+    [more] . Now the other monitors do not answer either
    *[most] , and Ceph needs { $needed } of its { $all } monitors
 }
+cause-thin-quorum = without { $down }, Ceph has only { $left } monitors. That is the minimum
 cause-no-monitor = too many monitors are down, or host { $node } cannot reach them
 cause-beyond-title = { $kind ->
-    [very] { $names } has been over Ceph's backfill limit { $since }. Ceph cannot use it for recovery
+    [very] { $names } has been over Ceph's backfill limit { $since }. It needs more free space
     [nearly] { $names } has been over Ceph's warning limit { $since }
     [pool] pool { $names } has had little free space { $since }
    *[forgotten] PetaSAN has lost its list of running disks. Off { $since }: { $names }
@@ -764,7 +765,7 @@ step-start-osd = { $stop ->
        *[other] they stop again, check their logs and disks
     }.
     [Hangs] Restart { $what } on { $host }:
-    [Looping] When the cause is fixed, start { $what } on { $host }:
+    [Looping] When that error is fixed, start { $what } on { $host }:
     [Off] If { $host } is already on, start { $what } there:
     [OffByPlan] If { $host } is already on and nobody is working on it, start { $what } there:
    *[Unknown] Start { $what } on { $host }:
@@ -774,7 +775,7 @@ step-start-osds-of-hosts = { $stop ->
     [Orderly] If the stop was not planned, start { $number } OSDs on { $hosts } hosts, in this order:
     [Silent] Check the network of { $hosts } hosts. If it is fine, restart { $number } OSDs there, in this order:
     [Hangs] Restart { $number } OSDs on { $hosts } hosts, in this order. If they hang again, check the storage network:
-    [Looping] When the cause is fixed, start { $number } OSDs on { $hosts } hosts, in this order:
+    [Looping] When that error is fixed, start { $number } OSDs on { $hosts } hosts, in this order:
    *[Unknown] Start { $number } OSDs on { $hosts } hosts, in this order. If one stops again, its log says why.
 }
 step-start-all-osds = Start the OSDs on each host where some are down; ceph osd tree down lists them.
@@ -782,16 +783,16 @@ step-hangs-again = If { $number ->
     [one] { $ids }
    *[other] one of { $ids }
 } goes down again, check its disk and the storage network.
-step-look-up-crash = Search tracker.ceph.com for the error of the crash (see below). It may be a known bug that returns at each start. To read the OSD's log:
+step-look-up-crash = Read why { $osd } crashed, and search tracker.ceph.com for that error. It may be a known bug that returns at each start.
 step-mark-out = { $number ->
     [one] If { $ids } will not be back soon, let Ceph restore its copies elsewhere:
    *[other] If { $ids } will not be back soon, let Ceph restore their copies elsewhere:
 }
 step-faulty-disk = { $number ->
-    [one] Check the { $role } of { $ids } and its cable, and replace it if it is faulty.
+    [one] Check the { $role } of { $ids } and its cable. Replace the part that is faulty.
    *[other] Check the disks of { $ids } and their cables, and replace those that are faulty.
 }
-step-that-disk = Check the { $role } of { $ids } on { $host } and its cable, and replace it if it is faulty.
+step-that-disk = Check the { $role } of { $ids } on { $host } and its cable. Replace the part that is faulty.
 step-rescue-disk = Check the { $number ->
     [one] { $role } of { $ids } and its cable
    *[other] disks of { $ids } and their cables
@@ -817,7 +818,7 @@ step-start-gateways-later = When { $hosts } { $number ->
     [one] is
    *[other] are
 } up again, start the gateway there, unless it starts by itself.
-step-retire-gateways = If a gateway was removed on purpose, acknowledge the alert instead: petanotify ack health
+step-retire-gateways = If a gateway was removed on purpose, leave it off. This acknowledges all current health alerts: petanotify ack health
 step-start-daemons = { $number ->
     [one] Start the daemon that has failed. If it stops again, its log says why.
    *[other] Start the daemons that have failed. If one stops again, its log says why.
@@ -886,7 +887,7 @@ step-monitors = On each monitor host{ $number ->
     [0] { "" }
    *[other] { " " }({ $names })
 }, check power, network and free disk space. Then start ceph-mon there.
-step-silenced-monitors = Call anyone who is working on { $names }. Then power on { $names }, even if the stop was planned. If { $number ->
+step-silenced-monitors = Call anyone who is working on { $names }. Then power on { $names } as soon as that is safe. If { $number ->
     [one] the machine is already on, start its monitor
    *[other] the machines are already on, start their monitors
 }.
@@ -908,7 +909,10 @@ step-consul-servers = Restart Consul on { $nodes }.{ $iscsi ->
     [true] { "" }
    *[false] { " " }Until then, nothing can be saved in Consul. Ceph itself does not need Consul.
 }
-step-consul-machines = Consul needs { $nodes }. { $silenced ->
+step-consul-machines = { $spare ->
+    [true] If that does not help, Consul needs
+   *[false] Consul needs
+} { $nodes }. { $silenced ->
     [true] Call anyone who is working there. Then power
    *[false] Power
 } { $number ->
@@ -1096,6 +1100,7 @@ heading-unanswered = Nobody has taken over yet
 step-take-over = If you do, say so on a node. That stops the repeats, and tells the others:
 silenced-until = until { $time }: alerts about { $what }{ $why }
 silenced-briefly = alerts about { $what } are silenced until { $time }{ $why }
+silence-comment = comment: "{ $why }"
 silenced-and-down = { $what } { $number ->
     [one] is down; its
    *[other] are down; their

@@ -386,13 +386,14 @@ cause-monitors = Monitor { $names } { $number ->
     [1] { "" }
    *[other] 均
 }{ $silenced ->
-    [true] 可能因维护而关机
+    [true] 正在维护
    *[false] 此前已离线
 }{ $needs ->
     [both] ，而 Ceph 需要两个 Monitor 都在线
-    [more] 。现在可能又有 Monitor 离线
+    [more] 。现在其他 Monitor 也没有响应
    *[most] ，而 Ceph 需要 { $all } 个 Monitor 中的 { $needed } 个
 }
+cause-thin-quorum = 缺少 { $down } 后，Ceph 只剩 { $left } 个 Monitor，已是最低数量
 cause-no-monitor = 离线的 Monitor 过多，或主机 { $node } 无法连接它们
 cause-beyond-title = { $kind ->
     [very] { $since } { $names } 超过 Ceph 的数据迁移上限。Ceph 无法在其上恢复副本
@@ -406,8 +407,8 @@ cause-gateways = { $what } { $names } { $number ->
     [1] 已
    *[other] 均已
 }离线
-cause-no-mds = { $what } 没有活动的元数据服务器（MDS）
-cause-read-only-mds = 元数据服务器（MDS）已将{ $what } 切换为只读
+cause-no-mds = 没有活动的元数据服务器（MDS）服务于{ $what }
+cause-read-only-mds = 元数据服务器（MDS）已切换为只读：{ $what }
 cause-consul-servers = { $nodes } 上的 Consul { $since }离线
 cause-slow-host = { $host } 上的多个 OSD 写入明显慢于其他 OSD
 full-soon = { $storage }将在数小时内写满
@@ -700,7 +701,7 @@ step-hangs-again = 如果 { $ids } { $number ->
     [1] 再次
    *[other] 中有 OSD 再次
 }停止响应，请检查其磁盘和存储网络。
-step-look-up-crash = 在 tracker.ceph.com 中查找下面的错误：它可能是每次启动都会重现的已知缺陷。此命令会显示更多信息：
+step-look-up-crash = 查看 { $osd } 崩溃的原因，并在 tracker.ceph.com 中查找该错误。它可能是每次启动都会重现的已知缺陷。
 step-mark-out = { $number ->
     [1] 如果 { $ids } 短期内无法恢复，让 Ceph 在别处恢复其副本：
    *[other] 如果 { $ids } 短期内无法恢复，让 Ceph 在别处恢复它们的副本：
@@ -733,9 +734,9 @@ step-start-gateways = 启动网关 { $names }。如果{ $number ->
 }再次停止，其日志会说明原因。
 step-start-gateways-later = { $hosts } { $number ->
     [1] 恢复
-   *[other] 均恢复
-}运行后，如果网关没有自动启动，请启动它。
-step-retire-gateways = 如果它是有意移除的，则改为确认此告警（petanotify ack health）。
+   *[other] 中有主机恢复
+}运行后，如果其上的网关没有自动启动，请启动它。
+step-retire-gateways = 如果某个网关是有意移除的，则无需启动。此命令会确认当前所有健康告警：petanotify ack health
 step-start-daemons = { $number ->
     [1] 启动故障的守护进程。如果再次停止，其日志会说明原因。
    *[other] 启动这些故障的守护进程。如果再次停止，其日志会说明原因。
@@ -800,7 +801,7 @@ step-monitors = 检查 Monitor{ $number ->
     [0] { "" }
    *[other] （{ $names }）
 }的电源、网络和剩余磁盘空间，并在 ceph-mon 未运行的机器上启动它。
-step-silenced-monitors = 如有人正在操作，请先联系。即使是计划内停机，也请启动 { $names }。如果机器在运行，请启动{ $number ->
+step-silenced-monitors = 如有人正在操作，请先联系。确认安全后立即启动 { $names }。如果机器在运行，请启动{ $number ->
     [1] 其
    *[other] 它们的
 } Monitor。
@@ -822,7 +823,10 @@ step-consul-servers = 启动 { $nodes } 上的 Consul 服务器。{ $iscsi ->
     [true] { "" }
    *[false] 在此之前 Consul 无法保存更改；Ceph 不依赖于它。
 }
-step-consul-machines = Consul 需要 { $nodes } 恢复运行。{ $silenced ->
+step-consul-machines = { $spare ->
+    [true] 如果仍未恢复，Consul 需要
+   *[false] Consul 需要
+} { $nodes } 恢复运行。{ $silenced ->
     [true] 如有人正在操作，请先联系。
    *[false] { "" }
 }请启动{ $number ->
@@ -994,6 +998,7 @@ heading-unanswered = 尚无人接手
 step-take-over = 如果由您接手，请在节点上确认。这会停止重复通知，并告知其他人：
 silenced-until = 至 { $time }：{ $what }{ $why }
 silenced-briefly = { $what } 的告警已静默至 { $time }{ $why }
+silence-comment = 备注：“{ $why }”
 silenced-and-down = { $what } { $number ->
     [1] 已
    *[other] 均已

@@ -357,9 +357,9 @@ impl<'a> ContentBuilder<'a> {
         if self.notification.queued.topic() == Topic::Capacity {
             self.add_space(view);
         }
-        view.push(Block::Lines(
+        view.push(Block::Lines(unsaid(
             lines.describe_active(&self.related_problems()),
-        ));
+        )));
         let still = unsaid(lines.describe_active(&self.still));
         view.push(Block::Section(tr!(catalog, "heading-still"), still));
         let returns = lines.describe_returns(&[&self.new[..], &self.still].concat());

@@ -24,12 +24,12 @@ use super::memory::topology::Topology;
 use super::memory::wear::WornDisks;
 use super::problems::entity::{Entity, Name, any_of};
 use super::problems::incident::{TopicState, stored};
-use super::problems::problem::{Problem, ProblemDetail, Suppression};
+use super::problems::problem::{Problem, Suppression};
 use super::problems::silence::{Holder, OsdRange, Silence, serialize_unplanned};
 use super::problems::usage::UsageReading;
 use super::{Category, Topic, age};
 use crate::config::CheckName;
-use crate::facts::{CheckErrorKind, GatewayKind, Maintenance, OsdId, Presence};
+use crate::facts::{GatewayKind, Maintenance, OsdId, Presence};
 use crate::monitor::timing::{MONITOR_MISSED_AFTER, SAME_FAILURE_WINDOW};
 use crate::stored::{deserialize_or_default, is_default};
 use crate::text::{MachineIndex, is_same_machine};
@@ -285,10 +285,7 @@ impl Cluster {
 
     pub(crate) fn has_no_manager(&self) -> bool {
         self.active(Category::Other)
-            .any(|(_, it)| match &it.detail {
-                ProblemDetail::CheckFailed(why) => why.kind() == CheckErrorKind::NoManager,
-                _ => false,
-            })
+            .any(|(_, it)| it.detail.is_of_missing_manager())
     }
 
     pub(crate) fn monitors_on_dead_machines(&self) -> Vec<&Name> {

@@ -47,7 +47,7 @@ struct Cause<'a> {
     remainder: Option<String>,
 }
 
-/// The fields of each [`Cause`] that the answers name.
+/// The words for all faults that the answers name. [`Cause`] describes the fields.
 #[derive(Default)]
 pub(super) struct Causes<'a> {
     /// Empty if the subject or another answer already gives the only cause.
@@ -113,12 +113,9 @@ impl<'a> ContentBuilder<'a> {
         let (_, subject) = title(self.notification, catalog);
         let faults = &self.agenda.faults;
         let mut named: Vec<_> = faults.iter().take(MAX_FAULTS).collect();
-        if let Some(main) = faults
-            .iter()
-            .skip(MAX_FAULTS)
-            .find(|it| self.agenda.is_main(it))
-        {
-            named[MAX_FAULTS - 1] = main;
+        let main = faults.iter().position(|it| self.agenda.is_main(it));
+        if let Some(place @ MAX_FAULTS..) = main {
+            named[MAX_FAULTS - 1] = &faults[place];
         }
         let mut causes = Causes::default();
         // The steps begin with these monitors.
@@ -159,7 +156,33 @@ impl<'a> ContentBuilder<'a> {
             }
         }
         causes.urgent = self.urgent_reason(&named, &causes, reason);
+        // "Reason" above "Cause" would read like two answers to one question.
+        if matches!(causes.urgent, UrgentReason::Usual)
+            && !causes.texts.is_empty()
+            && let Some(text) = self.describe_thin_quorum()
+        {
+            causes.texts.push(text);
+            causes.urgent = UrgentReason::LeftToCause;
+        }
         causes
+    }
+
+    /// Returns `None` unless the mail is pressing because a machine has taken its monitor with it.
+    fn describe_thin_quorum(&self) -> Option<String> {
+        let (catalog, cluster) = (&*self.sender.catalog, self.notification.cluster);
+        let missing = cluster.missing_monitors();
+        let left = cluster.topology.monitors.difference(&missing).count();
+        let (number, names) = self.count_and_list(&missing);
+        let is_reason = cluster.assessment().hidden_reason()?.harm() == Harm::LastMonitor;
+        let has_own_words = self
+            .agenda
+            .faults
+            .iter()
+            .any(|it| it.problem.detail.is_of_missing_monitors());
+        (is_reason && !has_own_words && number > 0 && left > 1).then(|| {
+            let down = tr!(catalog, "named-monitors", number, names);
+            tr!(catalog, "cause-thin-quorum", down, left)
+        })
     }
 
     fn urgent_reason(
@@ -576,11 +599,18 @@ impl<'a> ContentBuilder<'a> {
                 (of_reason, line)
             }
         };
-        let Some(line) = line else {
-            let ids = phrases::format_osd_ranges(catalog, &osds);
-            return Cause::of_line(tr!(catalog, "cause-unknown", ids, number = osds.len()));
+        let explained = told.iter().map(|(it, _)| *it).collect();
+        let (told, line) = match line {
+            Some(line) => (told, line),
+            None => {
+                let (number, ids) = (osds.len(), phrases::format_osd_ranges(catalog, &osds));
+                (osds, tr!(catalog, "cause-unknown", ids, number))
+            }
         };
-        let mut cause = Cause::of_line(line);
+        let mut cause = Cause {
+            explained,
+            ..Cause::of_line(line)
+        };
         if let number @ 1.. = fault.entities.len() - told.len() {
             let then = if number <= MAX_FURTHER_OSDS {
                 let named: BTreeSet<&Entity> = told.iter().map(|(it, _)| *it).collect();
@@ -595,7 +625,6 @@ impl<'a> ContentBuilder<'a> {
                 .text
                 .map(|first| tr!(catalog, "sentences", first, then));
         }
-        cause.explained = told.into_iter().map(|(it, _)| it).collect();
         cause
     }
 }

@@ -39,7 +39,7 @@ const MAX_NAMES: usize = 10;
 const CONSUL_LOG: &str = "journalctl -n 50 -t consul";
 
 /// The manager runs these commands. They hang while there is none.
-const MANAGER_COMMANDS: [&str; 8] = [
+const MANAGER_COMMANDS: [&str; 9] = [
     "ceph balancer",
     "ceph crash",
     "ceph device",
@@ -47,7 +47,8 @@ const MANAGER_COMMANDS: [&str; 8] = [
     "ceph orch",
     "ceph osd df",
     "ceph osd perf",
-    "ceph pg",
+    "ceph pg deep-scrub",
+    "ceph pg repair",
 ];
 
 #[derive(Default)]
@@ -98,11 +99,7 @@ impl ContentBuilder<'_> {
                 .map(|it| self.step_against(it)),
         );
         let items = &self.agenda.items;
-        let lacks_quorum = is_silent || items.iter().any(|it| it.cause.is_of_silent_monitors());
-        if !self.is_all_clear()
-            && !lacks_quorum
-            && cluster.is_active(&Entity::Check(CheckName::Health))
-        {
+        if !self.is_all_clear() && cluster.is_active(&Entity::Check(CheckName::Health)) {
             steps.push(tr!(catalog, "step-ask-ceph"));
         }
         let (first, later) =
@@ -162,7 +159,7 @@ impl ContentBuilder<'_> {
         if cluster.assessment().has_harm(HarmKind::LastMonitor)
             && !self.is_all_clear()
             && !is_cut_off
-            && !lacks_quorum
+            && !is_silent
         {
             let missing = cluster.missing_monitors();
             let (number, names) =
@@ -249,6 +246,12 @@ impl ContentBuilder<'_> {
         let (off, running): (Vec<_>, Vec<_>) = servers
             .into_iter()
             .partition(|it| self.seems_switched_off(it));
+        // Work on a machine need not be interrupted if the other servers are a majority.
+        let may_suffice = !running.is_empty()
+            && cluster
+                .leaderless
+                .as_ref()
+                .is_some_and(|all| off.len() * 2 < all.len());
         if let (1.., nodes) = self.count_and_list(running) {
             let iscsi = (!cluster.iscsi.running.is_empty()).selector();
             steps.push(self.step_to_start_consul(tr!(
@@ -262,6 +265,7 @@ impl ContentBuilder<'_> {
             steps.push(self.step_to_start_consul(tr!(
                 catalog,
                 "step-consul-machines",
+                spare = may_suffice.selector(),
                 silenced = self.silence_of_failure().is_some().selector(),
                 number,
                 nodes
@@ -364,7 +368,10 @@ impl ContentBuilder<'_> {
         (!is_nautilus).then(|| "ceph mgr fail".to_owned())
     }
 
-    fn count_and_list(&self, names: impl IntoIterator<Item: ToString>) -> (usize, String) {
+    pub(super) fn count_and_list(
+        &self,
+        names: impl IntoIterator<Item: ToString>,
+    ) -> (usize, String) {
         let catalog = &self.sender.catalog;
         let names: Vec<String> = names
             .into_iter()

@@ -15,7 +15,7 @@ use crate::tr;
 /// With an empty line and the heading below them, the first step begins in line 12 at the latest.
 const MAX_ANSWER_LINES: usize = 9;
 
-/// How well a row can do without its place above the steps, the least first.
+/// If there is no room above the steps, rows with later variants move below them first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Weight {
     Urgency,
@@ -51,6 +51,13 @@ impl<'a> ContentBuilder<'a> {
         let mut rows = self.rows(&causes);
         if !fits(to_block(&rows)) {
             causes = self.causes(Detail::Brief);
+            rows = self.rows(&causes);
+        }
+        // The cause that gives the urgency may have to follow the steps.
+        if !fits(to_block(
+            rows.iter().filter(|it| it.weight <= Weight::Cause),
+        )) {
+            causes.urgent = UrgentReason::Usual;
             rows = self.rows(&causes);
         }
         let mut above: Vec<usize> = (0..rows.len()).collect();

@@ -36,6 +36,14 @@ const FAULTS: [Fault; 8] = [
     (paused, ["paused", "paused", "unpause"]),
 ];
 
+/// The second fault causes no mail. Without a manager, Ceph learns nothing about scrubs and
+/// gateways, and the mail about a pause has said that all clients are blocked.
+const NO_NEWS: [(&str, &str); 3] = [
+    ("manager", "damaged"),
+    ("manager", "gateway"),
+    ("paused", "file system"),
+];
+
 fn without_manager(play: Play) -> Play {
     play.with(|it| it.usage.mgr_available = false)
 }
@@ -48,11 +56,9 @@ fn paused(play: Play) -> Play {
 fn any_two_faults_have_one_order() {
     for (earlier, of_earlier) in FAULTS {
         for (later, of_later) in FAULTS.into_iter().filter(|(_, it)| *it != of_earlier) {
-            // Without a manager, Ceph learns nothing new about scrubs and gateways.
-            if of_earlier[0] == "manager" && ["damaged", "gateway"].contains(&of_later[0]) {
+            if NO_NEWS.contains(&(of_earlier[0], of_later[0])) {
                 continue;
             }
-            println!("{of_earlier:?}, then {of_later:?}");
             let text = mail_after(|it| earlier(with_gateway(it).told("02:00")), later);
             let parts = [
                 ("]", "Urgent:"),
@@ -200,8 +206,46 @@ fn crash_is_looked_up_before_its_osd_is_started_also_beside_another_failure() {
         "Cause: osd.5",
         "Also: osd.4 crashed 3 times",
         "Restart osd.5",
-        "Search tracker",
-        "When the cause is fixed",
+        "search tracker",
+        "When that error is fixed",
     ];
     assert_in_order(&text, &expected);
+}
+
+#[test]
+fn dead_host_precedes_its_gateway_also_without_consul() {
+    let text = mail_after(
+        |it| with_gateway(it.with(|it| it.checks.nodes = None)),
+        |it| {
+            without_gateway(without_monitor_of_node2(
+                it.stopped("osd.12-23", Stop::Silent),
+            ))
+        },
+    );
+    assert_in_order(&text, &["1. Check node2", "2. When node2 is up again"]);
+}
+
+#[test]
+fn gateway_that_ceph_still_lists_gives_no_comfort_if_its_node_is_down() {
+    let text = mail_after(with_gateway, |it| it.down("node2 osd.12-23"));
+    assert_in_order(&text, &["unless they depend on a failed daemon or gateway"]);
+    assert_in_order(
+        &mail_after(with_gateway, without_node5),
+        &["can read and write everything"],
+    );
+}
+
+#[test]
+fn monitor_of_a_dead_node_is_no_second_answer_beside_the_cause() {
+    let text = mail_after(
+        |it| it,
+        |it| without_monitor_of_node2(it.down("node2 osd.12-23")),
+    );
+    assert_in_order(
+        &text,
+        &[
+            "but today. Cause: node2 is down",
+            "Also: without monitor node2, Ceph has only 2",
+        ],
+    );
 }

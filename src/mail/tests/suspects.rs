@@ -116,9 +116,9 @@ fn osd_that_crashes_alike_again_and_again_is_not_simply_started() {
     let text = mail(&play.pass("02:14").pass("02:40"));
     let expected = [
         "crashed 3 times with the same error",
-        "1. Search tracker.ceph.com",
+        "1. Read why osd.4 crashed, and search tracker.ceph.com",
         "journalctl",
-        "When the cause is fixed",
+        "When that error is fixed",
     ];
     assert_in_order(&text, &expected);
     assert_lacks(&text, &["archive"]);

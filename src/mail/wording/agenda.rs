@@ -6,11 +6,12 @@ use std::collections::BTreeSet;
 
 use jiff::Timestamp;
 
-use super::causes::{CauseGroup, partition_active};
+use super::causes::{CauseGroup, is_included, partition_active};
 use super::titles::Headline;
 use crate::facts::Deployment;
 use crate::mail::Notification;
-use crate::monitor::assessment::statement::Data;
+use crate::monitor::Category;
+use crate::monitor::assessment::statement::{Clients, Data};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::harm::{HarmKind, Urgency};
@@ -54,6 +55,7 @@ pub(crate) struct Agenda<'a> {
     /// Everything that gets steps.
     pub items: Vec<Item<'a>>,
     /// The causes to name, in the same order. Leaves out those that only follow from another.
+    /// Ends with `main` if that gets no step.
     pub faults: Vec<CauseGroup<'a>>,
     /// The most serious news, or else the most serious problem of the mail's own thread.
     pub main: Option<CauseGroup<'a>>,
@@ -80,24 +82,23 @@ impl<'a> Agenda<'a> {
         let main = Headline::of(&notification.diff.new, &notification.lasting_problems())
             .filter(|_| notification.queued.kind != MailKind::Cleared)
             .map(|it| it.main);
-        let causes = || items.iter().map(|it| &it.cause);
+        let is_about = |item: &Item<'_>, main: &CauseGroup<'_>| {
+            item.cause.overlaps(main) || is_included(main.entity, &item.cause.entities)
+        };
+        let with_steps = items.iter().map(|item| {
+            // Of several limits of the storage, `main` has only the new ones.
+            let is_narrowed =
+                item.purpose > Purpose::Restore && !item.cause.entity.is_node_or_osd();
+            main.as_ref()
+                .filter(|it| is_narrowed && is_about(item, it))
+                .unwrap_or(&item.cause)
+        });
         let without_steps = main
             .iter()
-            .filter(|main| !causes().any(|it| it.overlaps(main)));
-        let faults = causes()
+            .filter(|main| !items.iter().any(|it| is_about(it, main)));
+        let faults = with_steps
             .chain(without_steps)
-            .filter(|cause| !items.iter().any(|it| it.accounts_for(cause, cluster)))
-            .map(|cause| match &main {
-                // Of several limits of the storage, this has only the new ones.
-                Some(main)
-                    if main.overlaps(cause)
-                        && cause.full_osds().is_none()
-                        && !cause.entity.is_node_or_osd() =>
-                {
-                    main
-                }
-                _ => cause,
-            });
+            .filter(|cause| !items.iter().any(|it| it.accounts_for(cause, cluster)));
         Agenda {
             faults: faults.cloned().collect(),
             items,
@@ -121,7 +122,7 @@ impl Item<'_> {
             self.purpose >= Purpose::Repair && !is_news,
             self.cause.is_silenced(),
             !self.cause.gives_the_urgency(cluster),
-            self.purpose == Purpose::Safeguard && !is_news,
+            self.purpose == Purpose::Safeguard && self.cause.entity.osd().is_some() && !is_news,
         )
     }
 
@@ -167,32 +168,11 @@ impl Purpose {
             cause.restriction(),
             Some(Restriction::Paused | Restriction::WritesPaused | Restriction::Full)
         );
-        let is_full = (cause.entities.iter())
-            .any(|(_, it)| matches!(&it.detail, ProblemDetail::Full(full) if full.is_read_only));
-        let restores = match detail {
-            ProblemDetail::Node(_) => {
-                is_urgent
-                    && assessment.are_clients_served() != Some(true)
-                    && !cause.is_beside_the_harm(cluster)
-            }
-            ProblemDetail::Osd(_) => assessment.are_pools_blocked(),
-            ProblemDetail::Health(finding) => finding.blocks_clients(),
-            ProblemDetail::Iscsi(fault) => fault.is_outage(),
-            // Only the manager knows which OSDs are slow, and cephadm starts daemons through it.
-            _ if detail.is_of_missing_manager() => {
-                assessment.pool_access() == ClientAccess::Waiting
-                    || (is_urgent && cluster.diagnosis.deployment == Some(Deployment::Cephadm))
-            }
-            ProblemDetail::CheckFailed(_) => ends_iscsi(cluster, cause.entity),
-            ProblemDetail::Storage(_) | ProblemDetail::Full(_) => is_full,
-            ProblemDetail::Filling(filling) => filling.urgency == Urgency::Now,
-            ProblemDetail::Lost(_) => false,
-        };
+        let is_full = cause.refuses_writes();
         let averts = cause.gives_the_urgency(cluster)
-            || (detail
+            || detail
                 .finding()
-                .is_some_and(|it| it.urgency() == Urgency::Now)
-                && !cause.is_found_by_scrub());
+                .is_some_and(|it| it.urgency() == Urgency::Now);
         let safeguards = if cause.entity.is_node_or_osd() {
             let is_missed = !assessment.data().eq([&Data::Complete])
                 || (assessment.has_harm(HarmKind::LastMonitor) && cause.may_have_monitor(cluster));
@@ -202,26 +182,56 @@ impl Purpose {
                 || detail.is_of_missing_manager()
                 || *cause.entity == Entity::ConsulLeader
         };
-        let has_ended_quorum = cluster.are_monitors_silent()
-            && cause.entity.node().is_some()
-            && cause.may_have_monitor(cluster);
+        let is_of_quorum = cause.is_of_silent_monitors()
+            || (cause.entity.node().is_some() && cause.may_have_monitor(cluster));
+        let is_silent = assessment.pool_access() == ClientAccess::NoMonitor;
         let purposes = [
-            (
-                Purpose::RegainQuorum,
-                cause.is_of_silent_monitors() || has_ended_quorum,
-            ),
+            (Purpose::RegainQuorum, is_silent && is_of_quorum),
             // Data that nobody can read comes before data that nobody can write.
             (
                 Purpose::Unblock,
                 is_setting || (is_full && !assessment.are_pools_blocked()),
             ),
-            (Purpose::Restore, restores),
+            (Purpose::Restore, do_clients_wait_for(cause, cluster)),
             (Purpose::Avert, is_urgent && averts),
             (Purpose::Safeguard, safeguards),
             (Purpose::Repair, !detail.is_side_issue()),
         ];
         let first = purposes.into_iter().find(|(_, applies)| *applies);
         first.map_or(Purpose::CanWait, |(it, _)| it)
+    }
+}
+
+fn do_clients_wait_for(cause: &CauseGroup<'_>, cluster: &Cluster) -> bool {
+    let assessment = cluster.assessment();
+    let is_urgent = assessment.urgency() == Urgency::Now;
+    let is_to_blame = || {
+        is_urgent
+            && assessment.are_clients_served() != Some(true)
+            && !cause.is_beside_the_harm(cluster)
+    };
+    match &cause.problem.detail {
+        ProblemDetail::Node(_) => is_to_blame(),
+        ProblemDetail::Osd(_) => {
+            // Without Consul, only its OSDs show that the host of a service is down.
+            let is_service_lost = (assessment.clients())
+                .any(|it| matches!(it, Clients::NoGateway { .. } | Clients::FileSystem(_)));
+            assessment.are_pools_blocked()
+                || assessment.data().any(|it| matches!(it, Data::Unfound(_)))
+                || (is_service_lost && is_to_blame())
+        }
+        ProblemDetail::Health(finding) => finding.blocks_clients(),
+        ProblemDetail::Iscsi(fault) => fault.is_outage(),
+        // Only the manager knows which OSDs are slow, and cephadm starts daemons through it.
+        detail if detail.is_of_missing_manager() => {
+            let is_needed = assessment.pool_access() == ClientAccess::Waiting
+                || (is_urgent && cluster.diagnosis.deployment == Some(Deployment::Cephadm));
+            is_needed && cluster.active(Category::Osds).next().is_none()
+        }
+        ProblemDetail::CheckFailed(_) => cause.is_symptom() || ends_iscsi(cluster, cause.entity),
+        ProblemDetail::Storage(_) | ProblemDetail::Full(_) => cause.refuses_writes(),
+        ProblemDetail::Filling(filling) => filling.urgency == Urgency::Now,
+        ProblemDetail::Lost(_) => false,
     }
 }
 
@@ -261,6 +271,7 @@ fn concerns_reader(notification: &Notification<'_>, entity: &Entity, problem: &P
     let is_elsewhere = entity.topic() != topic;
     if entity.is_node_or_osd() {
         let may_give_urgency = is_elsewhere
+            && !is_urgent
             && assessment.urgency_from(topic) < notification.urgency()
             && assessment.urgent_problem().is_none();
         return assessment.are_pools_blocked()
@@ -279,12 +290,11 @@ fn concerns_reader(notification: &Notification<'_>, entity: &Entity, problem: &P
         ProblemDetail::Full(it) => it.quota.is_some_and(|quota| quota.percent() >= 100.0),
         _ => false,
     };
-    let stops_clients = || {
+    let cannot_wait = || {
         let mut alone = CauseGroup::group(&[(entity, problem)]).into_iter();
-        problem.is_announced()
-            && alone.any(|it| Purpose::of(&it, false, cluster) <= Purpose::Restore)
+        problem.is_announced() && alone.any(|it| Purpose::of(&it, false, cluster) <= Purpose::Avert)
     };
-    (is_reason && is_open) || (is_urgent && is_elsewhere && (is_at_quota || stops_clients()))
+    (is_reason && is_open) || (is_urgent && is_elsewhere && (is_at_quota || cannot_wait()))
 }
 
 /// What brings a node or an OSD back. This order holds unless [`Item::place`] decides.

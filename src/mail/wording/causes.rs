@@ -384,6 +384,12 @@ impl<'a> CauseGroup<'a> {
         })
     }
 
+    /// Returns whether an OSD is full, or a pool has reached its quota.
+    pub(super) fn refuses_writes(&self) -> bool {
+        (self.entities.iter())
+            .any(|(_, it)| matches!(&it.detail, ProblemDetail::Full(full) if full.is_read_only))
+    }
+
     pub(crate) fn restriction(&self) -> Option<Restriction> {
         self.row()?.restriction
     }

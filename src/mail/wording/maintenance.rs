@@ -83,7 +83,11 @@ pub(crate) fn describe_silence_briefly(
     let names = nodes.chain(silence.scope.osds.iter().map(OsdRange::to_string));
     let what = phrases::list_first(catalog, names, MAX_LISTED);
     let time = format_clock_time(silence.until, now, zone);
-    let why = describe_reason(catalog, silence.why.as_deref());
+    let why = silence
+        .why
+        .as_deref()
+        .map(|it| tr!(catalog, "silence-comment", why = one_line(it)));
+    let why = describe_reason(catalog, why.as_deref());
     let number = silence.scope.nodes.len();
     match outage {
         Some(SilencedOutage::Nodes) => tr!(catalog, "silenced-and-down", what, number, time, why),

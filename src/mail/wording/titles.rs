@@ -25,7 +25,7 @@ use crate::monitor::memory::impact::ClientAccess;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::incident::Ack;
 use crate::monitor::problems::iscsi_fault::IscsiFault;
-use crate::monitor::problems::problem::{MaintenanceStage, ProblemDetail, Suppression};
+use crate::monitor::problems::problem::{MaintenanceStage, ProblemDetail};
 use crate::monitor::timing::FOLLOW_UP_HOLD;
 use crate::monitor::{Category, Topic, age, codes};
 use crate::notify::diff::ProblemRef;
@@ -135,12 +135,16 @@ fn news_headlines(notification: &Notification<'_>, catalog: &Catalog) -> Vec<Str
     let Some(first) = urgent_elsewhere(notification, catalog).filter(|_| !is_said) else {
         return own;
     };
-    let both = own.iter().map(|title| {
-        if title.contains(&first) {
-            return title.clone();
-        }
-        tr!(catalog, "title-also", first = first.as_str(), title)
-    });
+    if Agenda::of(notification)
+        .faults
+        .iter()
+        .any(|it| it.entity.topic() != topic)
+    {
+        return own;
+    }
+    let both = own
+        .iter()
+        .map(|title| tr!(catalog, "title-also", first = first.as_str(), title));
     both.chain(own.iter().cloned()).collect()
 }
 
@@ -157,9 +161,7 @@ fn alert_headlines(notification: &Notification<'_>, catalog: &Catalog) -> Vec<St
     // What is silenced has its part in the harm, so the subject counts it.
     if notification.urgency() == Urgency::Now && lasting.iter().any(|(it, _)| it.is_node_or_osd()) {
         let pending = pending_problems(notification.cluster).into_iter();
-        lasting.extend(pending.filter(|(entity, it)| {
-            entity.is_node_or_osd() && it.suppressed == Some(Suppression::Silenced)
-        }));
+        lasting.extend(pending.filter(|(entity, it)| entity.is_node_or_osd() && it.is_silenced()));
         lasting.sort_by_key(|(entity, _)| *entity);
     }
     let cluster = notification.cluster;

@@ -36,6 +36,11 @@ pub struct GatewayService {
 }
 
 impl GatewayService {
+    /// Returns the hosts of the gateways that Ceph lists.
+    pub(crate) fn hosts(&self) -> impl Iterator<Item = &str> {
+        self.running.iter().filter_map(|it| it.host.as_deref())
+    }
+
     fn observe(&mut self, running: BTreeSet<Gateway>, now: Timestamp) {
         let running = self.match_zones(running);
         let gone = self

@@ -11,6 +11,7 @@ use crate::monitor::harm::{Harm, Urgency};
 use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::problem::Problem;
+use crate::text::is_same_machine;
 
 /// Returns nothing if Ceph is not asked, and no iSCSI disk is in trouble.
 pub(super) fn statements(cluster: &Cluster) -> Vec<Clients> {
@@ -182,7 +183,7 @@ fn of_working_pools(cluster: &Cluster) -> Clients {
         Clients::Slow
     } else if let Some((kind, _)) = thinned {
         Clients::FewerGateways(*kind)
-    } else if has_failed_daemon {
+    } else if has_failed_daemon || has_gateway_on_dead_node(cluster) {
         Clients::FailedDaemon
     } else if cluster.iscsi.is_unknown {
         Clients::IscsiUnknown
@@ -190,6 +191,20 @@ fn of_working_pools(cluster: &Cluster) -> Clients {
         let again_since = cluster.spells.clients_back;
         Clients::Fine { again_since }
     }
+}
+
+/// Ceph lists a gateway for another minute after it has died (`mgr_service_beacon_grace`).
+fn has_gateway_on_dead_node(cluster: &Cluster) -> bool {
+    let services = cluster
+        .gateways
+        .iter()
+        .filter(|(kind, _)| kind.serves_clients());
+    services.flat_map(|(_, it)| it.hosts()).any(|host| {
+        let mut nodes = cluster
+            .active(Category::Nodes)
+            .filter_map(|(it, _)| it.node());
+        nodes.any(|it| is_same_machine(&it.0, host))
+    })
 }
 
 /// Returns the file systems, kinds of gateways, zones and iSCSI disks that clients cannot use.

@@ -151,7 +151,7 @@ fn disk_error_that_is_learnt_later_is_worth_one_more_mail() {
         "1 OSD down on node5: osd.4, disk error",
         "with an I/O error on its data disk",
         disk,
-        "replace it if it is faulty",
+        "Replace the part that is faulty",
     ];
     assert_says(&cluster.only_mail_within(12), &said, &["systemctl"]);
     let status = cluster.run(&["status", "--json"]).json().to_string();

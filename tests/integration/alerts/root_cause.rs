@@ -181,7 +181,7 @@ fn consul_without_a_leader_is_reported() {
     assert!(cluster.run_minutes(4).is_empty());
     cluster.advance_time(SignedDuration::from_mins(1));
     let mail = only(cluster.pass(0));
-    let subject = "[prod] Consul has no leader, 2 of its 5 servers are down; 1 more problem";
+    let subject = "[prod] Consul has no leader; also 2 nodes down: node2, node3";
     assert_eq!(mail.subject(), subject);
     let text = in_one_line(&mail);
     assert!(text.contains("node2, node3"), "{text}");
@@ -319,7 +319,7 @@ fn live_node_is_not_down_because_another_one_dies() {
     assert_eq!(cluster.run_minutes(6), [lost]);
     down(&cluster, HOSTS, &[2], &[2, 3]);
     cluster.consul.nodes(5, &[2, 3]);
-    let subject = "[prod] node down: node2; the Consul agent on node3 does not answer";
+    let subject = "[prod] node down: node2; also the Consul agent on node3 does not answer";
     assert_eq!(cluster.run_minutes(12), [subject]);
     // Now node3 really fails.
     down(&cluster, HOSTS, &[2, 3], &[2, 3, 4, 5]);

@@ -117,7 +117,9 @@ impl ContentBuilder<'_> {
             steps.extend((!is_repeated).then_some(Step { text, commands }));
         }
         let may_be_retired = matches!(entity, Entity::Gateways(_));
-        steps.extend(may_be_retired.then(|| tr!(catalog, "step-retire-gateways")));
+        steps
+            .deferred
+            .extend(may_be_retired.then(|| tr!(catalog, "step-retire-gateways").into()));
     }
 
     /// Returns whether all crashes are those of OSDs that are down, and have a step of their own.

@@ -139,8 +139,8 @@ impl ContentBuilder<'_> {
         steps.extend(self.step_for_disks(&mut cause.osds.clone()));
     }
 
-    /// With few hosts left, Ceph is slow to notice a dead one. So a node that Consul has lost counts
-    /// as down even then, although only its agent may have failed.
+    /// With few hosts left, Ceph is slow to notice a dead one, so Consul alone decides that a node is
+    /// down. If its OSDs count as up, perhaps only its agent has failed.
     fn has_osds_counted_as_up(&self, node: &Name) -> bool {
         let cluster = self.notification.cluster;
         let mut hosts = cluster.topology.hosts.values();
@@ -277,7 +277,10 @@ impl ContentBuilder<'_> {
         let command = on_host
             .filter(|it| shell::fits(it))
             .unwrap_or_else(|| "ceph crash ls-new".to_owned());
-        Step::with_command(tr!(catalog, "step-look-up-crash"), &command)
+        Step::with_command(
+            tr!(catalog, "step-look-up-crash", osd = entity.to_string()),
+            &command,
+        )
     }
 
     /// The machines must be alike in [`Machine::may_be_planned`].
@@ -330,7 +333,15 @@ impl ContentBuilder<'_> {
     /// Sends the reader to the power supply or switch that these `machines` share.
     fn step_for_shared_cause(&self, cause: &CauseGroup<'_>, machines: usize) -> Option<String> {
         let catalog = &self.sender.catalog;
-        match domains_down_title(catalog, self.notification.cluster, cause) {
+        // A rack is down as a whole even if one of its machines is silenced, or has a faulty disk.
+        let all = self.agenda.items.iter().flat_map(|it| &it.cause.entities);
+        let alike = all.filter(|(it, _)| it.category() == cause.entity.category());
+        let whole = CauseGroup {
+            entities: alike.copied().collect(),
+            ..cause.clone()
+        };
+        let domains = |it| domains_down_title(catalog, self.notification.cluster, it);
+        match domains(&whole).or_else(|| domains(cause)) {
             Some(place) => Some(tr!(catalog, "step-shared", place)),
             None => (machines > MAX_UNRELATED).then(|| tr!(catalog, "step-shared-by-all")),
         }

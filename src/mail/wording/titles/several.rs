@@ -36,7 +36,9 @@ pub(super) fn headlines(
         return first.titles.clone();
     };
     let mut pairs = Vec::new();
-    for (first_place, first) in first.titles.iter().enumerate() {
+    // What is already known must not cost the news more than its longest title.
+    let usable = if first.is_main { 2 } else { first.titles.len() };
+    for (first_place, first) in first.titles.iter().take(usable).enumerate() {
         for (place, title) in second.titles.iter().enumerate() {
             pairs.push((
                 first_place + place,
@@ -85,7 +87,7 @@ fn parts(
             is_main: agenda.is_main(it),
         })
         .collect();
-    parts.dedup_by(|one, other| one.titles.last() == other.titles.last());
+    parts.dedup_by(|one, other| one.titles == other.titles && !one.is_main);
     let is_harmed = cluster.assessment().newest_harm_to_clients().is_some();
     if let Some(place) = agenda
         .faults
@@ -100,8 +102,12 @@ fn parts(
             let full = titles
                 .iter()
                 .map(|it| with_effect(catalog, it, &effect, is_harmed));
+            // That the repair is stuck may be all the news.
+            let is_optional = !is_harmed
+                && (cluster.assessment().repair_stuck_since().is_none()
+                    || parts.iter().any(|it| it.is_main));
             titles = full
-                .chain(titles.iter().filter(|_| !is_harmed).cloned())
+                .chain(titles.iter().filter(|_| is_optional).cloned())
                 .collect();
         }
         let is_main = down.iter().any(|it| agenda.is_main(it));
@@ -172,6 +178,19 @@ fn outage_titles<'a>(
             titles.insert(titles.len().saturating_sub(1).max(1), title(true, true));
             titles
         }
-        _ => vec![title(true, true), title(true, false), title(false, false)],
+        _ => {
+            let titles: Vec<_> = groups
+                .iter()
+                .map(|it| cause_titles(catalog, cluster, it))
+                .collect();
+            let side_by_side = [0, 1].map(|place| {
+                let own = titles.iter().filter_map(|it| it.get(place).or(it.last()));
+                own.cloned()
+                    .collect::<Vec<_>>()
+                    .join(&tr!(catalog, "note-separator"))
+            });
+            let joint = [title(true, true), title(true, false), title(false, false)];
+            side_by_side.into_iter().chain(joint).collect()
+        }
     }
 }
