@@ -196,6 +196,15 @@ impl<'a> Notification<'a> {
         lasting
     }
 
+    /// Returns the problems that the last mail lacks, and the health checks that show a new harm.
+    fn new_problems(&self) -> Vec<ProblemRef<'a>> {
+        let unlisted = self
+            .lasting_problems()
+            .into_iter()
+            .filter(|(_, it)| !it.is_announced());
+        self.diff.new.iter().copied().chain(unlisted).collect()
+    }
+
     /// Returns the severity of the current problems. If all problems are over, returns the severity
     /// that they had.
     pub(crate) fn severity(&self) -> Severity {

@@ -153,6 +153,7 @@ title-and-rest = { $title }; { $number ->
    *[other] { $number } Probleme bleiben
 }
 title-also = { $first }; zudem: { $title }
+title-plus = { $title } (+{ $number })
 title-still = noch: { $title }
 title-disk-error = { $title }, Plattenfehler
 disk-error-title = { $osd } ist mit einem Plattenfehler abgestürzt und läuft wieder
@@ -414,7 +415,7 @@ cause-silenced-osds = { $ids } { $number ->
 cause-more = { $number ->
     [one] { $number } weiteres Problem
    *[other] { $number } weitere Probleme
-}; siehe unten
+}; petanotify status zeigt alle
 cause-min-size = Pool { $pool } hat min_size { $least }, aber nur { $left } seiner Kopien
 cause-removed-osds = { $ids } { $number ->
     [one] wurde
@@ -434,7 +435,7 @@ cause-monitors = Monitor { $names } { $silenced ->
     [more] . Jetzt antworten auch die anderen nicht
    *[most] , und Ceph braucht { $needed } seiner { $all } Monitore
 }
-cause-thin-quorum = ohne { $down } hat Ceph nur { $left } Monitore. Das ist das Minimum
+cause-thin-quorum = ohne { $names } hat Ceph keinen Monitor in Reserve
 cause-no-monitor = zu viele Monitore sind ausgefallen, oder { $node } erreicht sie nicht
 cause-beyond-title = { $kind ->
     [very] { $names } liegt { $since } über Cephs Grenze für das Verschieben von Daten. Ceph kann dort keine Kopien wiederherstellen
@@ -509,6 +510,7 @@ clients-no-gateway = können { $kind ->
 }
 clients-fewer-gateways = werden bedient, außer sie brauchen ein fehlendes Gateway ({ $what })
 clients-failed-daemon = werden bedient, außer sie brauchen einen ausgefallenen Daemon oder ein solches Gateway
+clients-dead-gateway = werden bedient, außer über das { $what } auf { $node }
 clients-iscsi-unreachable = erreichen { $disks } nicht
 clients-iscsi-ending = verlieren in wenigen Minuten ihre iSCSI-Disks: PetaSAN stoppt sie nach 10 bis 13 Minuten ohne Leader in Consul
 clients-urgent-if-lasting = ist das Gateway bei der nächsten Prüfung nicht zurück, wird es dringend
@@ -724,10 +726,10 @@ step-ask-about-node = Fragen, ob jemand an { $names } arbeitet. Falls nicht, Str
     [one] den
    *[other] die
 } Knoten starten.
-step-start-needed-node = Die Clients brauchen { $names }, auch wenn der Stopp geplant war. Erst anrufen, wer dort arbeitet. Dann einschalten, falls { $number ->
-    [one] die Maschine aus ist
-   *[other] die Maschinen aus sind
-}.
+step-start-needed-node = Die Clients brauchen { $names } jetzt. Erst anrufen, wer dort arbeitet. Dann { $number ->
+    [one] die Maschine
+   *[other] die Maschinen
+} einschalten, sobald das gefahrlos ist.
 step-start-node = { $number ->
     [one] { $names } prüfen: Strom, Konsole, Netzwerk. Den Knoten starten, falls er aus ist.
    *[other] { $names } prüfen: Strom, Konsole, Netzwerk. Starten, was aus ist.
@@ -801,7 +803,7 @@ step-start-gateways-later = Wenn { $hosts } wieder { $number ->
     [one] läuft
    *[other] laufen
 }, dort das Gateway starten, falls es nicht von selbst startet.
-step-retire-gateways = Wurde ein Gateway absichtlich entfernt, bleibt es aus. Das bestätigt alle aktuellen Alarme der Prüfung health: petanotify ack health
+step-retire-gateways = Nur wenn jedes fehlende Gateway absichtlich entfernt wurde und alles andere behoben ist, die Alarme der Prüfung health bestätigen: petanotify ack health
 step-start-daemons = { $number ->
     [one] Den ausgefallenen Daemon starten. Fällt er wieder aus, nennt sein Log den Grund.
    *[other] Die ausgefallenen Daemons starten. Fällt einer wieder aus, nennt sein Log den Grund.
@@ -892,7 +894,7 @@ step-consul-machines = { $spare ->
     [true] Hilft das nicht, braucht Consul
    *[false] Consul braucht
 } { $nodes }. { $silenced ->
-    [true] Erst anrufen, wer dort arbeitet, dann einschalten.
+    [true] Erst anrufen, wer dort arbeitet. Dann einschalten, sobald das gefahrlos ist.
    *[false] Einschalten, was aus ist.
 } { $number ->
     [one] Läuft die Maschine

@@ -156,6 +156,7 @@ title-and-rest = { $title }; { $number ->
    *[other] { $number } problems left
 }
 title-also = { $first }; also { $title }
+title-plus = { $title }; { $number } more
 title-still = still: { $title }
 title-disk-error = { $title }, disk error
 disk-error-title = { $osd } crashed with a disk error, and runs again
@@ -394,7 +395,7 @@ cause-nodes = { $names } { $number ->
 }{ $monitors ->
     [0] { "" }
    *[other] { $osds ->
-        [0] , with
+        [0] , including
        *[other] { " " }and
     } { $monitors ->
         [one] a monitor
@@ -423,7 +424,7 @@ cause-silenced-osds = { $ids } { $number ->
 cause-more = { $number ->
     [one] { $number } more problem
    *[other] { $number } more problems
-}; see below
+}; petanotify status shows all
 cause-min-size = pool { $pool } has min_size { $least }, but only { $left } of its copies
 cause-removed-osds = { $ids } { $number ->
     [one] was removed from the cluster before its
@@ -446,7 +447,7 @@ cause-monitors = { $number ->
     [more] . Now the other monitors do not answer either
    *[most] , and Ceph needs { $needed } of its { $all } monitors
 }
-cause-thin-quorum = without { $down }, Ceph has only { $left } monitors. That is the minimum
+cause-thin-quorum = without { $names }, Ceph has no spare monitor
 cause-no-monitor = too many monitors are down, or host { $node } cannot reach them
 cause-beyond-title = { $kind ->
     [very] { $names } has been over Ceph's backfill limit { $since }. It needs more free space
@@ -522,6 +523,7 @@ clients-no-gateway = cannot use { $kind ->
 }
 clients-fewer-gateways = are served, unless they depend on a gateway that is missing ({ $what })
 clients-failed-daemon = are served, unless they depend on a failed daemon or gateway
+clients-dead-gateway = are served, unless they use the { $what } on { $node }
 clients-iscsi-unreachable = cannot reach { $disks }
 clients-iscsi-ending = will lose their iSCSI disks within minutes. PetaSAN stops the disks 10 to 13 min after Consul loses its leader
 clients-urgent-if-lasting = if the gateway does not return by the next check, this is urgent
@@ -730,7 +732,7 @@ heading-maintenance = Maintenance
 ## What to do first.
 
 # $node is the node that sends the mail.
-step-own-network = Check the network of host { $node }. This alert comes from that host, and perhaps only that host is offline:
+step-own-network = Check the network of host { $node }, which sends these alerts. Perhaps Ceph is fine, and only this host cannot reach it:
 step-shared = Check the power and the switch of { $place }.
 step-shared-by-all = Check what they share: power, switch, a recent change.
 step-start-stopped-node = Power on { $names }, unless somebody has stopped { $number ->
@@ -742,9 +744,9 @@ step-ask-about-node = Ask whether somebody is working on { $names }. If not, che
    *[other] them
 }.
 step-start-needed-node = Clients need { $names } now. Call anyone who is working there. Then power { $number ->
-    [one] it on, if it is
-   *[other] them on, if they are
-} off.
+    [one] it
+   *[other] them
+} on as soon as that is safe.
 step-start-node = { $number ->
     [one] Check { $names }: power, console, network. Start it if it is off.
    *[other] Check { $names }: power, console, network. Start those that are off.
@@ -818,7 +820,7 @@ step-start-gateways-later = When { $hosts } { $number ->
     [one] is
    *[other] are
 } up again, start the gateway there, unless it starts by itself.
-step-retire-gateways = If a gateway was removed on purpose, leave it off. This acknowledges all current health alerts: petanotify ack health
+step-retire-gateways = Only if every missing gateway was removed on purpose, and all else is repaired, acknowledge the health alerts: petanotify ack health
 step-start-daemons = { $number ->
     [one] Start the daemon that has failed. If it stops again, its log says why.
    *[other] Start the daemons that have failed. If one stops again, its log says why.
@@ -907,7 +909,7 @@ step-known-manager = Start the manager (ceph-mgr) on { $number ->
 step-consul-leader = Check the disk of Consul's leader. If it hangs, stop Consul there, so that another server leads. This names the leader: consul operator raft list-peers -stale
 step-consul-servers = Restart Consul on { $nodes }.{ $iscsi ->
     [true] { "" }
-   *[false] { " " }Until then, nothing can be saved in Consul. Ceph itself does not need Consul.
+   *[false] { " " }Consul is read-only until then, but Ceph does not need it.
 }
 step-consul-machines = { $spare ->
     [true] If that does not help, Consul needs
@@ -918,7 +920,7 @@ step-consul-machines = { $spare ->
 } { $number ->
     [one] it
    *[other] them
-} on. If Consul does not come up by itself, restart it there.
+} on as soon as that is safe. If Consul does not come up by itself, restart it there.
 step-agent = Restart the Consul agent on { $nodes }.
 step-agent-if-running = If { $nodes } { $number ->
     [one] is

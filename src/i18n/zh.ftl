@@ -131,6 +131,7 @@ title-names = { $what }：{ $names }
 title-and-others = { $title }；另有 { $number } 个问题
 title-and-rest = { $title }；还剩 { $number } 个问题
 title-also = { $first }；此外：{ $title }
+title-plus = { $title }（+{ $number }）
 title-still = 仍未恢复：{ $title }
 title-disk-error = { $title }，磁盘错误
 disk-error-title = { $osd } 曾因磁盘错误崩溃，现已恢复运行
@@ -376,7 +377,7 @@ cause-silenced-osds = { $ids } { $number ->
     [1] 已
    *[other] 均已
 }离线，可能正在维护
-cause-more = 另有 { $number } 个问题，见下文
+cause-more = 另有 { $number } 个问题，petanotify status 会显示全部
 cause-min-size = Pool { $pool } 的 min_size 为 { $least }，但只有 { $left } 份副本
 cause-removed-osds = { $ids } { $number ->
     [1] 在其
@@ -393,7 +394,7 @@ cause-monitors = Monitor { $names } { $number ->
     [more] 。现在其他 Monitor 也没有响应
    *[most] ，而 Ceph 需要 { $all } 个 Monitor 中的 { $needed } 个
 }
-cause-thin-quorum = 缺少 { $down } 后，Ceph 只剩 { $left } 个 Monitor，已是最低数量
+cause-thin-quorum = 缺少 { $names } 后，Ceph 没有备用的 Monitor
 cause-no-monitor = 离线的 Monitor 过多，或主机 { $node } 无法连接它们
 cause-beyond-title = { $kind ->
     [very] { $since } { $names } 超过 Ceph 的数据迁移上限。Ceph 无法在其上恢复副本
@@ -466,6 +467,7 @@ clients-no-gateway = 无法使用 { $kind ->
 }
 clients-fewer-gateways = 可以获得服务，除非依赖缺失的网关（{ $what }）
 clients-failed-daemon = 可以获得服务，除非依赖已故障的守护进程或网关
+clients-dead-gateway = 可正常访问，除非使用 { $node } 上的 { $what }
 clients-iscsi-unreachable = 无法访问 { $disks }
 clients-iscsi-ending = 将在几分钟内失去 iSCSI 磁盘：Consul 失去 leader 10 至 13 分钟后，PetaSAN 会停止这些磁盘
 clients-urgent-if-lasting = 如果网关到下次检查时仍未恢复，则转为紧急
@@ -659,7 +661,7 @@ step-ask-about-node = 先询问是否有人正在操作 { $names }。如果没�
     [1] 该节点
    *[other] 这些节点
 }。
-step-start-needed-node = 即使是计划内停机，客户端也需要 { $names }。如有人正在操作，请先联系。然后启动{ $number ->
+step-start-needed-node = 即使是计划内停机，客户端也需要 { $names }。如有人正在操作，请先联系。确认安全后启动{ $number ->
     [1] 已关机的该节点
    *[other] 其中已关机的节点
 }。
@@ -736,7 +738,7 @@ step-start-gateways-later = { $hosts } { $number ->
     [1] 恢复
    *[other] 中有主机恢复
 }运行后，如果其上的网关没有自动启动，请启动它。
-step-retire-gateways = 如果某个网关是有意移除的，则无需启动。此命令会确认当前所有健康告警：petanotify ack health
+step-retire-gateways = 仅当缺失的网关都是有意移除的，且其他问题均已修复时，才确认健康告警：petanotify ack health
 step-start-daemons = { $number ->
     [1] 启动故障的守护进程。如果再次停止，其日志会说明原因。
    *[other] 启动这些故障的守护进程。如果再次停止，其日志会说明原因。

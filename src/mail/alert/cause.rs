@@ -14,7 +14,7 @@ use crate::mail::wording::osd_causes::{by_reason, shared_disks};
 use crate::mail::wording::phrases::{self, quote_word};
 use crate::mail::wording::selector::Selector as _;
 use crate::mail::wording::titles::{cause_titles, domains_down_title, may_be_isolated, title};
-use crate::monitor::harm::Harm;
+use crate::monitor::harm::{Harm, HarmKind, Urgency};
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::filling::Filling;
 use crate::monitor::problems::iscsi_fault::IscsiFault;
@@ -33,6 +33,9 @@ const MAX_FURTHER_OSDS: usize = 3;
 
 /// The answers name at most this many faults, and count the others.
 const MAX_FAULTS: usize = 3;
+
+/// The room in one line, between a label and a full stop.
+const ANSWER_COLUMNS: usize = 62;
 
 /// The words for one fault.
 #[derive(Default)]
@@ -71,7 +74,7 @@ impl<'a> Causes<'a> {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Detail {
     Full,
-    /// Each fault after the first gets only its title.
+    /// After the first fault, the title replaces any text that needs several lines.
     Brief,
 }
 
@@ -113,8 +116,8 @@ impl<'a> ContentBuilder<'a> {
         let (_, subject) = title(self.notification, catalog);
         let faults = &self.agenda.faults;
         let mut named: Vec<_> = faults.iter().take(MAX_FAULTS).collect();
-        let main = faults.iter().position(|it| self.agenda.is_main(it));
-        if let Some(place @ MAX_FAULTS..) = main {
+        let news = faults.iter().position(|it| self.agenda.is_news(it));
+        if let Some(place @ MAX_FAULTS..) = news {
             named[MAX_FAULTS - 1] = &faults[place];
         }
         let mut causes = Causes::default();
@@ -127,8 +130,22 @@ impl<'a> ContentBuilder<'a> {
                 .and_then(|it| self.describe_suspect(it)),
         );
         for (place, fault) in named.iter().enumerate() {
+            if self.step_for_hosts_of_service(fault).is_some() {
+                causes.push(Cause::of_text(self.note_on_silence()));
+            }
             let mut cause = match self.describe_by_circumstances(fault) {
-                None if place == 0 || detail == Detail::Full => self.cause_of(fault, &subject),
+                None => {
+                    let cause = self.cause_of(fault, &subject);
+                    let is_long = cause
+                        .text
+                        .as_deref()
+                        .is_some_and(|it| display_width(it) > ANSWER_COLUMNS);
+                    if is_long && place > 0 && detail == Detail::Brief {
+                        Cause::default()
+                    } else {
+                        cause
+                    }
+                }
                 text => Cause::of_text(text),
             };
             if faults.len() > 1 || !self.agenda.is_main(fault) {
@@ -155,34 +172,30 @@ impl<'a> ContentBuilder<'a> {
                 causes.texts.clear();
             }
         }
-        causes.urgent = self.urgent_reason(&named, &causes, reason);
+        causes.urgent = self.urgent_reason(&named, &causes, reason.clone());
         // "Reason" above "Cause" would read like two answers to one question.
-        if matches!(causes.urgent, UrgentReason::Usual)
-            && !causes.texts.is_empty()
-            && let Some(text) = self.describe_thin_quorum()
-        {
-            causes.texts.push(text);
+        if matches!(causes.urgent, UrgentReason::Usual) && !causes.texts.is_empty() {
+            causes.push(Cause::of_text(self.describe_thin_quorum().or(reason)));
             causes.urgent = UrgentReason::LeftToCause;
         }
         causes
     }
 
-    /// Returns `None` unless the mail is pressing because a machine has taken its monitor with it.
+    /// Returns `None` unless a machine has taken the last spare monitor with it, and nothing is more
+    /// urgent than that.
     fn describe_thin_quorum(&self) -> Option<String> {
         let (catalog, cluster) = (&*self.sender.catalog, self.notification.cluster);
-        let missing = cluster.missing_monitors();
-        let left = cluster.topology.monitors.difference(&missing).count();
-        let (number, names) = self.count_and_list(&missing);
-        let is_reason = cluster.assessment().hidden_reason()?.harm() == Harm::LastMonitor;
+        let assessment = cluster.assessment();
+        let (number, names) = self.count_and_list(cluster.missing_monitors());
+        let is_reason =
+            assessment.has_harm(HarmKind::LastMonitor) && assessment.urgency() < Urgency::Now;
         let has_own_words = self
             .agenda
             .faults
             .iter()
             .any(|it| it.problem.detail.is_of_missing_monitors());
-        (is_reason && !has_own_words && number > 0 && left > 1).then(|| {
-            let down = tr!(catalog, "named-monitors", number, names);
-            tr!(catalog, "cause-thin-quorum", down, left)
-        })
+        (is_reason && !has_own_words && number > 0)
+            .then(|| tr!(catalog, "cause-thin-quorum", names))
     }
 
     fn urgent_reason(

@@ -64,16 +64,16 @@ pub(super) fn of_silent_monitors(cluster: &Cluster) -> Vec<Suspect<'_>> {
         (!silenced.is_empty()).then(|| Suspect::SilencedMonitors(silenced.iter().collect())),
     );
     ranked.extend((!missing.is_empty()).then_some(Suspect::MissingMonitors(missing)));
-    if may_be_isolated(cluster) && !(has_no_majority && dead.iter().all(|it| silenced.contains(it)))
-    {
+    let is_unplanned = dead.iter().any(|it| !silenced.contains(it));
+    // If a monitor was already away, the failure of one more is likelier than a cut cable here.
+    let was_complete = silenced.is_empty() && topology.monitors_down.is_empty();
+    let is_explained = has_no_majority && !(is_unplanned && was_complete);
+    if may_be_isolated(cluster) && !is_explained {
         ranked.insert(0, Suspect::OwnNetwork);
         ranked.push(Suspect::AnyMonitor);
     } else if has_no_majority {
-        ranked.extend(
-            dead.iter()
-                .any(|it| !silenced.contains(it))
-                .then_some(Suspect::AnyMonitor),
-        );
+        ranked.extend(is_unplanned.then_some(Suspect::AnyMonitor));
+        ranked.extend((is_unplanned && may_be_isolated(cluster)).then_some(Suspect::OwnNetwork));
     } else if reaches_others {
         ranked.extend([Suspect::AnyMonitor, Suspect::OwnNetwork]);
     } else {

@@ -24,6 +24,8 @@ enum Weight {
     /// The steps need it to be understood.
     Cause,
     Background,
+    /// It names a third or later fault.
+    Aside,
 }
 
 struct Row {
@@ -54,9 +56,9 @@ impl<'a> ContentBuilder<'a> {
             rows = self.rows(&causes);
         }
         // The cause that gives the urgency may have to follow the steps.
-        if !fits(to_block(
-            rows.iter().filter(|it| it.weight <= Weight::Cause),
-        )) {
+        if !fits(to_block(rows.iter().filter(|it| {
+            it.weight != Weight::Background || causes.texts.len() > 2
+        }))) {
             causes.urgent = UrgentReason::Usual;
             rows = self.rows(&causes);
         }
@@ -92,7 +94,12 @@ impl<'a> ContentBuilder<'a> {
                 .next()
                 .map(|it| row(tr!(catalog, "answer-cause"), it, Weight::Cause)),
         );
-        rows.extend(texts.map(|it| row(tr!(catalog, "answer-also"), it, Weight::Cause)));
+        rows.extend(
+            texts
+                .next()
+                .map(|it| row(tr!(catalog, "answer-also"), it, Weight::Cause)),
+        );
+        rows.extend(texts.map(|it| row(tr!(catalog, "answer-also"), it, Weight::Aside)));
 
         let mut impact = writer
             .impact_lines()

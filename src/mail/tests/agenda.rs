@@ -6,11 +6,12 @@ use super::overlaps::{
     without_node5,
 };
 use super::play::Play;
+use super::stories::no_leader;
 use super::suspects::{
     OF_CEPH, assert_lacks, mail_after, with_full_monitor_disk, with_monitors,
     without_monitor_of_node2,
 };
-use crate::facts::HealthSeverity::Warning;
+use crate::facts::HealthSeverity::{Error, Warning};
 use crate::facts::{DiskRole, NO_MONITOR, Rank, Stop};
 
 /// How a fault happens, and the words that name it in the subject, the causes and the steps.
@@ -228,7 +229,7 @@ fn dead_host_precedes_its_gateway_also_without_consul() {
 #[test]
 fn gateway_that_ceph_still_lists_gives_no_comfort_if_its_node_is_down() {
     let text = mail_after(with_gateway, |it| it.down("node2 osd.12-23"));
-    assert_in_order(&text, &["unless they depend on a failed daemon or gateway"]);
+    assert_in_order(&text, &["unless they use the S3 gateway on node2"]);
     assert_in_order(
         &mail_after(with_gateway, without_node5),
         &["can read and write everything"],
@@ -245,7 +246,75 @@ fn monitor_of_a_dead_node_is_no_second_answer_beside_the_cause() {
         &text,
         &[
             "but today. Cause: node2 is down",
-            "Also: without monitor node2, Ceph has only 2",
+            "Also: without node2, Ceph has no spare monitor",
         ],
+    );
+}
+
+#[test]
+fn own_network_is_no_suspect_while_the_monitors_answer() {
+    let text = mail_after(without_manager, no_leader);
+    assert_in_order(&text, &["Restart Consul on node2, node3"]);
+    assert_lacks(&text, &["Check the network"]);
+}
+
+#[test]
+fn subject_names_the_newest_of_three_harms() {
+    let before = |it: Play| {
+        without_gateway(with_gateway(it).told("02:00")).reports(Error, "OSD_FULL", "1 full osd(s)")
+    };
+    let hang = |it: Play| {
+        it.reports(
+            Warning,
+            "SLOW_OPS",
+            "31 slow ops, oldest one blocked for 140 sec",
+        )
+    };
+    assert_in_order(
+        &mail_after(before, hang),
+        &["] clients cannot write", "also clients wait", "Urgent:"],
+    );
+}
+
+#[test]
+fn known_fault_with_a_long_title_does_not_push_the_news_out_of_the_subject() {
+    let very_full = |it: Play| it.reports(Warning, "OSD_BACKFILLFULL", "1 backfillfull osd(s)");
+    assert_in_order(
+        &mail_after(with_full_monitor_disk, very_full),
+        &["] a monitor's disk", "is very full", "Urgent:"],
+    );
+}
+
+#[test]
+fn damage_is_the_cause_of_a_file_system_that_is_offline() {
+    let damaged =
+        |it: Play| without_file_system(it).reports(Error, "MDS_DAMAGE", "1 mds daemon damaged");
+    assert_in_order(
+        &mail_after(|it| it, damaged),
+        &[
+            "] a file system is damaged",
+            "Cause: a file system is damaged",
+        ],
+    );
+}
+
+#[test]
+fn node_lives_while_ceph_could_not_answer_without_its_monitor() {
+    let names = || (1..=3).map(|it| format!("node{it}"));
+    let healthy = Play::of(names(), 1)
+        .with(|it| it.health.quorum = names().collect())
+        .told("02:00");
+    let one_down = without_monitor_of_node2(healthy.down("node2 osd.1"))
+        .told("02:01")
+        .told("02:05");
+    let lost = one_down.down("node3").up("osd.2").pass("02:06");
+    let text = mail(&lost.clone().pass("02:12").pass("02:20"));
+    assert_in_order(&text, &["Restart the Consul agent on node3"]);
+    assert_lacks(&text, &["nodes down"]);
+    // It may just have been dying.
+    let text = mail(&lost.blind(&OF_CEPH, NO_MONITOR).pass("02:07"));
+    assert_in_order(
+        &text,
+        &["] 2 of 3 nodes down", "yes, now", "1. Check node3, node2"],
     );
 }

@@ -10,7 +10,6 @@ use super::causes::{CauseGroup, is_included, partition_active};
 use super::titles::Headline;
 use crate::facts::Deployment;
 use crate::mail::Notification;
-use crate::monitor::Category;
 use crate::monitor::assessment::statement::{Clients, Data};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::{Effect, Restriction};
@@ -21,6 +20,7 @@ use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::iscsi_fault::IscsiFault;
 use crate::monitor::problems::osd_cause::common_crash_error;
 use crate::monitor::problems::problem::{Problem, ProblemDetail};
+use crate::monitor::{Category, codes};
 use crate::notify::diff::ProblemRef;
 use crate::notify::queue::MailKind;
 use crate::notify::stages;
@@ -64,7 +64,11 @@ pub(crate) struct Agenda<'a> {
 impl<'a> Agenda<'a> {
     pub(crate) fn of(notification: &Notification<'a>) -> Self {
         let cluster = notification.cluster;
-        let new: BTreeSet<&Entity> = notification.diff.new.iter().map(|(it, _)| *it).collect();
+        let new: BTreeSet<&Entity> = notification
+            .new_problems()
+            .into_iter()
+            .map(|(it, _)| it)
+            .collect();
         let causes = group_for_steps(cluster, problems_to_mend(notification)).into_iter();
         let mut items: Vec<Item<'a>> = causes
             .map(|cause| {
@@ -106,6 +110,16 @@ impl<'a> Agenda<'a> {
         }
     }
 
+    /// Returns whether the mail is sent for this fault. If no fault is new, that is the main one.
+    pub(crate) fn is_news(&self, fault: &CauseGroup<'_>) -> bool {
+        let is_new = |cause: &CauseGroup<'_>| {
+            self.items
+                .iter()
+                .any(|it| it.is_news && it.cause.overlaps(cause))
+        };
+        is_new(fault) || (self.is_main(fault) && !self.faults.iter().any(is_new))
+    }
+
     pub(crate) fn is_main(&self, cause: &CauseGroup<'_>) -> bool {
         self.main.as_ref().is_some_and(|it| it.overlaps(cause))
     }
@@ -118,8 +132,8 @@ impl Item<'_> {
             self.purpose,
             // What failed last has the newest copies.
             Reverse(self.last_awaited_failure()),
-            // A warning that has lasted for weeks must not push the news aside.
-            self.purpose >= Purpose::Repair && !is_news,
+            // A warning that has lasted for weeks must not push the news aside. Damage may.
+            self.purpose >= Purpose::Repair && !is_news && !self.cause.is_of_damage(),
             self.cause.is_silenced(),
             !self.cause.gives_the_urgency(cluster),
             self.purpose == Purpose::Safeguard && self.cause.entity.osd().is_some() && !is_news,
@@ -208,6 +222,7 @@ fn do_clients_wait_for(cause: &CauseGroup<'_>, cluster: &Cluster) -> bool {
     let is_to_blame = || {
         is_urgent
             && assessment.are_clients_served() != Some(true)
+            && !assessment.clients().eq([&Clients::DamagedData])
             && !cause.is_beside_the_harm(cluster)
     };
     match &cause.problem.detail {
@@ -220,7 +235,13 @@ fn do_clients_wait_for(cause: &CauseGroup<'_>, cluster: &Cluster) -> bool {
                 || assessment.data().any(|it| matches!(it, Data::Unfound(_)))
                 || (is_service_lost && is_to_blame())
         }
-        ProblemDetail::Health(finding) => finding.blocks_clients(),
+        ProblemDetail::Health(finding) => {
+            let is_of_file_system = cause
+                .entity
+                .health_code()
+                .is_some_and(codes::is_of_file_systems);
+            finding.blocks_clients() || (is_of_file_system && cause.is_of_damage())
+        }
         ProblemDetail::Iscsi(fault) => fault.is_outage(),
         // Only the manager knows which OSDs are slow, and cephadm starts daemons through it.
         detail if detail.is_of_missing_manager() => {

@@ -222,6 +222,15 @@ impl AnswerWriter<'_> {
                 let what = describe_gateways(catalog, cluster, *kind);
                 tr!(catalog, "clients-fewer-gateways", what)
             }
+            Clients::GatewayOnDeadNode(kind, node) => {
+                let what = tr!(catalog, "gateways", kind = kind.as_str(), number = 1);
+                tr!(
+                    catalog,
+                    "clients-dead-gateway",
+                    what,
+                    node = quote_word(catalog, node)
+                )
+            }
             Clients::FailedDaemon => tr!(catalog, "clients-failed-daemon"),
             Clients::IscsiMoving(ids) => tr!(catalog, "clients-iscsi-moving", disks = disks(ids)),
             Clients::IscsiUnknown => tr!(catalog, "clients-iscsi-unknown"),

@@ -7,13 +7,13 @@ use std::mem::discriminant;
 
 use jiff::Timestamp;
 
+use super::findings::missing_gateways;
 use super::phrases::consul_servers_down;
 use crate::config::CheckName;
 use crate::monitor::assessment::statement::{Clients, Data, Statement};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::harm::Harm;
-use crate::monitor::memory::gateways::GatewayService;
 use crate::monitor::problems::entity::{Entity, Name, last_week_name};
 use crate::monitor::problems::finding::Finding;
 use crate::monitor::problems::incident::TopicState;
@@ -294,6 +294,20 @@ impl<'a> CauseGroup<'a> {
                 .is_some_and(|it| cluster.does_machine_answer(it));
             !runs && since.is_none_or(|it| age(it, failure.since) < SAME_FAILURE_WINDOW)
         };
+        // If one of its hosts runs, starting the service there is the quicker way.
+        let has_ended_service = |hosts: Vec<Name>| {
+            let may_be_host = |(_, failure): &&ProblemRef<'_>| {
+                let is_among =
+                    |machine: &Name| hosts.iter().any(|it| is_same_machine(&it.0, &machine.0));
+                hosts.is_empty() || failure.machine.as_ref().is_none_or(is_among)
+            };
+            !hosts.iter().any(|it| cluster.does_machine_answer(it))
+                && self
+                    .entities
+                    .iter()
+                    .filter(may_be_host)
+                    .any(is_earlier_loss)
+        };
         match harm {
             Clients::Paused | Clients::WritesPaused | Clients::PoolsFull => false,
             Clients::NoMonitor { .. } => self.may_have_monitor(cluster),
@@ -312,38 +326,21 @@ impl<'a> CauseGroup<'a> {
                     .filter_map(|(it, _)| it.node())
                     .any(is_needed)
             }
+            // A standby on another machine may be taking over from one of these.
+            Clients::FileSystem(Restriction::FileSystemDegraded) => {
+                self.entities.iter().any(is_earlier_loss)
+            }
             Clients::FileSystem(_) => {
-                let hosts: Vec<&Name> = cluster
-                    .topology
-                    .daemons_of("mds")
-                    .map(|(_, it)| &it.host)
-                    .collect();
-                let may_be_its_host = |(_, failure): &&ProblemRef<'_>| {
-                    let is_among =
-                        |machine: &Name| hosts.iter().any(|it| is_same_machine(&it.0, &machine.0));
-                    hosts.is_empty() || failure.machine.as_ref().is_none_or(is_among)
-                };
-                self.entities
-                    .iter()
-                    .filter(may_be_its_host)
-                    .any(is_earlier_loss)
+                let servers = cluster.topology.daemons_of("mds");
+                has_ended_service(servers.map(|(_, it)| it.host.clone()).collect())
             }
             Clients::NoGateway { kind, .. } => {
-                let may_be_its_host = |(_, failure): &&ProblemRef<'_>| {
-                    let mut missing = cluster
-                        .gateways
-                        .get(kind)
-                        .into_iter()
-                        .flat_map(GatewayService::missing);
-                    missing.any(|it| {
-                        let names = it.host.as_deref().zip(failure.machine.as_ref());
-                        names.is_none_or(|(host, machine)| is_same_machine(host, &machine.0))
-                    })
-                };
-                self.entities
-                    .iter()
-                    .filter(may_be_its_host)
-                    .any(is_earlier_loss)
+                let missing = missing_gateways(cluster, *kind).into_iter();
+                has_ended_service(
+                    missing
+                        .filter_map(|it| it.host.as_deref().map(Name::from))
+                        .collect(),
+                )
             }
             _ => true,
         }
@@ -385,7 +382,7 @@ impl<'a> CauseGroup<'a> {
     }
 
     /// Returns whether an OSD is full, or a pool has reached its quota.
-    pub(super) fn refuses_writes(&self) -> bool {
+    pub(crate) fn refuses_writes(&self) -> bool {
         (self.entities.iter())
             .any(|(_, it)| matches!(&it.detail, ProblemDetail::Full(full) if full.is_read_only))
     }

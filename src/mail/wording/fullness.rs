@@ -67,7 +67,7 @@ pub(crate) fn name_fullest_osd(catalog: &Catalog, problem: &Problem) -> String {
 }
 
 /// Keeps a message that is not in [`SUMMARIES`] as it is.
-fn name_full_parts(catalog: &Catalog, fullness: &Fullness) -> String {
+pub(super) fn name_full_parts(catalog: &Catalog, fullness: &Fullness) -> String {
     let phrases = fullness.ceph_messages.iter().filter_map(|message| {
         let row = SUMMARIES.iter().find(|(end, ..)| message.ends_with(end));
         let Some(((_, part, how), number)) = row.zip(leading_number(message)) else {

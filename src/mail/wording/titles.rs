@@ -150,14 +150,7 @@ fn news_headlines(notification: &Notification<'_>, catalog: &Catalog) -> Vec<Str
 
 fn alert_headlines(notification: &Notification<'_>, catalog: &Catalog) -> Vec<String> {
     let mut lasting = notification.lasting_problems();
-    let unlisted = lasting.iter().filter(|(_, it)| !it.is_announced());
-    let new: Vec<ProblemRef<'_>> = notification
-        .diff
-        .new
-        .iter()
-        .chain(unlisted)
-        .copied()
-        .collect();
+    let new = notification.new_problems();
     // What is silenced has its part in the harm, so the subject counts it.
     if notification.urgency() == Urgency::Now && lasting.iter().any(|(it, _)| it.is_node_or_osd()) {
         let pending = pending_problems(notification.cluster).into_iter();
@@ -640,7 +633,8 @@ pub(crate) fn may_be_isolated(cluster: &Cluster) -> bool {
 pub(crate) fn may_have_lost_network(cluster: &Cluster) -> bool {
     match cluster.assessment().pool_access() {
         ClientAccess::NoMonitor => true,
-        ClientAccess::Unknown => cluster.leaderless.is_some(),
+        // Only a monitor can have said that there is no manager.
+        ClientAccess::Unknown => cluster.leaderless.is_some() && !cluster.has_no_manager(),
         _ => false,
     }
 }

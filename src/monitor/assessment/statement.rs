@@ -77,6 +77,8 @@ pub(crate) enum Clients {
     Muted,
     Slow,
     FewerGateways(GatewayKind),
+    /// Ceph still lists this gateway, although the node is down.
+    GatewayOnDeadNode(GatewayKind, Name),
     FailedDaemon,
     /// No node serves these disks, but one may be taking them over.
     IscsiMoving(Vec<Name>),
@@ -254,6 +256,7 @@ impl Clients {
             Self::Fine { .. }
             | Self::Slow
             | Self::FewerGateways(_)
+            | Self::GatewayOnDeadNode(..)
             | Self::FailedDaemon
             | Self::IscsiUnknown
             | Self::OwnPoolBlocked(_) => Some(true),
@@ -295,6 +298,7 @@ impl Clients {
             | Self::Muted
             | Self::Slow
             | Self::FewerGateways(_)
+            | Self::GatewayOnDeadNode(..)
             | Self::FailedDaemon
             | Self::IscsiMoving(_)
             | Self::IscsiUnknown
@@ -335,6 +339,7 @@ impl Clients {
             Self::Muted                                  => Rating("muted", No, None),
             Self::Slow                                   => Rating("slow", No, None),
             Self::FewerGateways(_)                       => Rating("fewer_gateways", No, None),
+            Self::GatewayOnDeadNode(..)                  => Rating("fewer_gateways", No, None),
             Self::FailedDaemon                           => Rating("failed_daemon", No, None),
             Self::IscsiMoving(_)                         => Rating("iscsi_moving", No, None),
             Self::IscsiUnknown                           => Rating("iscsi_unknown", No, None),

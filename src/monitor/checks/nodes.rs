@@ -7,6 +7,7 @@ use crate::config::CheckName;
 use crate::facts::{Absence, CheckError, Membership, NO_KEYS, Presence};
 use crate::monitor::Category;
 use crate::monitor::cluster::CheckResult;
+use crate::monitor::effect::spare_monitors;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::incident::CategoryObservation;
 use crate::monitor::problems::problem::ProblemDetail;
@@ -119,7 +120,8 @@ impl Evaluation<'_> {
     /// up.
     ///
     /// If Ceph cannot tell, the node counts as alive only if at least two earlier passes found it
-    /// alive. One pass is not enough, because the machine may just have been dying.
+    /// alive. One pass is not enough, because the machine may just have been dying. It also counts
+    /// as alive if Ceph has answered, and could not have done so without its monitor.
     fn is_alive_without_agent(&self, node: &Name) -> bool {
         let osd_liveness = self.osd_liveness.as_ref();
         let host = self
@@ -129,7 +131,17 @@ impl Evaluation<'_> {
         let says = osd_liveness.and_then(|it| it.is_machine_alive(host));
         let before = self.cluster.problem(&Entity::ConsulAgent(node.clone()));
         let did_live = before.is_some_and(|agent| agent.is_active() && agent.passes > 1);
-        says.unwrap_or(did_live)
+        says.unwrap_or_else(|| did_live || (osd_liveness.is_some() && self.has_last_monitor(node)))
+    }
+
+    /// Returns whether so many monitors are down that the quorum needs the one on this node.
+    fn has_last_monitor(&self, node: &Name) -> bool {
+        let topology = &self.cluster.topology;
+        let (all, down) = (&topology.monitors, &topology.monitors_down);
+        let mut running = all.iter().filter(|it| !down.contains_key(it));
+        !down.is_empty()
+            && spare_monitors(down.len(), all.len()) == 0
+            && running.any(|it| is_same_machine(&it.0, &node.0))
     }
 }
 

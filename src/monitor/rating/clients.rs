@@ -183,8 +183,10 @@ fn of_working_pools(cluster: &Cluster) -> Clients {
         Clients::Slow
     } else if let Some((kind, _)) = thinned {
         Clients::FewerGateways(*kind)
-    } else if has_failed_daemon || has_gateway_on_dead_node(cluster) {
+    } else if has_failed_daemon {
         Clients::FailedDaemon
+    } else if let Some(statement) = of_gateway_on_dead_node(cluster) {
+        statement
     } else if cluster.iscsi.is_unknown {
         Clients::IscsiUnknown
     } else {
@@ -194,16 +196,15 @@ fn of_working_pools(cluster: &Cluster) -> Clients {
 }
 
 /// Ceph lists a gateway for another minute after it has died (`mgr_service_beacon_grace`).
-fn has_gateway_on_dead_node(cluster: &Cluster) -> bool {
-    let services = cluster
-        .gateways
-        .iter()
-        .filter(|(kind, _)| kind.serves_clients());
-    services.flat_map(|(_, it)| it.hosts()).any(|host| {
-        let mut nodes = cluster
-            .active(Category::Nodes)
-            .filter_map(|(it, _)| it.node());
-        nodes.any(|it| is_same_machine(&it.0, host))
+fn of_gateway_on_dead_node(cluster: &Cluster) -> Option<Clients> {
+    let mut nodes = cluster
+        .active(Category::Nodes)
+        .filter_map(|(it, _)| it.node());
+    nodes.find_map(|node| {
+        let (kind, _) = cluster.gateways.iter().find(|(kind, service)| {
+            kind.serves_clients() && service.hosts().any(|it| is_same_machine(it, &node.0))
+        })?;
+        Some(Clients::GatewayOnDeadNode(*kind, node.clone()))
     })
 }
 

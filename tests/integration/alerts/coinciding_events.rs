@@ -283,7 +283,7 @@ fn mail_is_up_to_date_when_sent() {
             ("unseen; osds", ""),
             (
                 "",
-                "boss: petanotify cannot check * | ops, sleeper: petanotify cannot check *; 1 OSD down on node3",
+                "boss: petanotify cannot check * | ops, sleeper: petanotify cannot check *; also osd.4 down",
             ),
             (
                 "well",

@@ -109,7 +109,7 @@ fn unsilenced_problem_is_reported_and_the_mail_names_the_silences() {
     );
     for part in [
         "Note: alerts about NODE2.example.org are silenced until ",
-        "(disk swap)",
+        "(comment: \"disk swap\")",
     ] {
         assert!(one_line(&text).contains(part), "{text}");
     }

@@ -137,7 +137,7 @@ const CLAIMS: &[Claim] = &[
         it.mail_times().contains(&"02:46")
     }),
     ("02:46 A mail arrives:", |it| {
-        it.shows("02:46", &["node down: node5", "yes, now", "mail 2"])
+        it.shows("02:46", &["node5 and osd.17 down", "yes, now", "mail 2"])
     }),
     (
         "03:05 node5 is switched on again, and clients reach all their data.",

@@ -77,7 +77,7 @@ INTENDED = [
     ),
     (
         "1.4",
-        r"extra: \S+ gets the notice «[^»]*(1 of 2 S3 gateways down;|too few standby metadata servers)[^»]*» after",
+        r"extra: \S+ gets the notice «[^»]*(; also 1 of 2 S3 gateways down|too few standby metadata servers)[^»]*» after",
         "No limit of mails holds back a daemon that stays down.",
     ),
     (

@@ -13,6 +13,7 @@ use crate::mail::wording::findings::{
 };
 use crate::mail::wording::osd_causes::describe_role;
 use crate::mail::wording::phrases::quote_word;
+use crate::mail::wording::titles::may_have_lost_network;
 use crate::monitor::Category;
 use crate::monitor::codes::{Row, leading_number, subjects};
 use crate::monitor::diagnosis::file_system_name;
@@ -84,7 +85,7 @@ impl ContentBuilder<'_> {
         if unreadable.is_some_and(|it| it.explains_all(finding)) {
             return steps.push(fill_step(catalog, "step-rewrite-copy", &finding.details));
         }
-        steps.extend(self.step_for_hosts_of_service(entity, finding));
+        steps.extend(self.step_for_hosts_of_service(cause));
         let mut step = self.step_for_finding(cause, finding);
         step.commands
             .extend(self.commands_to_start(entity, finding).unwrap_or_default());
@@ -116,7 +117,9 @@ impl ContentBuilder<'_> {
             steps.push(tr!(catalog, "step-mds-patience"));
             steps.extend((!is_repeated).then_some(Step { text, commands }));
         }
-        let may_be_retired = matches!(entity, Entity::Gateways(_));
+        // A gateway on a host that is off is missing for a known reason.
+        let may_be_retired =
+            matches!(entity, Entity::Gateways(kind) if self.startable_gateways(*kind).1.is_empty());
         steps
             .deferred
             .extend(may_be_retired.then(|| tr!(catalog, "step-retire-gateways").into()));
@@ -178,7 +181,12 @@ impl ContentBuilder<'_> {
 
     /// If all hosts of a service that clients need are off, brings back those that have no step of
     /// their own, as when they are silenced.
-    fn step_for_hosts_of_service(&self, entity: &Entity, finding: &Finding) -> Option<String> {
+    pub(in crate::mail::alert) fn step_for_hosts_of_service(
+        &self,
+        cause: &CauseGroup<'_>,
+    ) -> Option<String> {
+        let (entity, finding) = (cause.entity, cause.problem.detail.finding()?);
+        let cluster = self.notification.cluster;
         let mut hosts = match entity {
             Entity::Gateways(kind) => {
                 let (startable, off) = self.startable_gateways(*kind);
@@ -195,6 +203,9 @@ impl ContentBuilder<'_> {
         let mended: BTreeSet<&Name> = mended
             .filter(|(it, _)| it.is_node_or_osd())
             .filter_map(|(_, it)| it.machine.as_ref())
+            .chain(
+                (cluster.clues.silenced_monitors.iter()).filter(|_| may_have_lost_network(cluster)),
+            )
             .collect();
         hosts.retain(|host| {
             self.seems_switched_off(host)

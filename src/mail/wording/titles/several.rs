@@ -5,16 +5,17 @@ use super::{cause_titles, effect_clause, with_count, with_effect};
 use crate::i18n::Catalog;
 use crate::mail::wording::agenda::{Agenda, Purpose};
 use crate::mail::wording::causes::{CauseGroup, partition_active};
+use crate::mail::wording::fullness::name_full_parts;
 use crate::mail::wording::phrases::{format_osd_ranges, list, quote_word};
 use crate::monitor::cluster::Cluster;
-use crate::monitor::harm::Urgency;
+use crate::monitor::problems::problem::ProblemDetail;
 use crate::notify::diff::ProblemRef;
 use crate::tr;
 
 /// The alternative titles of one fault, the most detailed first.
 struct Part {
     titles: Vec<String>,
-    is_main: bool,
+    is_news: bool,
 }
 
 /// Returns alternative headlines, the most detailed first, or none if there is only one fault.
@@ -32,12 +33,16 @@ pub(super) fn headlines(
     let Some((first, others)) = parts.split_first() else {
         return Vec::new();
     };
-    let Some(second) = others.iter().find(|it| it.is_main).or(others.first()) else {
+    let Some(second) = others.iter().find(|it| it.is_news).or(others.first()) else {
         return first.titles.clone();
     };
     let mut pairs = Vec::new();
     // What is already known must not cost the news more than its longest title.
-    let usable = if first.is_main { 2 } else { first.titles.len() };
+    let usable = if first.is_news && !second.is_news {
+        2
+    } else {
+        first.titles.len()
+    };
     for (first_place, first) in first.titles.iter().take(usable).enumerate() {
         for (place, title) in second.titles.iter().enumerate() {
             pairs.push((
@@ -47,27 +52,39 @@ pub(super) fn headlines(
         }
     }
     pairs.sort_by_key(|(omissions, _)| *omissions);
-    let pairs: Vec<String> = pairs.into_iter().map(|(_, it)| it).collect();
-    // If only one fits, it is the reason to get up, or else the news.
-    let is_urgent = cluster.assessment().urgency() == Urgency::Now;
-    let alone = if second.is_main && !is_urgent {
-        second
-    } else {
-        first
-    };
-    [
-        (&pairs, others.len() - 1),
-        (&pairs, 0),
-        (&alone.titles, others.len()),
-        (&alone.titles, 0),
-    ]
-    .into_iter()
-    .flat_map(|(titles, rest)| {
-        titles
-            .iter()
-            .map(move |it| with_count(catalog, it.clone(), rest))
-    })
-    .collect()
+    let (pairs, number) = (pairs.iter().map(|(_, it)| it), others.len() - 1);
+    let mut headlines: Vec<String> = pairs
+        .clone()
+        .map(|it| with_count(catalog, it.clone(), number))
+        .collect();
+    headlines.extend(
+        pairs
+            .filter(|_| number > 0)
+            .map(|title| tr!(catalog, "title-plus", title, number)),
+    );
+    // Alone, a known fault would repeat the last subject. The caller has headlines about the news.
+    if first.is_news {
+        headlines.extend(
+            first
+                .titles
+                .iter()
+                .map(|it| with_count(catalog, it.clone(), others.len())),
+        );
+        headlines.extend(first.titles.iter().cloned());
+    }
+    headlines
+}
+
+/// Returns the titles of a fault, and for full storage a shorter one that leaves room for another.
+fn titles_of(catalog: &Catalog, cluster: &Cluster, fault: &CauseGroup<'_>) -> Vec<String> {
+    let mut titles = cause_titles(catalog, cluster, fault);
+    titles.dedup();
+    titles.extend(match &fault.problem.detail {
+        _ if fault.refuses_writes() => Some(tr!(catalog, "effect", effect = "ReadOnly")),
+        ProblemDetail::Full(it) if !it.is_quota => Some(name_full_parts(catalog, it)),
+        _ => None,
+    });
+    titles
 }
 
 /// Returns a part for each fault. Nodes and OSDs share one, which also has their effect.
@@ -83,11 +100,11 @@ fn parts(
         .partition(|it| it.entity.is_node_or_osd());
     let mut parts: Vec<Part> = (others.into_iter())
         .map(|it| Part {
-            titles: cause_titles(catalog, cluster, it),
-            is_main: agenda.is_main(it),
+            titles: titles_of(catalog, cluster, it),
+            is_news: agenda.is_news(it),
         })
         .collect();
-    parts.dedup_by(|one, other| one.titles == other.titles && !one.is_main);
+    parts.dedup_by(|one, other| one.titles == other.titles && !one.is_news);
     let is_harmed = cluster.assessment().newest_harm_to_clients().is_some();
     if let Some(place) = agenda
         .faults
@@ -96,6 +113,7 @@ fn parts(
     {
         let fault = &agenda.faults[place];
         let mut titles = outage_titles(catalog, cluster, &down, counted);
+        let is_news = down.iter().any(|it| agenda.is_news(it));
         let is_to_blame = !fault.is_beside_the_harm(cluster) && (place == 0 || !is_harmed);
         if let Some(effect) = effect_clause(catalog, cluster, fault, &[]).filter(|_| is_to_blame) {
             parts.retain(|it| !it.titles.contains(&effect));
@@ -105,13 +123,13 @@ fn parts(
             // That the repair is stuck may be all the news.
             let is_optional = !is_harmed
                 && (cluster.assessment().repair_stuck_since().is_none()
-                    || parts.iter().any(|it| it.is_main));
+                    || parts.iter().any(|it| it.is_news));
             titles = full
                 .chain(titles.iter().filter(|_| is_optional).cloned())
+                .chain((is_harmed && !is_news).then(|| effect.clone()))
                 .collect();
         }
-        let is_main = down.iter().any(|it| agenda.is_main(it));
-        parts.insert(place.min(parts.len()), Part { titles, is_main });
+        parts.insert(place.min(parts.len()), Part { titles, is_news });
     }
     // A harm leads even if it has no step, as when its cause is acknowledged.
     let first = agenda
@@ -128,7 +146,7 @@ fn parts(
             0,
             Part {
                 titles: vec![harm],
-                is_main: false,
+                is_news: false,
             },
         );
     }
