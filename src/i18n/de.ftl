@@ -435,7 +435,14 @@ cause-monitors = Monitor { $names } { $silenced ->
     [more] . Jetzt antworten auch die anderen nicht
    *[most] , und Ceph braucht { $needed } seiner { $all } Monitore
 }
-cause-thin-quorum = ohne { $names } hat Ceph keinen Monitor in Reserve
+cause-other-monitors = die Monitore { $others } antworten nicht, und { $names } { $number ->
+    [one] ist
+   *[other] sind
+} in Wartung
+cause-thin-quorum = { $number ->
+    [one] Monitor { $names } fehlt
+   *[other] die Monitore { $names } fehlen
+}, Ceph hat keinen mehr in Reserve
 cause-no-monitor = zu viele Monitore sind ausgefallen, oder { $node } erreicht sie nicht
 cause-beyond-title = { $kind ->
     [very] { $names } liegt { $since } über Cephs Grenze für das Verschieben von Daten. Ceph kann dort keine Kopien wiederherstellen
@@ -510,7 +517,7 @@ clients-no-gateway = können { $kind ->
 }
 clients-fewer-gateways = werden bedient, außer sie brauchen ein fehlendes Gateway ({ $what })
 clients-failed-daemon = werden bedient, außer sie brauchen einen ausgefallenen Daemon oder ein solches Gateway
-clients-dead-gateway = werden bedient, außer über das { $what } auf { $node }
+clients-dead-gateway = werden bedient, außer über das { $what } auf { $node }. Läuft kein anderes, folgt eine dringende Mail
 clients-iscsi-unreachable = erreichen { $disks } nicht
 clients-iscsi-ending = verlieren in wenigen Minuten ihre iSCSI-Disks: PetaSAN stoppt sie nach 10 bis 13 Minuten ohne Leader in Consul
 clients-urgent-if-lasting = ist das Gateway bei der nächsten Prüfung nicht zurück, wird es dringend

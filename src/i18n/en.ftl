@@ -447,7 +447,14 @@ cause-monitors = { $number ->
     [more] . Now the other monitors do not answer either
    *[most] , and Ceph needs { $needed } of its { $all } monitors
 }
-cause-thin-quorum = without { $names }, Ceph has no spare monitor
+cause-other-monitors = monitors { $others } do not answer, and { $number ->
+    [one] monitor { $names } is
+   *[other] monitors { $names } are
+} under maintenance
+cause-thin-quorum = { $number ->
+    [one] monitor { $names } is
+   *[other] monitors { $names } are
+} down, so Ceph has no spare monitor
 cause-no-monitor = too many monitors are down, or host { $node } cannot reach them
 cause-beyond-title = { $kind ->
     [very] { $names } has been over Ceph's backfill limit { $since }. It needs more free space
@@ -492,7 +499,7 @@ clients-of-pools = cannot reach part of the data in { $number ->
 clients-of-pools-in-doubt = may not reach part of the data in { $number ->
     [one] pool
    *[other] pools
-} { $names }: enough OSDs are down for that, and without a manager Ceph cannot tell
+} { $names }: OSDs are down, and without a manager Ceph cannot tell
 clients-paused = all are blocked, because somebody has paused the cluster
 clients-writes-paused = cannot write at all, because somebody has paused writes
 clients-reach-nothing = all data is out of reach
@@ -523,7 +530,7 @@ clients-no-gateway = cannot use { $kind ->
 }
 clients-fewer-gateways = are served, unless they depend on a gateway that is missing ({ $what })
 clients-failed-daemon = are served, unless they depend on a failed daemon or gateway
-clients-dead-gateway = are served, unless they use the { $what } on { $node }
+clients-dead-gateway = are served, unless they use the { $what } on { $node }. If no other gateway runs, an urgent mail follows
 clients-iscsi-unreachable = cannot reach { $disks }
 clients-iscsi-ending = will lose their iSCSI disks within minutes. PetaSAN stops the disks 10 to 13 min after Consul loses its leader
 clients-urgent-if-lasting = if the gateway does not return by the next check, this is urgent
@@ -688,7 +695,7 @@ lost-line = No answer from Consul on { $nodes } { $since }. The OSDs there still
 iscsi-unserved-line = { $disks } { $number ->
     [one] has
    *[other] have
-} not run on any node { $since }
+} had no active path { $since }
 iscsi-leaderless-line = Stopped { $since }: { $disks }. PetaSAN serves no disk while Consul has no leader.
 outdated-slow-line = Ceph still shows the last slow requests of { $ids }. No client waits for them; restarting the manager clears that warning.
 reported-line = { $thing } { $since }: { $said }{ $notes }
@@ -930,7 +937,7 @@ step-consul-on-petasan = { $first } PetaSAN starts Consul at boot, with a script
 step-start-disks = Start these disks in PetaSAN's web interface: { $disks }
 step-iscsi-nodes = Start the iSCSI service on { $number ->
     [0] the nodes that serve iSCSI
-   *[other] { $nodes }, which served the disks last
+   *[other] { $nodes }
 }. If it already runs, read /opt/petasan/log/PetaSAN.log.
 step-fencing = Switch fencing on in PetaSAN's web interface, under Maintenance.
 

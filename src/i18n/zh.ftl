@@ -394,7 +394,14 @@ cause-monitors = Monitor { $names } { $number ->
     [more] 。现在其他 Monitor 也没有响应
    *[most] ，而 Ceph 需要 { $all } 个 Monitor 中的 { $needed } 个
 }
-cause-thin-quorum = 缺少 { $names } 后，Ceph 没有备用的 Monitor
+cause-other-monitors = Monitor { $others } 没有响应，而 { $names } { $number ->
+    [1] 正在
+   *[other] 均在
+}维护
+cause-thin-quorum = Monitor { $names } { $number ->
+    [1] 已
+   *[other] 均已
+}离线，Ceph 没有备用的 Monitor
 cause-no-monitor = 离线的 Monitor 过多，或主机 { $node } 无法连接它们
 cause-beyond-title = { $kind ->
     [very] { $since } { $names } 超过 Ceph 的数据迁移上限。Ceph 无法在其上恢复副本
@@ -467,7 +474,7 @@ clients-no-gateway = 无法使用 { $kind ->
 }
 clients-fewer-gateways = 可以获得服务，除非依赖缺失的网关（{ $what }）
 clients-failed-daemon = 可以获得服务，除非依赖已故障的守护进程或网关
-clients-dead-gateway = 可正常访问，除非使用 { $node } 上的 { $what }
+clients-dead-gateway = 可正常访问，除非使用 { $node } 上的 { $what }。如果没有其他网关在运行，随后会有紧急邮件
 clients-iscsi-unreachable = 无法访问 { $disks }
 clients-iscsi-ending = 将在几分钟内失去 iSCSI 磁盘：Consul 失去 leader 10 至 13 分钟后，PetaSAN 会停止这些磁盘
 clients-urgent-if-lasting = 如果网关到下次检查时仍未恢复，则转为紧急

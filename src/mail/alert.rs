@@ -26,7 +26,7 @@ use super::wording::maintenance::{
 };
 use super::wording::osd_causes::{SuspectDisk, describe_suspects};
 use super::wording::phrases::{self, MAX_LISTED};
-use super::wording::titles::name_taker;
+use super::wording::titles::{format_subject, name_taker, title};
 
 use super::{MailSource, Notification, SenderSettings, delay_notes, footer};
 use crate::monitor::assessment::statement::Data;
@@ -45,9 +45,15 @@ use crate::text::{format_clock_time, format_time, is_same_machine, one_line, san
 use crate::tr;
 
 pub(super) fn build_content(notice: &Notification<'_>, sender: &SenderSettings) -> Content {
+    let (_, headline) = title(notice, &sender.catalog);
+    content_below(&headline, notice, sender)
+}
+
+/// The answers do not repeat `headline`, which is the subject without the cluster's name.
+fn content_below(headline: &str, notice: &Notification<'_>, sender: &SenderSettings) -> Content {
     let writer = ContentBuilder::new(notice, sender);
     let steps = Block::Steps(tr!(sender.catalog, "heading-steps"), writer.steps());
-    let (cause, [answers, further_answers]) = writer.top(!steps.is_empty());
+    let (cause, [answers, further_answers]) = writer.top(headline, !steps.is_empty());
     let mut view = vec![
         writer.takeover_block(),
         answers,
@@ -560,14 +566,16 @@ impl<'a> ContentBuilder<'a> {
 impl WebhookMessage {
     pub fn new(notification: &Notification<'_>, sender: &SenderSettings) -> WebhookMessage {
         let catalog = &*sender.catalog;
-        let [text, flowing_text] = to_plain_texts(build_content(notification, sender), catalog);
+        let (name, headline) = title(notification, catalog);
+        let [text, flowing_text] =
+            to_plain_texts(content_below(&headline, notification, sender), catalog);
         WebhookMessage {
             cluster: sanitize_name(notification.name),
             check: Some(notification.queued.category),
             incident: sanitize_name(notification.incident_id()),
             kind: Some(notification.queued.kind),
             severity: notification.severity(),
-            subject: notification.subject(catalog),
+            subject: format_subject(&name, &headline),
             text,
             flowing_text,
             id: notification.message_id(),

@@ -13,7 +13,7 @@ use crate::mail::wording::fullness::name_fullest_osd;
 use crate::mail::wording::osd_causes::{by_reason, shared_disks};
 use crate::mail::wording::phrases::{self, quote_word};
 use crate::mail::wording::selector::Selector as _;
-use crate::mail::wording::titles::{cause_titles, domains_down_title, may_be_isolated, title};
+use crate::mail::wording::titles::{cause_titles, domains_down_title, may_be_isolated};
 use crate::monitor::harm::{Harm, HarmKind, Urgency};
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::filling::Filling;
@@ -111,9 +111,8 @@ fn without_full_stop(sentence: &str) -> String {
 }
 
 impl<'a> ContentBuilder<'a> {
-    pub(super) fn causes(&self, detail: Detail) -> Causes<'a> {
+    pub(super) fn causes(&self, subject: &str, detail: Detail) -> Causes<'a> {
         let (catalog, cluster) = (&*self.sender.catalog, self.notification.cluster);
-        let (_, subject) = title(self.notification, catalog);
         let faults = &self.agenda.faults;
         let mut named: Vec<_> = faults.iter().take(MAX_FAULTS).collect();
         let news = faults.iter().position(|it| self.agenda.is_news(it));
@@ -135,7 +134,7 @@ impl<'a> ContentBuilder<'a> {
             }
             let mut cause = match self.describe_by_circumstances(fault) {
                 None => {
-                    let cause = self.cause_of(fault, &subject);
+                    let cause = self.cause_of(fault, subject);
                     let is_long = cause
                         .text
                         .as_deref()
@@ -166,7 +165,7 @@ impl<'a> ContentBuilder<'a> {
             let separator = tr!(catalog, "note-separator");
             let mut said = subject
                 .split(&separator)
-                .chain([&*subject])
+                .chain([subject])
                 .chain(reason.as_deref());
             if said.any(|it| it == only) {
                 causes.texts.clear();
@@ -195,7 +194,7 @@ impl<'a> ContentBuilder<'a> {
             .iter()
             .any(|it| it.problem.detail.is_of_missing_monitors());
         (is_reason && !has_own_words && number > 0)
-            .then(|| tr!(catalog, "cause-thin-quorum", names))
+            .then(|| tr!(catalog, "cause-thin-quorum", number, names))
     }
 
     fn urgent_reason(
@@ -297,6 +296,11 @@ impl<'a> ContentBuilder<'a> {
                 tr!(catalog, "cause-read-errors", ids)
             }
             Suspect::Host(host) => tr!(catalog, "cause-slow-host", host = host.to_string()),
+            Suspect::AnyMonitor if !cluster.clues.silenced_monitors.is_empty() => {
+                let (_, others) = self.count_and_list(self.monitors_not_at_work());
+                let (number, names) = self.count_and_list(&cluster.clues.silenced_monitors);
+                tr!(catalog, "cause-other-monitors", others, number, names)
+            }
             Suspect::AnyMonitor
             | Suspect::OwnNetwork
             | Suspect::Network

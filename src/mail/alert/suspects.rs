@@ -74,6 +74,11 @@ pub(super) fn of_silent_monitors(cluster: &Cluster) -> Vec<Suspect<'_>> {
     } else if has_no_majority {
         ranked.extend(is_unplanned.then_some(Suspect::AnyMonitor));
         ranked.extend((is_unplanned && may_be_isolated(cluster)).then_some(Suspect::OwnNetwork));
+    } else if !silenced.is_empty() {
+        // The maintenance is not enough to explain it, and need not end if the new failure is mended.
+        ranked.push(Suspect::AnyMonitor);
+        ranked.rotate_left(1);
+        ranked.push(Suspect::OwnNetwork);
     } else if reaches_others {
         ranked.extend([Suspect::AnyMonitor, Suspect::OwnNetwork]);
     } else {

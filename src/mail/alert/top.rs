@@ -44,17 +44,18 @@ fn to_block<'r>(rows: impl IntoIterator<Item = &'r Row>) -> Block {
 
 impl<'a> ContentBuilder<'a> {
     /// Returns the causes, the answers above the steps, and those for which there is no room there.
-    pub(super) fn top(&self, has_steps: bool) -> (Causes<'a>, [Block; 2]) {
+    pub(super) fn top(&self, subject: &str, has_steps: bool) -> (Causes<'a>, [Block; 2]) {
         let fits = |block: Block| {
             !has_steps
                 || render_text(&[block], &self.sender.catalog).lines().count() <= MAX_ANSWER_LINES
         };
-        let mut causes = self.causes(Detail::Full);
-        let mut rows = self.rows(&causes);
-        if !fits(to_block(&rows)) {
-            causes = self.causes(Detail::Brief);
-            rows = self.rows(&causes);
+        let full = self.causes(subject, Detail::Full);
+        let all = to_block(&self.rows(&full));
+        if fits(all.clone()) {
+            return (full, [all, to_block([])]);
         }
+        let mut causes = self.causes(subject, Detail::Brief);
+        let mut rows = self.rows(&causes);
         // The cause that gives the urgency may have to follow the steps.
         if !fits(to_block(rows.iter().filter(|it| {
             it.weight != Weight::Background || causes.texts.len() > 2

@@ -246,7 +246,7 @@ fn monitor_of_a_dead_node_is_no_second_answer_beside_the_cause() {
         &text,
         &[
             "but today. Cause: node2 is down",
-            "Also: without node2, Ceph has no spare monitor",
+            "Also: monitor node2 is down, so Ceph has no spare monitor",
         ],
     );
 }
@@ -312,9 +312,9 @@ fn node_lives_while_ceph_could_not_answer_without_its_monitor() {
     assert_in_order(&text, &["Restart the Consul agent on node3"]);
     assert_lacks(&text, &["nodes down"]);
     // It may just have been dying.
-    let text = mail(&lost.blind(&OF_CEPH, NO_MONITOR).pass("02:07"));
+    let later = mail(&lost.blind(&OF_CEPH, NO_MONITOR).pass("02:07"));
     assert_in_order(
-        &text,
+        &later,
         &["] 2 of 3 nodes down", "yes, now", "1. Check node3, node2"],
     );
 }

@@ -77,8 +77,9 @@ fn silenced_monitor_is_started_first_even_after_its_silence() {
     assert_in_order(
         &three,
         &[
-            "1. Call anyone who is working on node2. Then power on node2",
-            "monitor host (node1, node2, node3)",
+            "Cause: monitors node1, node3 do not answer, and monitor node2 is under maintenance",
+            "1. On each monitor host (node1, node3)",
+            "2. Call anyone who is working on node2. Then power on node2",
             "Check the network of host node1",
         ],
     );

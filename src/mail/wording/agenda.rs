@@ -16,6 +16,7 @@ use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::harm::{HarmKind, Urgency};
 use crate::monitor::memory::impact::ClientAccess;
 use crate::monitor::problems::entity::Entity;
+use crate::monitor::problems::filling::Filling;
 use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::iscsi_fault::IscsiFault;
 use crate::monitor::problems::osd_cause::common_crash_error;
@@ -86,8 +87,8 @@ impl<'a> Agenda<'a> {
         let main = Headline::of(&notification.diff.new, &notification.lasting_problems())
             .filter(|_| notification.queued.kind != MailKind::Cleared)
             .map(|it| it.main);
-        let is_about = |item: &Item<'_>, main: &CauseGroup<'_>| {
-            item.cause.overlaps(main) || is_included(main.entity, &item.cause.entities)
+        let is_about = |item: &Item<'_>, cause: &CauseGroup<'_>| {
+            item.cause.overlaps(cause) || is_included(cause.entity, &item.cause.entities)
         };
         let with_steps = items.iter().map(|item| {
             // Of several limits of the storage, `main` has only the new ones.
@@ -158,7 +159,7 @@ impl Item<'_> {
                 other.is_symptom() && !other.has_cause_of_its_own() && !other.has_slow_osds(cluster)
             }
             ProblemDetail::Iscsi(IscsiFault::Leaderless) => *other.entity == Entity::ConsulLeader,
-            detail @ ProblemDetail::Filling(it) if !it.has_stopped_writes() => {
+            detail @ ProblemDetail::Filling(filling) if !filling.has_stopped_writes() => {
                 let mut limits = other.entities.iter();
                 other.entity.filling_pool().is_none()
                     && other.full_osds().is_none()
@@ -168,7 +169,7 @@ impl Item<'_> {
             }
             _ => {
                 let filling = other.problem.detail.filling();
-                own.full_osds().is_some() && filling.is_some_and(|it| it.has_stopped_writes())
+                own.full_osds().is_some() && filling.is_some_and(Filling::has_stopped_writes)
             }
         }
     }

@@ -158,7 +158,12 @@ fn alert_headlines(notification: &Notification<'_>, catalog: &Catalog) -> Vec<St
         lasting.sort_by_key(|(entity, _)| *entity);
     }
     let cluster = notification.cluster;
-    let mut headlines = several::headlines(catalog, cluster, &Agenda::of(notification), &lasting);
+    let mut agenda = Agenda::of(notification);
+    // A standby may still take over. If none does, that is the news of a later mail.
+    agenda
+        .faults
+        .retain(|it| it.problem.is_announced() || !it.problem.detail.is_of_missing_manager());
+    let mut headlines = several::headlines(catalog, cluster, &agenda, &lasting);
     headlines.extend(active_headlines(catalog, cluster, &new, &lasting));
     headlines
 }

@@ -164,7 +164,7 @@ fn health_is_checked_without_a_manager_and_without_the_capacity() {
     let mails = cluster.pass(1);
     assert_eq!(
         mails[0].subject(),
-        "[prod] Ceph has no active manager; also data may be damaged: 1 pg inconsistent"
+        "[prod] data may be damaged: 1 pg inconsistent"
     );
 
     cluster.set("checks.capacity.enabled", "false");
@@ -254,7 +254,7 @@ fn missing_manager_suppresses_stale_figures_but_not_full_osds() {
     assert!(cluster.run_minutes(4).is_empty());
     cluster.ceph.capacity(without_manager(&[inactive, full]));
     let mails = cluster.pass(1);
-    let subject = "[prod] Ceph refuses writes: 1 OSD is full; also Ceph has no active manager";
+    let subject = "[prod] Ceph refuses writes: 1 OSD is full";
     assert_eq!(mails[0].subject(), subject);
     assert_eq!(mails.len(), 1);
     let text = mails[0].text();

@@ -65,6 +65,14 @@ impl Letter {
         let wrong = named_as_wrong(&mail.text.details);
         let is_cause = |thing: &Thing| match *thing {
             Thing::Availability | Thing::Copies => false,
+            // A mail also names what makes it urgent, even if that has the other thread.
+            Thing::Storage
+            | Thing::Usage
+            | Thing::NearlyFull
+            | Thing::BackfillFull
+            | Thing::Full
+            | Thing::Writes => mail.topic() != OUTAGE,
+            _ if mail.topic() != OUTAGE => false,
             // A mail about something else quotes even a gap that is too short for an alert.
             Thing::Figures => mail.subject.contains("manager"),
             Thing::Node(number) => !world.is_silenced(number - 1),

@@ -101,10 +101,10 @@ impl ContentBuilder<'_> {
         steps: &mut Steps,
     ) {
         steps.extend(self.step_for_shared_cause(cause, cause.entities.len()));
-        let mut nodes = cause.entities.clone();
-        nodes.sort_by_key(|(_, it)| Reverse(it.last_onset()));
+        let mut down = cause.entities.clone();
+        down.sort_by_key(|(_, it)| Reverse(it.last_onset()));
         let catalog = &self.sender.catalog;
-        let (at_work, failed): (Vec<_>, Vec<_>) = nodes.into_iter().partition(is_at_work);
+        let (at_work, failed): (Vec<_>, Vec<_>) = down.into_iter().partition(is_at_work);
         let is_needed = |(node, _): &ProblemRef<'_>| {
             let (name, mut osds) = (node.node(), cause.osds.clone());
             osds.retain(|(_, it)| it.machine.as_ref() == name);

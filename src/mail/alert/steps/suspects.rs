@@ -13,6 +13,14 @@ use crate::text::{is_same_machine, sanitize_name};
 use crate::tr;
 
 impl ContentBuilder<'_> {
+    pub(in crate::mail::alert) fn monitors_not_at_work(&self) -> impl Iterator<Item = &Name> {
+        let cluster = self.notification.cluster;
+        cluster
+            .topology
+            .monitors
+            .difference(&cluster.clues.silenced_monitors)
+    }
+
     pub(super) fn step_against(&self, suspect: &Suspect<'_>) -> Step {
         let (catalog, cluster) = (&*self.sender.catalog, self.notification.cluster);
         let start = |monitors: &[&Name]| {
@@ -57,7 +65,7 @@ impl ContentBuilder<'_> {
                 )
             }
             Suspect::AnyMonitor => {
-                let (number, names) = self.count_and_list(&cluster.topology.monitors);
+                let (number, names) = self.count_and_list(self.monitors_not_at_work());
                 let commands = has_systemd_units(cluster).then(|| shell::start_all("ceph-mon"));
                 (
                     tr!(catalog, "step-monitors", number, names),

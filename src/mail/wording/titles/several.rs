@@ -43,11 +43,11 @@ pub(super) fn headlines(
     } else {
         first.titles.len()
     };
-    for (first_place, first) in first.titles.iter().take(usable).enumerate() {
+    for (first_place, lead) in first.titles.iter().take(usable).enumerate() {
         for (place, title) in second.titles.iter().enumerate() {
             pairs.push((
                 first_place + place,
-                tr!(catalog, "title-also", first, title),
+                tr!(catalog, "title-also", first = lead, title),
             ));
         }
     }
