@@ -1088,6 +1088,7 @@ heading-unanswered = Noch hat niemand übernommen
 step-take-over = Wer übernimmt, bestätigt das auf einem Knoten. Das beendet die Wiederholungen und informiert die anderen:
 silenced-until = bis { $time }: { $what }{ $why }
 silenced-briefly = Alarme zu { $what } sind bis { $time } stummgeschaltet{ $why }
+silenced-spare-monitor = { $note }. Ceph hat so lange keinen Monitor in Reserve
 silence-comment = Kommentar: „{ $why }“
 silenced-and-down = { $what } { $number ->
     [one] fehlt

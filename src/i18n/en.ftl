@@ -551,7 +551,7 @@ data = { $data ->
     [Damaged] some data may be damaged
    *[Unknown] unknown
 }
-data-complete-elsewhere = { $data }, although { $ids } { $number ->
+data-complete-elsewhere = { $data }, even without { $ids }, which { $number ->
     [one] is
    *[other] are
 } down
@@ -1109,6 +1109,7 @@ heading-unanswered = Nobody has taken over yet
 step-take-over = If you do, say so on a node. That stops the repeats, and tells the others:
 silenced-until = until { $time }: alerts about { $what }{ $why }
 silenced-briefly = alerts about { $what } are silenced until { $time }{ $why }
+silenced-spare-monitor = { $note }. Meanwhile, Ceph has no spare monitor
 silence-comment = comment: "{ $why }"
 silenced-and-down = { $what } { $number ->
     [one] is down; its

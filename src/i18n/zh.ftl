@@ -1007,6 +1007,7 @@ heading-unanswered = 尚无人接手
 step-take-over = 如果由您接手，请在节点上确认。这会停止重复通知，并告知其他人：
 silenced-until = 至 { $time }：{ $what }{ $why }
 silenced-briefly = { $what } 的告警已静默至 { $time }{ $why }
+silenced-spare-monitor = { $note }。在此期间 Ceph 没有备用的 Monitor
 silence-comment = 备注：“{ $why }”
 silenced-and-down = { $what } { $number ->
     [1] 已

@@ -30,7 +30,7 @@ use super::wording::titles::{format_subject, name_taker, title};
 
 use super::{MailSource, Notification, SenderSettings, delay_notes, footer};
 use crate::monitor::assessment::statement::Data;
-use crate::monitor::harm::Urgency;
+use crate::monitor::harm::{HarmKind, Urgency};
 use crate::monitor::problems::entity::{ContactKind, Entity, Name};
 use crate::monitor::problems::incident::Ack;
 use crate::monitor::problems::osd_cause::Reason;
@@ -222,13 +222,29 @@ impl<'a> ContentBuilder<'a> {
     fn note_on_silence(&self) -> Option<String> {
         let (catalog, silence) = (&self.sender.catalog, self.silence_of_failure()?);
         let (now, zone) = (self.notification.now, &self.sender.zone);
-        Some(describe_silence_briefly(
-            catalog,
-            silence,
-            self.outage_under(silence),
-            now,
-            zone,
-        ))
+        let note =
+            describe_silence_briefly(catalog, silence, self.outage_under(silence), now, zone);
+        if self.is_spare_monitor_silenced() {
+            return Some(tr!(catalog, "silenced-spare-monitor", note));
+        }
+        Some(note)
+    }
+
+    /// Returns whether Ceph has no spare monitor, and nothing is more urgent than that.
+    fn is_quorum_thin(&self) -> bool {
+        let assessment = self.notification.cluster.assessment();
+        assessment.has_harm(HarmKind::LastMonitor) && assessment.urgency() < Urgency::Now
+    }
+
+    /// Returns whether the quorum is thin only because silenced nodes are down.
+    fn is_spare_monitor_silenced(&self) -> bool {
+        let is_to_blame = |silence: &Silence| {
+            let missing = self.notification.cluster.missing_monitors();
+            matches!(self.outage_under(silence), Some(SilencedOutage::Nodes))
+                && !missing.is_empty()
+                && missing.iter().all(|it| silence.scope.names_host(&it.0))
+        };
+        self.is_quorum_thin() && self.silence_of_failure().is_some_and(is_to_blame)
     }
 
     /// Returns what is down on all the nodes that a silence names.

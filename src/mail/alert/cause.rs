@@ -14,7 +14,7 @@ use crate::mail::wording::osd_causes::{by_reason, shared_disks};
 use crate::mail::wording::phrases::{self, quote_word};
 use crate::mail::wording::selector::Selector as _;
 use crate::mail::wording::titles::{cause_titles, domains_down_title, may_be_isolated};
-use crate::monitor::harm::{Harm, HarmKind, Urgency};
+use crate::monitor::harm::Harm;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::filling::Filling;
 use crate::monitor::problems::iscsi_fault::IscsiFault;
@@ -184,16 +184,13 @@ impl<'a> ContentBuilder<'a> {
     /// urgent than that.
     fn describe_thin_quorum(&self) -> Option<String> {
         let (catalog, cluster) = (&*self.sender.catalog, self.notification.cluster);
-        let assessment = cluster.assessment();
         let (number, names) = self.count_and_list(cluster.missing_monitors());
-        let is_reason =
-            assessment.has_harm(HarmKind::LastMonitor) && assessment.urgency() < Urgency::Now;
         let has_own_words = self
             .agenda
             .faults
             .iter()
             .any(|it| it.problem.detail.is_of_missing_monitors());
-        (is_reason && !has_own_words && number > 0)
+        (self.is_quorum_thin() && !has_own_words && number > 0)
             .then(|| tr!(catalog, "cause-thin-quorum", number, names))
     }
 
@@ -211,6 +208,10 @@ impl<'a> ContentBuilder<'a> {
             Some(_) if !causes.texts.is_empty() => UrgentReason::LeftToCause,
             Some(it) if matches!(it.problem.detail, ProblemDetail::Storage(_)) => {
                 UrgentReason::Reworded(tr!(catalog, "storage-outlook"))
+            }
+            // The note on the silence gives the reason.
+            _ if !causes.texts.is_empty() && self.is_spare_monitor_silenced() => {
+                UrgentReason::LeftToCause
             }
             // "Cause" does not name it, as when it is silenced or acknowledged.
             _ if is_urgent_elsewhere => reason.map_or(UrgentReason::Usual, |what| {

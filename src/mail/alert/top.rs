@@ -8,6 +8,7 @@ use crate::mail::wording::causes::CauseGroup;
 use crate::mail::wording::phrases;
 use crate::mail::wording::titles::cause_titles;
 use crate::monitor::assessment::statement::{Answer, Data};
+use crate::monitor::harm::Urgency;
 use crate::monitor::problems::problem::Problem;
 use crate::monitor::{Category, Topic};
 use crate::tr;
@@ -89,18 +90,23 @@ impl<'a> ContentBuilder<'a> {
             UrgentReason::Reworded(reason) => tr!(catalog, "urgent-because", urgent, reason),
         };
         let mut rows = vec![row(tr!(catalog, "answer-urgent"), &urgent, Weight::Urgency)];
-        let mut texts = causes.texts.iter();
-        rows.extend(
-            texts
-                .next()
-                .map(|it| row(tr!(catalog, "answer-cause"), it, Weight::Cause)),
-        );
-        rows.extend(
-            texts
-                .next()
-                .map(|it| row(tr!(catalog, "answer-also"), it, Weight::Cause)),
-        );
-        rows.extend(texts.map(|it| row(tr!(catalog, "answer-also"), it, Weight::Aside)));
+        let silence = self.note_on_silence();
+        rows.extend(causes.texts.iter().enumerate().map(|(place, text)| {
+            let label = match place {
+                0 => tr!(catalog, "answer-cause"),
+                _ => tr!(catalog, "answer-also"),
+            };
+            let is_aside = place > 1 && silence.as_ref() != Some(text);
+            row(
+                label,
+                text,
+                if is_aside {
+                    Weight::Aside
+                } else {
+                    Weight::Cause
+                },
+            )
+        }));
 
         let mut impact = writer
             .impact_lines()
@@ -108,9 +114,7 @@ impl<'a> ContentBuilder<'a> {
             .map(|(label, it)| row(label, &it, Weight::Harm));
         rows.extend(impact.next());
         // The notes explain "Data", so they precede it.
-        let silence = self
-            .note_on_silence()
-            .filter(|it| !causes.texts.contains(it));
+        let silence = silence.filter(|it| !causes.texts.contains(it));
         let notes = [
             silence,
             self.note_on_past_disk_errors(),
@@ -127,7 +131,7 @@ impl<'a> ContentBuilder<'a> {
                 text: tr!(catalog, "answer-and-warning", answer = data.text, warning),
                 ..data
             },
-            None if self.does_data_give_urgency() => data,
+            None if self.is_data_reason_to_get_up() => data,
             None => Row {
                 weight: Weight::Background,
                 ..data
@@ -136,11 +140,11 @@ impl<'a> ContentBuilder<'a> {
         rows
     }
 
-    fn does_data_give_urgency(&self) -> bool {
+    fn is_data_reason_to_get_up(&self) -> bool {
         let reasons = self.notification.cluster.assessment().reasons();
-        reasons
-            .first()
-            .is_some_and(|it| it.statement.answer() == Answer::Data)
+        reasons.first().is_some_and(|it| {
+            it.statement.answer() == Answer::Data && it.statement.urgency() == Urgency::Now
+        })
     }
 
     /// Says why good news has a step for a disk.

@@ -318,3 +318,20 @@ fn node_lives_while_ceph_could_not_answer_without_its_monitor() {
         &["] 2 of 3 nodes down", "yes, now", "1. Check node3, node2"],
     );
 }
+
+#[test]
+fn silence_stays_above_the_steps_and_accounts_for_its_monitor() {
+    let at_work = |it: Play| {
+        without_monitor_of_node2(it.silence("node2", "04:00", None).down("node2 osd.12-23"))
+    };
+    let of_space = mail_after(at_work, |it| {
+        it.reports(Warning, "OSD_NEARFULL", "1 nearfull osd(s)")
+    });
+    assert_in_order(
+        &of_space,
+        &["Note: node2 is down", "no spare monitor", "First:"],
+    );
+    assert_lacks(&of_space, &["Reason:", "Also:"]);
+    let of_three = mail_after(at_work, |it| paused(it.stopped("osd.4", Stop::Ended)));
+    assert_in_order(&of_three, &["silenced until 04:00", "First:"]);
+}

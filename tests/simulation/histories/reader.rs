@@ -126,6 +126,8 @@ impl Mail {
                     (&mut mail.over, rows)
                 }
                 _ if heading.ends_with(':') || heading.starts_with("Urgent:") => continue,
+                // These answers had no room above the steps.
+                _ if heading.starts_with("Also:") => continue,
                 // It names what the silence covers, which may be well or known.
                 _ if heading.starts_with("Silence ") => continue,
                 _ => (&mut mail.new, block),
