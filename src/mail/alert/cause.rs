@@ -409,17 +409,28 @@ impl<'a> ContentBuilder<'a> {
         }
     }
 
-    /// The subject counts the servers that are down, so the answer names them.
+    /// Names the servers that are down. The subject counts them, unless it names another fault.
     fn cause_of_lost_leader(&self, fault: &CauseGroup<'a>) -> Cause<'a> {
         let catalog = &*self.sender.catalog;
         let servers = phrases::consul_servers_down(self.notification.cluster);
         if servers.is_empty() {
             return self.cause_of_title(fault);
         }
-        let nodes = phrases::list_first(catalog, servers, MAX_NODES);
+        let (gone, nodes) = (
+            servers.len(),
+            phrases::list_first(catalog, servers, MAX_NODES),
+        );
         let since = self.lines.describe_since(&fault.entities);
+        let first = tr!(catalog, "cause-consul-servers", nodes, since);
+        let text = match &self.notification.cluster.leaderless {
+            Some(all) if self.agenda.faults.len() > 1 => {
+                let then = tr!(catalog, "servers-gone", gone, all = all.len());
+                tr!(catalog, "sentences", first, then)
+            }
+            _ => first,
+        };
         Cause {
-            text: Some(tr!(catalog, "cause-consul-servers", nodes, since)),
+            text: Some(text),
             lines: self.lines.describe_cause(fault),
             ..Cause::default()
         }

@@ -136,7 +136,7 @@ class Scenario(unittest.TestCase):
         self.check_until_mail(within, **expected)
         mails = self.expect_mails(WRONG, to=to)
         for name in names:
-            self.assertIn(name, self.text(mails, to[0]))
+            self.assertIn(name, " ".join(self.text(mails, to[0]).split()))
         return mails
 
     def take_time_to_repair(self):
