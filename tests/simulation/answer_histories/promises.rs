@@ -281,7 +281,9 @@ impl<'a> Mailbox<'a> {
             && letter.at - last.at < THREAD_CONTINUES
             && thread.any(|it| !it.is_all_clear && !it.causes.is_disjoint(&letter.causes));
         ensure(
-            !is_back || letter.thread == last.thread,
+            !is_back
+                || letter.thread == last.thread
+                || self.joins_other_incident(letter, last, moment.ledger),
             "promise 5: what is back begins another thread",
             subject,
         )?;
@@ -301,6 +303,20 @@ impl<'a> Mailbox<'a> {
             "promise 5: a flood",
             subject,
         )
+    }
+
+    /// A topic has one incident at a time. Returns whether another failure has opened one after the
+    /// `all_clear`, before anything came back. A recipient of critical alerts hears of it only now.
+    fn joins_other_incident(&self, letter: &Letter, all_clear: &Letter, ledger: &Ledger) -> bool {
+        let thread = self
+            .letters
+            .iter()
+            .filter(|it| it.thread == all_clear.thread);
+        let known: BTreeSet<Thing> = thread.flat_map(|it| it.causes.iter().copied()).collect();
+        let begin = |thing: &Thing| Some(ledger.spells(*thing).last()?.first_wrong);
+        let returned = letter.causes.intersection(&known).filter_map(begin).min();
+        let mut others = letter.causes.difference(&known).filter_map(begin);
+        returned.is_some_and(|end| others.any(|it| (all_clear.at..end).contains(&it)))
     }
 
     /// An acknowledgement must not seem to cover an OSD that has failed since.
