@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use libfuzzer_sys::fuzz_target;
-use petanotify::clients::ceph::{answer, evidence};
+use petanotify::clients::ceph::{answer, evidence, survey};
 use petanotify::facts::{CheckError, Disks, Evidence, OsdId, OsdTree};
 use petanotify::monitor::Topic;
 use petanotify::monitor::problems::usage::{check_plausible, used_percent};
@@ -66,6 +66,7 @@ fuzz_target!(|printed: &[u8]| {
             disks: evidence::osds::parse_disks(printed).ok(),
             groups: evidence::answer::parse_groups(printed).ok().flatten(),
             osd_space: evidence::osds::parse_space(printed).ok(),
+            ranks: survey::parse_file_systems(printed).ok(),
         },
         ..Observations::default()
     };
