@@ -7,6 +7,7 @@ mod cli;
 pub(crate) mod disks;
 mod error;
 pub mod evidence;
+mod fsmap;
 mod helper;
 pub(crate) mod librados;
 mod question;

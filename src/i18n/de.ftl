@@ -997,6 +997,7 @@ step-start-mds-later = Wenn { $hosts } wieder { $number ->
     [one] läuft
    *[other] laufen
 }, dort den Metadatenserver starten, falls er nicht von selbst startet.
+step-laggy-mds = Wenn ein Metadatenserver läuft, aber „laggy“ bleibt, Last und Netzwerk seines Hosts prüfen. Cephs Zustand verrät diesen Fehler nicht. Dies zeigt ihn: ceph mds stat
 step-fs-degraded = Nachsehen, was die Metadatenserver tun: ceph fs status
 step-mds-patience = Ist einer in replay, reconnect oder rejoin, warten: Nach einem Neustart beginnt er von vorn. Bewegt sich nichts, sein Log lesen.
 step-start-mds-if-none = Läuft kein Metadatenserver, sie{ $number ->

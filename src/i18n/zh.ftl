@@ -931,6 +931,7 @@ step-start-mds-later = { $hosts } { $number ->
     [1] 恢复
    *[other] 均恢复
 }运行后，如果元数据服务器没有自动启动，请启动它。
+step-laggy-mds = 如果元数据服务器在运行，但状态仍为 laggy，请检查其主机的负载和网络。Ceph 的健康状态不显示此故障，可用此命令查看：ceph mds stat
 step-fs-degraded = 查看元数据服务器的状态：ceph fs status
 step-mds-patience = 如果有服务器处于 replay、reconnect 或 rejoin，请等待：重启会使其从头开始。如果没有进展，请查看其日志。
 step-start-mds-if-none = 如果没有元数据服务器在运行，请{ $number ->

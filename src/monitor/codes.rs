@@ -1,6 +1,7 @@
 //! What Ceph's health checks mean. All knowledge about single codes is in [`TABLE`], from which the
 //! manual's list is generated. A code without a row is judged by Ceph's severity alone.
 
+pub(crate) mod laggy;
 pub(crate) mod subjects;
 mod table;
 #[cfg(test)]

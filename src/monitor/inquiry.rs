@@ -105,10 +105,11 @@ impl Inquiry {
                 details: !detailed.is_empty() || answers.explaining_codes().next().is_some(),
                 log: has_scrub_errors || down.0.iter().any(lacks_reason),
                 places: has_code(codes::is_of_file_systems),
-                // Ceph's warning names only the metadata server.
+                // These checks name only the metadata server.
                 ranks: detailed.iter().any(|(code, check)| {
                     codes::find(code, check)
                         .is_some_and(|row| row.restriction == Some(Restriction::FileSystemReadOnly))
+                        || codes::laggy::servers(&check.summary).next().is_some()
                 }),
                 crashes: questions.crashes || (has_manager && has_crashes),
                 disks: has_manager && (2..=MAX_ON_SHARED_DISKS).contains(&down.0.len()),

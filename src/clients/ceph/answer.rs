@@ -14,6 +14,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
 use super::budget::Budget;
+use super::fsmap::add_laggy_servers;
 use super::question::beginning;
 use crate::facts::{
     ClusterStatus, DiskLocation, Domain, DownOsd, Gateway, GatewayKind, GatewayZone, Health,
@@ -375,6 +376,7 @@ pub fn parse_health(printed: &[u8]) -> anyhow::Result<Health> {
         health.checks.insert(code, found);
     }
     add_failed_repairs(&mut health);
+    add_laggy_servers(&mut health, &whole["fsmap"]);
     Ok(health)
 }
 

@@ -159,15 +159,35 @@ fn first_timeout_is_no_election_if_most_monitors_are_on_dead_nodes() {
     );
 }
 
-#[test]
-fn read_only_file_system_has_the_name_that_its_server_serves() {
+fn with_two_file_systems() -> Play {
     let ranks = [("home", "a"), ("projects", "b")].map(|(name, daemon)| Rank {
         file_system: name.to_owned(),
         daemon: Some(daemon.to_owned()),
         ..Rank::default()
     });
-    let play = with_monitors(3)
-        .with(|it| it.evidence.ranks = Some(ranks.into()))
+    with_monitors(3).with(|it| it.evidence.ranks = Some(ranks.into()))
+}
+
+#[test]
+fn laggy_server_names_its_file_system_and_where_ceph_shows_it() {
+    let play =
+        with_two_file_systems().reports(Warning, "FS_WITH_FAILED_MDS", "laggy or crashed: mds.b");
+    let text = mail(&play.pass("02:01").pass("02:02"));
+    assert_in_order(
+        &text,
+        &[
+            "] file system projects is degraded",
+            "yes, now",
+            "1. Start",
+            "ceph mds stat",
+        ],
+    );
+    assert_lacks(&text, &["home"]);
+}
+
+#[test]
+fn read_only_file_system_has_the_name_that_its_server_serves() {
+    let play = with_two_file_systems()
         .reports(Warning, "MDS_READ_ONLY", "1 MDSs are read only")
         .detailed("MDS_READ_ONLY", "mds.b(mds.0): MDS in read-only mode");
     let text = mail(&play.pass("02:01").pass("02:02"));

@@ -8,6 +8,7 @@ use crate::facts::{Gateway, GatewayKind, OsdId};
 use crate::i18n::Catalog;
 use crate::monitor::Category;
 use crate::monitor::cluster::Cluster;
+use crate::monitor::codes::laggy;
 use crate::monitor::codes::subjects;
 use crate::monitor::diagnosis::{FailedDaemon, file_system_name};
 use crate::monitor::effect::{Effect, Restriction, spare_monitors};
@@ -44,13 +45,8 @@ pub(crate) fn meaning(
     let row = finding.row(entity);
     let restriction = row.and_then(|row| row.restriction);
     let of_file_system = restriction.filter(|it| Restriction::OF_FILE_SYSTEMS.contains(it));
-    let named = of_file_system.and_then(|state| {
-        let names = finding
-            .details
-            .iter()
-            .filter_map(|it| file_system_of(cluster, it));
-        named_file_systems(catalog, &names.collect(), state)
-    });
+    let named = of_file_system
+        .and_then(|state| named_file_systems(catalog, &file_systems_of(cluster, finding), state));
     let is_total = restriction == Some(Restriction::Pools)
         && cluster
             .assessment()
@@ -212,16 +208,15 @@ fn metadata_server_of(line: &str) -> Option<&str> {
     Some(name.trim_start_matches('.'))
 }
 
-/// Returns the file system that a line of `ceph health detail` is about.
-fn file_system_of(cluster: &Cluster, line: &str) -> Option<Name> {
-    let served = || {
-        cluster
-            .diagnosis
-            .file_systems
-            .get(&Name::from(metadata_server_of(line)?))
-            .cloned()
-    };
-    file_system_name(line).map(Name::from).or_else(served)
+/// Returns the file systems that a finding names, and those whose metadata servers it names.
+fn file_systems_of(cluster: &Cluster, finding: &Finding) -> BTreeSet<Name> {
+    let lines = || finding.details.iter().map(String::as_str);
+    let served = lines()
+        .filter_map(metadata_server_of)
+        .chain(laggy::servers(&finding.check.summary))
+        .filter_map(|it| cluster.diagnosis.file_systems.get(&Name::from(it)));
+    let named = lines().filter_map(file_system_name).map(Name::from);
+    named.chain(served.cloned()).collect()
 }
 
 /// Says what the metadata servers have to do with a file system that is offline or read-only.
@@ -386,10 +381,9 @@ fn file_systems_in(cluster: &Cluster, state: Restriction) -> BTreeSet<Name> {
         .active(Category::Health)
         .filter_map(|(entity, problem)| {
             let finding = problem.detail.finding()?;
-            (finding.row(entity)?.restriction == Some(state)).then_some(&finding.details)
+            (finding.row(entity)?.restriction == Some(state)).then_some(finding)
         })
-        .flatten()
-        .filter_map(|line| file_system_of(cluster, line))
+        .flat_map(|it| file_systems_of(cluster, it))
         .collect()
 }
 

@@ -1,5 +1,6 @@
 """Whether `ok-to-stop` is right about monitors, managers, metadata servers, gateways and Consul. Real clients judge.
 
+Also covers the alert about a dead metadata server, because no other test has a real one.
 Runs all tests, or those whose name contains an argument. Needs root and the release build.
 """
 
@@ -82,13 +83,20 @@ class Predictions(unittest.TestCase):
         self.expect_no("node1")
 
     def test_metadata_server(self):
-        """no right after the standby died, and the file system stops without the active metadata server"""
+        """no right after the standby died; without the active metadata server, clients stop and a mail says so"""
         active, standby = self.nodes.metadata_servers()
         self.wait_until_unobstructed(HOMES[active])
         self.nodes.kill(standby)
         self.expect_no(HOMES[active])
-        self.nodes.stop(active)
+        # It takes no leave of the monitors, so Ceph raises no health check.
+        self.nodes.kill(active)
         self.expect_blocked("cephfs")
+        wait_until(lambda: "laggy" in str(self.nodes.json("status")["fsmap"]), "a laggy server", limit=90)
+        for _ in range(2):
+            self.petanotify.run("check")
+        mails = " ".join("".join(self.petanotify.take_mails()).split())
+        for words in ("file system home is offline", "Urgent: yes, now", "ceph mds stat"):
+            self.assertIn(words, mails)
 
     def test_monitor(self):
         """no right after the monitor of another node stopped"""

@@ -15,7 +15,7 @@ use crate::mail::wording::osd_causes::describe_role;
 use crate::mail::wording::phrases::quote_word;
 use crate::mail::wording::titles::may_have_lost_network;
 use crate::monitor::Category;
-use crate::monitor::codes::{Row, leading_number, subjects};
+use crate::monitor::codes::{Row, laggy, leading_number, subjects};
 use crate::monitor::diagnosis::file_system_name;
 use crate::monitor::diagnosis::margins::PoolMargin;
 use crate::monitor::effect::{Effect, Restriction};
@@ -102,6 +102,8 @@ impl ContentBuilder<'_> {
         }
         let next = NEXT_STEPS.iter().filter(|(it, _)| Some(*it) == first);
         steps.extend(next.map(|(_, it)| fill_step(catalog, it, &finding.details)));
+        let is_laggy = laggy::servers(&finding.check.summary).next().is_some();
+        steps.extend(is_laggy.then(|| tr!(catalog, "step-laggy-mds")));
         if first == Some("step-fs-read-only") {
             steps.push(self.step_to_restart_metadata_server(finding));
         }
