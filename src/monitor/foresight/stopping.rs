@@ -81,6 +81,8 @@ pub(crate) struct Verdict {
     /// What is wrong, but no obstacle.
     pub cautions: Vec<Complaint>,
     marks: Marks,
+    /// How long it may take until Ceph shows a failure that has happened before this look.
+    blind_time: Duration,
 }
 
 impl Verdict {
@@ -125,6 +127,7 @@ impl Layout<'_> {
         let map = &self.survey.osd_map;
         let mut verdict = Verdict {
             marks: self.marks(),
+            blind_time: self.blind_time(),
             ..Verdict::default()
         };
         let mut unjudged = self.unjudged();

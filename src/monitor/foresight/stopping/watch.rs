@@ -8,7 +8,7 @@ use super::{Obstacle, Verdict};
 use crate::facts::{OsdId, Part};
 use crate::monitor::foresight::Layout;
 use crate::monitor::problems::entity::Name;
-use crate::monitor::timing::{SLOW_LOOK, STOP_CONFIRMATION};
+use crate::monitor::timing::{MDS_ELECTION_GRACE, SLOW_LOOK, STOP_CONFIRMATION};
 
 /// Something that runs. Two looks at a cluster at rest find the same marks.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -42,7 +42,8 @@ pub(crate) struct Watch {
 /// A series of looks without an obstacle.
 #[derive(Debug)]
 struct Calm {
-    since: Duration,
+    /// A look that begins at this time or later confirms the yes.
+    until: Duration,
     marks: Marks,
     fastest: Duration,
     slowest: Duration,
@@ -57,7 +58,7 @@ impl Watch {
         }
         let took = time.end.saturating_sub(time.start);
         let mut calm = before.unwrap_or_else(|| Calm {
-            since: time.start,
+            until: time.start + verdict.blind_time,
             marks: verdict.marks.clone(),
             fastest: took,
             slowest: took,
@@ -65,7 +66,7 @@ impl Watch {
         (calm.fastest, calm.slowest) = (calm.fastest.min(took), calm.slowest.max(took));
         verdict.passing = calm.disturbances(&verdict.marks);
         // The answers of a look may be as old as its begin.
-        let left = STOP_CONFIRMATION.saturating_sub(time.start.saturating_sub(calm.since));
+        let left = calm.until.saturating_sub(time.start);
         if !verdict.is_yes() || left.is_zero() {
             return Outcome::Decided(verdict);
         }
@@ -87,6 +88,20 @@ impl Calm {
 }
 
 impl Layout<'_> {
+    pub(super) fn blind_time(&self) -> Duration {
+        let survey = self.survey;
+        if survey.ranks.as_ref().is_none_or(Vec::is_empty) {
+            return STOP_CONFIRMATION;
+        }
+        if survey.health.checks.contains_key("MON_DOWN") {
+            return MDS_ELECTION_GRACE;
+        }
+        let grace_left = survey
+            .quorum_age
+            .map(|it| MDS_ELECTION_GRACE.saturating_sub(it));
+        grace_left.unwrap_or_default().max(STOP_CONFIRMATION)
+    }
+
     pub(super) fn marks(&self) -> Marks {
         let survey = self.survey;
         let mut marks = Marks::new();
