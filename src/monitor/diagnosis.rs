@@ -82,7 +82,7 @@ pub struct Diagnosis {
     pub backfill_full_percent: Option<f64>,
     #[serde(skip_serializing_if = "is_default")]
     pub growing_pools: BTreeMap<Name, GrowingPool>,
-    /// The file system that each metadata server serves, while one of them is read-only.
+    /// The file system that each metadata server serves, while one of them is read-only or laggy.
     #[serde(skip_serializing_if = "is_default")]
     pub file_systems: BTreeMap<Name, Name>,
 }

@@ -307,6 +307,8 @@ struct Summary {
 #[derive(Deserialize)]
 struct Mute {
     code: String,
+    #[serde(default)]
+    sticky: bool,
 }
 
 #[derive(Deserialize)]
@@ -376,7 +378,13 @@ pub fn parse_health(printed: &[u8]) -> anyhow::Result<Health> {
         health.checks.insert(code, found);
     }
     add_failed_repairs(&mut health);
-    add_laggy_servers(&mut health, &whole["fsmap"]);
+    add_laggy_servers(&mut health, &whole["fsmap"], |code| {
+        answer
+            .health
+            .mutes
+            .iter()
+            .any(|it| it.sticky && it.code == code)
+    });
     Ok(health)
 }
 

@@ -9,7 +9,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use crate::facts::{Health, HealthCheck, HealthSeverity};
-use crate::monitor::codes::laggy;
+use crate::monitor::codes::{laggy, leading_number};
 
 /// An entry of `fsmap.by_rank` in `ceph status`.
 #[derive(Deserialize)]
@@ -21,7 +21,12 @@ struct Server<'a> {
 }
 
 /// Adds the health checks that Ceph would raise if it had failed its laggy metadata servers.
-pub(super) fn add_laggy_servers(health: &mut Health, fsmap: &Value) {
+/// As in Ceph, only a sticky mute covers a check that appears or grows.
+pub(super) fn add_laggy_servers(
+    health: &mut Health,
+    fsmap: &Value,
+    has_sticky_mute: impl Fn(&str) -> bool,
+) {
     let entries = fsmap["by_rank"].as_array().into_iter().flatten();
     let (silent, alive): (Vec<_>, Vec<_>) = entries
         .filter_map(|it| Server::deserialize(it).ok())
@@ -35,11 +40,24 @@ pub(super) fn add_laggy_servers(health: &mut Health, fsmap: &Value) {
         ("MDS_ALL_DOWN", HealthSeverity::Error, of_offline),
         ("FS_WITH_FAILED_MDS", HealthSeverity::Warning, of_degraded),
     ] {
-        if let Some(summary) = laggy::summary(servers.iter().map(|it| it.name)) {
-            let check = health.checks.entry(code.to_owned());
-            check
-                .and_modify(|it| it.summary = format!("{}; {summary}", it.summary))
-                .or_insert(HealthCheck { severity, summary });
+        let affected: BTreeSet<i64> = servers.iter().map(|it| it.filesystem_id).collect();
+        if affected.is_empty() {
+            continue;
+        }
+        // A file system with both a failed and a laggy rank counts twice: the status names neither.
+        let known = health
+            .checks
+            .get(code)
+            .and_then(|it| leading_number(&it.summary));
+        let number = known.unwrap_or(0).saturating_add(affected.len() as u64);
+        let summary = laggy::summary(number, servers.iter().map(|it| it.name));
+        health
+            .checks
+            .insert(code.to_owned(), HealthCheck { severity, summary });
+        if has_sticky_mute(code) {
+            health.muted.insert(code.to_owned());
+        } else {
+            health.muted.remove(code);
         }
     }
 }
@@ -55,6 +73,7 @@ mod tests {
     const ACTIVE: &str = "up:active";
     const LAGGY: &str = "up:active(laggy or crashed)";
 
+    /// Returns the checks that are not muted.
     fn checks(of_ceph: &Value, servers: &[(i64, &str, &str)]) -> Vec<String> {
         let entry =
             |&(id, name, state)| json!({"filesystem_id": id, "name": name, "status": state});
@@ -63,9 +82,12 @@ mod tests {
             .map(entry)
             .chain([json!("invalid")])
             .collect();
-        let status = json!({"health": {"checks": of_ceph}, "fsmap": {"by_rank": by_rank}});
+        let status = json!({"health": of_ceph, "fsmap": {"by_rank": by_rank}});
         let health = parse_health(status.to_string().as_bytes()).unwrap();
-        let found = health.checks.iter();
+        let found = health
+            .checks
+            .iter()
+            .filter(|(code, _)| !health.muted.contains(*code));
         found
             .map(|(code, it)| format!("{code} {}", it.summary))
             .collect()
@@ -80,10 +102,10 @@ mod tests {
             (2, "d", ACTIVE),
         ];
         let expected = [
-            "FS_WITH_FAILED_MDS laggy or crashed: mds.c",
-            "MDS_ALL_DOWN laggy or crashed: mds.a, mds.b",
+            "FS_WITH_FAILED_MDS 1 filesystem affected; MDS laggy or crashed: c",
+            "MDS_ALL_DOWN 1 filesystem affected; MDS laggy or crashed: a, b",
         ];
-        assert_eq!(checks(&json!({}), &servers), expected);
+        assert_eq!(checks(&json!({"checks": {}}), &servers), expected);
     }
 
     #[test]
@@ -92,14 +114,22 @@ mod tests {
             (1, "a", ACTIVE),
             (1, "b", "up:standby-replay(laggy or crashed)"),
         ];
-        assert_eq!(checks(&json!({}), &servers), [""; 0]);
+        assert_eq!(checks(&json!({"checks": {}}), &servers), [""; 0]);
     }
 
     #[test]
-    fn check_about_another_file_system_keeps_its_summary() {
+    fn another_file_system_is_counted_and_its_mute_hides_nothing() {
         let summary = json!({"message": "1 filesystem is offline"});
-        let of_ceph = json!({"MDS_ALL_DOWN": {"severity": "HEALTH_ERR", "summary": summary}});
-        let expected = ["MDS_ALL_DOWN 1 filesystem is offline; laggy or crashed: mds.a"];
+        let check = json!({"severity": "HEALTH_ERR", "summary": summary, "muted": true});
+        let of_ceph =
+            json!({"checks": {"MDS_ALL_DOWN": check}, "mutes": [{"code": "MDS_ALL_DOWN"}]});
+        let expected = ["MDS_ALL_DOWN 2 filesystems affected; MDS laggy or crashed: a"];
         assert_eq!(checks(&of_ceph, &[(2, "a", LAGGY)]), expected);
+    }
+
+    #[test]
+    fn sticky_mute_covers_a_laggy_server() {
+        let of_ceph = json!({"checks": {}, "mutes": [{"code": "MDS_ALL_DOWN", "sticky": true}]});
+        assert_eq!(checks(&of_ceph, &[(1, "a", LAGGY)]), [""; 0]);
     }
 }

@@ -13,6 +13,7 @@ use super::suspects::{
 };
 use crate::facts::HealthSeverity::{Error, Warning};
 use crate::facts::{DiskRole, NO_MONITOR, Rank, Stop};
+use crate::monitor::codes::laggy;
 
 /// How a fault happens, and the words that name it in the subject, the causes and the steps.
 type Fault = (fn(Play) -> Play, [&'static str; 3]);
@@ -170,8 +171,11 @@ fn with_two_file_systems() -> Play {
 
 #[test]
 fn laggy_server_names_its_file_system_and_where_ceph_shows_it() {
-    let play =
-        with_two_file_systems().reports(Warning, "FS_WITH_FAILED_MDS", "laggy or crashed: mds.b");
+    let play = with_two_file_systems().reports(
+        Warning,
+        "FS_WITH_FAILED_MDS",
+        &laggy::summary(1, ["b"].into_iter()),
+    );
     let text = mail(&play.pass("02:01").pass("02:02"));
     assert_in_order(
         &text,
@@ -183,6 +187,35 @@ fn laggy_server_names_its_file_system_and_where_ceph_shows_it() {
         ],
     );
     assert_lacks(&text, &["home"]);
+}
+
+#[test]
+fn second_laggy_file_system_is_news_but_cephs_own_check_for_the_first_is_not() {
+    let told = || {
+        with_two_file_systems()
+            .with(|it| it.health.has_cephadm = true)
+            .reports(Error, "MDS_ALL_DOWN", &laggy::summary(1, ["a"].into_iter()))
+            .told("02:01")
+            .told("02:02")
+    };
+    let both = told().reports(
+        Error,
+        "MDS_ALL_DOWN",
+        &laggy::summary(2, ["a", "b"].into_iter()),
+    );
+    let text = mail(&both.pass("02:20").pass("02:21"));
+    assert_in_order(
+        &text,
+        &["ceph orch start mds.home", "ceph orch start mds.projects"],
+    );
+
+    let failed = told()
+        .reports(Error, "MDS_ALL_DOWN", "1 filesystem is offline")
+        .detailed(
+            "MDS_ALL_DOWN",
+            "fs home is offline because no MDS is active for it.",
+        );
+    assert!(failed.pass("02:20").pass("02:21").due().is_empty());
 }
 
 #[test]

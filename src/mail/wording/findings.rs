@@ -209,7 +209,7 @@ fn metadata_server_of(line: &str) -> Option<&str> {
 }
 
 /// Returns the file systems that a finding names, and those whose metadata servers it names.
-fn file_systems_of(cluster: &Cluster, finding: &Finding) -> BTreeSet<Name> {
+pub(crate) fn file_systems_of(cluster: &Cluster, finding: &Finding) -> BTreeSet<Name> {
     let lines = || finding.details.iter().map(String::as_str);
     let served = lines()
         .filter_map(metadata_server_of)

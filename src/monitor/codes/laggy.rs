@@ -1,22 +1,26 @@
-//! Writes and reads the end of a summary that names laggy metadata servers. Ceph has no health
+//! Writes and reads a summary that names laggy metadata servers. Ceph has no health
 //! check for them, and thus no details.
 
 use crate::text::sanitize_name;
 
-const INTRODUCTION: &str = "laggy or crashed: ";
+const INTRODUCTION: &str = "MDS laggy or crashed: ";
 
 /// Keeps the summary about as short as those of Ceph.
 const MAX_NAMES: usize = 8;
 
-/// Returns `None` if there are no names.
-pub(crate) fn summary<'a>(names: impl Iterator<Item = &'a str>) -> Option<String> {
-    let daemons = names.map(|it| format!("mds.{}", sanitize_name(it)));
-    let daemons: Vec<String> = daemons.take(MAX_NAMES).collect();
-    (!daemons.is_empty()).then(|| format!("{INTRODUCTION}{}", daemons.join(", ")))
+/// Counts file systems as Ceph does, so that a further one is news. The names lack `mds.`, or they
+/// would count as [`subjects`](super::subjects), and Ceph's own check would later seem to add one.
+pub(crate) fn summary<'a>(file_systems: u64, servers: impl Iterator<Item = &'a str>) -> String {
+    let names: Vec<String> = servers.take(MAX_NAMES).map(sanitize_name).collect();
+    let ending = if file_systems == 1 { "" } else { "s" };
+    format!(
+        "{file_systems} filesystem{ending} affected; {INTRODUCTION}{}",
+        names.join(", ")
+    )
 }
 
-/// Returns the names in a [`summary`], without `mds.`.
+/// Returns the names in a [`summary`].
 pub(crate) fn servers(summary: &str) -> impl Iterator<Item = &str> {
-    let (_, list) = summary.split_once(INTRODUCTION).unwrap_or_default();
-    list.split(", ").filter_map(|it| it.strip_prefix("mds."))
+    let parts = summary.split_once(INTRODUCTION).into_iter();
+    parts.flat_map(|(_, list)| list.split(", "))
 }

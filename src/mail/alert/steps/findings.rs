@@ -9,14 +9,14 @@ use crate::mail::alert::suspects::{Suspect, of_damage, of_slow_requests, of_stra
 use crate::mail::render::blocks::Step;
 use crate::mail::wording::causes::CauseGroup;
 use crate::mail::wording::findings::{
-    failed_daemons, fill_step, list_gateways, missing_gateways, reporting_metadata_server,
+    failed_daemons, file_systems_of, fill_step, list_gateways, missing_gateways,
+    reporting_metadata_server,
 };
 use crate::mail::wording::osd_causes::describe_role;
 use crate::mail::wording::phrases::quote_word;
 use crate::mail::wording::titles::may_have_lost_network;
 use crate::monitor::Category;
 use crate::monitor::codes::{Row, laggy, leading_number, subjects};
-use crate::monitor::diagnosis::file_system_name;
 use crate::monitor::diagnosis::margins::PoolMargin;
 use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::problems::entity::{Entity, Name};
@@ -245,9 +245,9 @@ impl ContentBuilder<'_> {
         if cluster.diagnosis.deployment != Some(Deployment::Cephadm) {
             return has_systemd_units(cluster).then(|| shell::start_all("ceph-mds"));
         }
-        let name = finding.details.iter().find_map(|it| file_system_name(it))?;
-        let service = shell::word(&format!("mds.{name}"));
-        Some(vec![format!("ceph orch start {service}")])
+        let names = file_systems_of(cluster, finding).into_iter();
+        let services = names.map(|name| shell::word(&format!("mds.{name}")));
+        Some(services.map(|it| format!("ceph orch start {it}")).collect())
     }
 
     /// Returns the lines in which a step finds its names, the most precise first.

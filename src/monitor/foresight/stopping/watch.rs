@@ -93,9 +93,6 @@ impl Layout<'_> {
         if survey.ranks.as_ref().is_none_or(Vec::is_empty) {
             return STOP_CONFIRMATION;
         }
-        if survey.health.checks.contains_key("MON_DOWN") {
-            return MDS_ELECTION_GRACE;
-        }
         let grace_left = survey
             .quorum_age
             .map(|it| MDS_ELECTION_GRACE.saturating_sub(it));

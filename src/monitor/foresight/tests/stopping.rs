@@ -61,14 +61,7 @@ fn yes_needs_a_look_that_begins_half_a_minute_after_the_first() {
 fn yes_outlasts_the_time_in_which_ceph_misses_no_metadata_server() {
     let elected = |ago| Built::sound().with(|it| it.quorum_age = Some(Duration::from_secs(ago)));
     let serving = |ago| elected(ago).file_systems(&[("home", "node1", None)], &["node2"]);
-    let monitor_down =
-        serving(600).complaining("MON_DOWN", HealthSeverity::Warning, "1/5 mons down");
-    for (built, seconds) in [
-        (serving(10), 60),
-        (serving(600), 33),
-        (elected(10), 33),
-        (monitor_down, 70),
-    ] {
+    for (built, seconds) in [(serving(10), 60), (serving(600), 33), (elected(10), 33)] {
         let mut watch = Watch::default();
         assert_eq!(look(&mut watch, &built, 0, 0), unconfirmed(seconds));
         assert_eq!(obstacles(look(&mut watch, &built, seconds, seconds)), []);
