@@ -20,6 +20,7 @@ pub use self::survey::{Part, Rank, Space, Survey};
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::time::Duration;
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -170,6 +171,8 @@ pub struct Health {
     pub checks: BTreeMap<String, HealthCheck>,
     pub muted: BTreeSet<String>,
     pub quorum: BTreeSet<String>,
+    /// The time since the monitors' last election.
+    pub quorum_age: Option<Duration>,
     /// The number of placement groups in each state, such as `active+undersized`
     /// (`pgmap.pgs_by_state`).
     pub pg_states: BTreeMap<String, u64>,

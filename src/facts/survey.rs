@@ -1,7 +1,6 @@
 //! How the cluster is built: what petanotify asks to tell what a failure would do.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -22,8 +21,6 @@ pub struct Survey {
     pub places: Option<BTreeMap<String, String>>,
     /// All monitors, even those that are down.
     pub monitors: Option<BTreeSet<String>>,
-    /// The time since the monitors' last election.
-    pub quorum_age: Option<Duration>,
     /// The CRUSH buckets in which a monitor says it is, by their types. Stretch mode needs that.
     pub monitor_sites: BTreeMap<String, BTreeMap<String, String>>,
     /// Numbers that Ceph replaces when a daemon restarts: the epoch of the monitors' election, and

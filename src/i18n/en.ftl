@@ -1018,7 +1018,7 @@ step-start-mds-later = When { $hosts } { $number ->
     [one] is
    *[other] are
 } up again, start the metadata server there, unless it starts by itself.
-step-laggy-mds = If a metadata server runs but stays laggy, check the load and the network of its host. Ceph's health does not show this fault, but this does: ceph mds stat
+step-laggy-mds = If a metadata server runs but stays laggy, check the load and the network of its host. Ceph's health does not show this fault. To see it, run: ceph mds stat
 step-fs-degraded = See what the metadata servers do: ceph fs status
 step-mds-patience = If one is in replay, reconnect or rejoin, wait: a restart makes it begin again. If it makes no progress, read its log.
 step-start-mds-if-none = If no metadata server runs, start them{ $number ->

@@ -45,7 +45,7 @@ pub(crate) const START_TIME: Duration = minutes(2);
 /// some seconds to show it: up to 30 s in all (measured on Ceph 16.2).
 pub(crate) const STOP_CONFIRMATION: Duration = Duration::from_secs(33);
 
-/// For 60 s after an election, Ceph does not miss a metadata server
+/// For 60 s after an election, Ceph does not report a dead metadata server
 /// (`mds_beacon_mon_down_grace`). It then looks every 5 s (`mon_tick_interval`).
 pub(crate) const MDS_ELECTION_GRACE: Duration = Duration::from_secs(70);
 

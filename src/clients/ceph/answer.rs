@@ -6,6 +6,7 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, bail};
 use jiff::Timestamp;
@@ -339,6 +340,7 @@ pub fn parse_health(printed: &[u8]) -> anyhow::Result<Health> {
     let is_deaf = up > 0 && whole["pgmap"]["bytes_total"] == 0;
     let mut health = Health {
         quorum: answer.quorum_names,
+        quorum_age: whole["quorum_age"].as_u64().map(Duration::from_secs),
         pg_states: states.filter(|(_, groups)| *groups > 0).collect(),
         osds_down,
         degraded_objects: whole["pgmap"]["degraded_objects"].as_u64().unwrap_or(0),

@@ -44,7 +44,7 @@ pub(super) fn add_laggy_servers(
         if affected.is_empty() {
             continue;
         }
-        // A file system with both a failed and a laggy rank counts twice: the status names neither.
+        // Ceph's summary has no names, so a file system with failed and laggy ranks counts twice.
         let known = health
             .checks
             .get(code)
@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn file_system_is_offline_without_any_rank_and_degraded_without_one() {
+    fn file_system_is_offline_only_if_all_its_ranks_are_laggy() {
         let servers = [
             (1, "a", LAGGY),
             (1, "b", "up:replay(laggy or crashed)"),

@@ -69,7 +69,6 @@ pub(crate) fn ask(session: &Session, limit: Duration) -> anyhow::Result<Survey> 
             parse_groups(printed)?.context("the manager has just started, and has no figures yet")
         }),
         osd_space: replies.next_of(Part::Room, parse_space),
-        quorum_age: parse(&status, parse_quorum_age)?,
         monitor_sites,
         incarnations,
         errors: replies.errors,
@@ -120,17 +119,6 @@ fn find_incarnations(part: Part, printed: &[u8]) -> BTreeSet<(Part, u64)> {
         })
     });
     found.filter_map(|it| Some((part, it.as_u64()?))).collect()
-}
-
-/// Parses the output of `ceph status`.
-fn parse_quorum_age(printed: &[u8]) -> anyhow::Result<Option<Duration>> {
-    #[derive(Deserialize)]
-    struct Answer {
-        #[serde(default)]
-        quorum_age: Value,
-    }
-    let answer: Answer = parse_json(printed)?;
-    Ok(answer.quorum_age.as_u64().map(Duration::from_secs))
 }
 
 /// The key `*` stands for all entries.

@@ -88,7 +88,7 @@ class Predictions(unittest.TestCase):
         self.wait_until_unobstructed(HOMES[active])
         self.nodes.kill(standby)
         self.expect_no(HOMES[active])
-        # It takes no leave of the monitors, so Ceph raises no health check.
+        # A killed server cannot notify the monitors, so Ceph raises no health check.
         self.nodes.kill(active)
         self.expect_blocked("cephfs")
         wait_until(lambda: "laggy" in str(self.nodes.json("status")["fsmap"]), "a laggy server", limit=90)

@@ -94,6 +94,7 @@ impl Layout<'_> {
             return STOP_CONFIRMATION;
         }
         let grace_left = survey
+            .health
             .quorum_age
             .map(|it| MDS_ELECTION_GRACE.saturating_sub(it));
         grace_left.unwrap_or_default().max(STOP_CONFIRMATION)

@@ -58,8 +58,9 @@ fn yes_needs_a_look_that_begins_half_a_minute_after_the_first() {
 }
 
 #[test]
-fn yes_outlasts_the_time_in_which_ceph_misses_no_metadata_server() {
-    let elected = |ago| Built::sound().with(|it| it.quorum_age = Some(Duration::from_secs(ago)));
+fn yes_takes_longer_after_an_election_if_there_is_a_file_system() {
+    let elected =
+        |ago| Built::sound().with(|it| it.health.quorum_age = Some(Duration::from_secs(ago)));
     let serving = |ago| elected(ago).file_systems(&[("home", "node1", None)], &["node2"]);
     for (built, seconds) in [(serving(10), 60), (serving(600), 33), (elected(10), 33)] {
         let mut watch = Watch::default();
