@@ -6,12 +6,13 @@ use std::process::ExitCode;
 use crate::cli::{self, Cli, Command, Config, OutputFormat, Queue, Silence};
 use crate::commands::{self, nagios};
 use crate::config::environment::Environment;
+use crate::console::Console;
 use crate::logging::{Log, Priority};
 use crate::pass::rejoin::{leave, rejoin};
 use crate::pass::self_monitoring::read_verdict;
 use crate::report::verdict::Verdict;
 use crate::runtime::as_service::{self, Output, Privileges, Runner, ServiceUnit};
-use crate::runtime::context::{Context, print_json_error, store_for, wall_clock};
+use crate::runtime::context::{Context, store_for, wall_clock};
 use crate::runtime::exit::{CommandError, Completion, MISCONFIGURED, WRONG_USAGE};
 use crate::runtime::locked_state;
 use crate::state::identity::state_file_beside;
@@ -20,6 +21,8 @@ use crate::text::one_line;
 use crate::{clients, config};
 
 pub use crate::clients::ceph::librados::run_if_helper;
+pub use crate::console::Printed;
+pub use crate::runtime::simulation::Simulation;
 
 /// Runs the subcommand that the user chose, such as `check`, and returns the exit status. If the
 /// subcommand fails, logs the reason.
@@ -28,7 +31,7 @@ pub fn run(cli: &Cli) -> ExitCode {
     let log = create_log(cli, &environment);
     // The demo must not touch the service, so it runs before a runner is chosen.
     if let Some(Command::Demo(options)) = &cli.command {
-        let style = Style::for_stdout(cli.global.color, &environment);
+        let style = Style::for_stdout(log.console(), cli.global.color, &environment);
         let ended = commands::demo::demo(options, style, &log);
         let code = ended.map_or_else(|error| error.log_and_exit_code(&log), Completion::code);
         return ExitCode::from(code);
@@ -52,13 +55,28 @@ pub fn run(cli: &Cli) -> ExitCode {
     ExitCode::from(code)
 }
 
+/// Runs a subcommand in `simulation`, and returns its exit status and output. Unlike [`run`], it
+/// never acts as the service, and several threads may call it at the same time.
+pub fn run_simulated(
+    cli: &Cli,
+    environment: Environment,
+    simulation: &Simulation,
+) -> (u8, Printed) {
+    let log = create_log(cli, &environment).on(Console::capturing());
+    let privileges = Privileges::Own("this is a simulation".to_owned());
+    let ended = dispatch(cli, environment, &privileges, Some(simulation), &log);
+    let code = ended.unwrap_or_else(|error| error.log_and_exit_code(&log));
+    (code, log.console().captured())
+}
+
 fn run_here(cli: &Cli, mut environment: Environment, privileges: &Privileges, log: &Log) -> u8 {
     as_service::adopt_files_of_service(cli, &mut environment);
-    let ended = dispatch(cli, environment, privileges, log);
+    let ended = dispatch(cli, environment, privileges, None, log);
     let code = ended.unwrap_or_else(|error| error.log_and_exit_code(log));
     if code != 0 && has_option("--json") {
         let error = log.last_error();
-        print_json_error(error.as_deref().unwrap_or("see standard error"), code);
+        log.console()
+            .print_json_error(error.as_deref().unwrap_or("see standard error"), code);
     }
     code
 }
@@ -95,7 +113,7 @@ fn run_as_service(
 ) -> Result<u8, Privileges> {
     let further: &[&str] = match &cli.command {
         Some(Command::Config(Config::Check(options))) => {
-            let style = Style::for_stdout(cli.global.color, environment);
+            let style = Style::for_stdout(log.console(), cli.global.color, environment);
             return commands::config::check::check_as_service(
                 service,
                 options.format,
@@ -106,7 +124,7 @@ fn run_as_service(
         }
         // The other process writes into a pipe, so it can't see that the mail is saved in a file.
         Some(Command::Queue(Queue::Show(options)))
-            if !options.raw && !options.format.json && commands::queue::is_stdout_a_file() =>
+            if !options.raw && !options.format.json && log.console().is_stdout_a_file() =>
         {
             &["--raw"]
         }
@@ -123,6 +141,7 @@ fn dispatch(
     cli: &Cli,
     environment: Environment,
     privileges: &Privileges,
+    simulation: Option<&Simulation>,
     log: &Log,
 ) -> Result<u8, CommandError> {
     // Run these subcommands before the settings are loaded, so that they work even if the
@@ -137,15 +156,16 @@ fn dispatch(
             return check_offline(cli, options.format, environment, log);
         }
         Some(Command::Completions(options)) => {
-            return Ok(commands::completions::completions(options.shell)?.code());
+            return Ok(commands::completions::completions(log.console(), options.shell)?.code());
         }
         Some(Command::Status(options)) if options.nagios => {
-            let verdict = find_verdict(cli, options, environment, log);
-            return Ok(nagios::answer(verdict, wall_clock()));
+            let verdict = find_verdict(cli, options, environment, simulation, log);
+            let now = simulation.map_or_else(wall_clock, |it| it.now);
+            return Ok(nagios::answer(log.console(), verdict, now));
         }
         _ => {}
     }
-    let mut context = create_context(cli, environment, log)?;
+    let mut context = create_context(cli, environment, simulation, log)?;
     let mut ended = run_command(cli, &context, privileges);
     // A pass may change its state file twice, for example to the one for its configuration, then to
     // the one for its fsid.
@@ -182,7 +202,7 @@ fn check_offline(
     let warnings = config::secret::audit(&settings);
     settings.warnings.extend(warnings);
     let store = store_for(&environment, settings.state_file.clone());
-    let style = Style::for_stdout(cli.global.color, &environment);
+    let style = Style::for_stdout(log.console(), cli.global.color, &environment);
     let catalog = commands::wording::load_catalog(&settings.mail, &log.only_if_verbose());
     let context = Context::new(settings, environment, store, catalog, style, log.clone());
     let completion = commands::config::check::check_offline(&context, format)?;
@@ -211,6 +231,7 @@ fn find_verdict(
     cli: &Cli,
     options: &cli::Status,
     environment: Environment,
+    simulation: Option<&Simulation>,
     log: &Log,
 ) -> anyhow::Result<Verdict> {
     if let Some(file) = &options.verdict {
@@ -224,22 +245,28 @@ fn find_verdict(
     if !is_chosen && locked_state::is_service_state_inaccessible() {
         return read_verdict(Path::new(nagios::SERVICE_VERDICT));
     }
-    let context = create_context(cli, environment, log).map_err(CommandError::into_cause)?;
+    let context =
+        create_context(cli, environment, simulation, log).map_err(CommandError::into_cause)?;
     nagios::verdict_from_state(&context)
 }
 
 /// Prints why the command line cannot be used, or the help that it asks for. For a monitoring
 /// plugin, 2 would mean that the cluster is critical.
 pub fn refuse_usage(error: &clap::Error) -> ExitCode {
+    let console = Console::default();
     if error.use_stderr() && has_option("--nagios") {
         let text = error.to_string();
         let first = text.lines().next().unwrap_or_default().to_owned();
-        return ExitCode::from(nagios::answer(Err(anyhow::anyhow!(first)), wall_clock()));
+        return ExitCode::from(nagios::answer(
+            &console,
+            Err(anyhow::anyhow!(first)),
+            wall_clock(),
+        ));
     }
     if error.use_stderr() && has_option("--json") {
         let text = error.to_string();
         let first = text.split("\n\n").next().unwrap_or_default();
-        print_json_error(&one_line(first.trim_start_matches("error: ")), WRONG_USAGE);
+        console.print_json_error(&one_line(first.trim_start_matches("error: ")), WRONG_USAGE);
     }
     error.exit()
 }
@@ -295,7 +322,12 @@ fn run_command(
 
 /// Loads the settings and creates the [`Context`], which most subcommands need. Logs errors in the
 /// settings.
-fn create_context(cli: &Cli, environment: Environment, log: &Log) -> Result<Context, CommandError> {
+fn create_context(
+    cli: &Cli,
+    environment: Environment,
+    simulation: Option<&Simulation>,
+    log: &Log,
+) -> Result<Context, CommandError> {
     let mut settings =
         config::load(cli.global.config.as_deref(), &environment).map_err(CommandError::Config)?;
     if let Some(Command::Config(Config::Check(_) | Config::Show(_))) = cli.command {
@@ -309,13 +341,16 @@ fn create_context(cli: &Cli, environment: Environment, log: &Log) -> Result<Cont
         .unwrap_or_else(|| settings.state_file.clone());
     let store = store_for(&environment, state_file);
     let catalog = commands::wording::load_catalog(&settings.mail, log);
-    let style = Style::for_stdout(cli.global.color, &environment);
+    let style = Style::for_stdout(log.console(), cli.global.color, &environment);
     let mut context = Context {
         other_catalogs: commands::wording::load_other_catalogs(&settings, log),
         state_option: cli.global.state.is_some(),
         is_dry_run: matches!(cli.command, Some(Command::Check(options)) if options.dry_run),
         ..Context::new(settings, environment, store, catalog, style, log.clone())
     };
+    if let Some(simulation) = simulation {
+        context.simulate(simulation.clone());
+    }
     let own_state = state_file_beside(context.store.file(), &context.config_file());
     let has_rejoined = |regular: &mut Context| {
         matches!(cli.command, Some(Command::Check(options)) if !options.dry_run) && {

@@ -33,7 +33,7 @@
 //! 2. The network and other processes: `ha`, `transport`, `clients`.
 //! 3. The core: `playback`, `report`, `state`, `mail`, `i18n`, `history`, `notify`, `monitor`.
 //! 4. The base: `simulator`, `terminal`, `config`, `webhook`, `facts`, `error`, `logging`,
-//!    `safe_fs`, `address`, `stored`, `text`.
+//!    `console`, `safe_fs`, `address`, `stored`, `text`.
 //!
 //! `monitor`, `notify`, `history`, `mail` and `report` only compute values. They use no files,
 //! processes, sockets, environment variables or clocks.
@@ -47,8 +47,9 @@
 //! to read a file. Other commands run that way if only the service has a secret, such as an
 //! encrypted password.
 //!
-//! [`commands::demo`] runs real passes in a [`Simulation`](runtime::context::Simulation). Its
-//! cluster is the [`simulator`], which also plays a month of failures for the tests.
+//! [`commands::demo`] runs real passes in a [`Simulation`](app::Simulation). Its cluster is the
+//! [`simulator`], which also plays a month of failures for the tests. The tests' stories run their
+//! commands in a simulation too, through [`app::run_simulated`].
 //!
 //! # Why did a recipient get a mail, or none?
 //! [`notify::decide`] decides this for one recipient and one [`Topic`](monitor::Topic), and returns
@@ -99,6 +100,7 @@ pub mod cli;
 pub mod clients;
 pub(crate) mod commands;
 pub mod config;
+pub(crate) mod console;
 pub(crate) mod error;
 pub mod facts;
 pub mod ha;

@@ -2,10 +2,10 @@
 
 use std::fmt::Display;
 use std::fs;
-use std::io::{self, Write as _};
 use std::os::unix::fs::MetadataExt as _;
 use std::sync::{Arc, Mutex};
 
+use crate::console::Console;
 use crate::text::truncate;
 
 /// The longest line in the log, in characters. Longer lines are cut, because messages may contain
@@ -27,6 +27,7 @@ pub(crate) struct Log {
     /// `None` shows nothing.
     shown: Option<Priority>,
     journal: bool,
+    console: Console,
     /// Shared by all copies of the log.
     last_error: Arc<Mutex<Option<String>>>,
 }
@@ -39,8 +40,17 @@ impl Log {
         Log {
             shown: Some(shown),
             journal,
+            console: Console::default(),
             last_error: Arc::default(),
         }
+    }
+
+    pub(crate) fn on(self, console: Console) -> Self {
+        Log { console, ..self }
+    }
+
+    pub(crate) fn console(&self) -> &Console {
+        &self.console
     }
 
     /// Returns a log that shows only errors, for commands that print each result on standard
@@ -101,7 +111,7 @@ impl Log {
     /// the commands". Prints nothing in the journal.
     pub(crate) fn hint(&self, message: &str) {
         if self.shown >= Some(Priority::Notice) && !self.journal {
-            write_stderr(message);
+            self.console.write_stderr(&format!("{message}\n"));
         }
     }
 
@@ -116,18 +126,13 @@ impl Log {
             Priority::Notice | Priority::Info | Priority::Debug => "petanotify: ".to_owned(),
         };
         let line = truncate(&message.to_string(), LINE_CHARS);
-        write_stderr(&(begin + &line));
+        self.console.write_stderr(&format!("{begin}{line}\n"));
         if priority == Priority::Error
             && let Ok(mut last) = self.last_error.lock()
         {
             *last = Some(line);
         }
     }
-}
-
-fn write_stderr(line: &str) {
-    // Ignore errors: if standard error is closed, they can't be reported anywhere.
-    let _ = io::stderr().write_all(format!("{line}\n").as_bytes());
 }
 
 /// Returns whether standard error goes to the journal. If it does, `JOURNAL_STREAM` contains its

@@ -5,3 +5,5 @@ pub(crate) mod as_service;
 pub(crate) mod context;
 pub(crate) mod exit;
 pub(crate) mod locked_state;
+pub(crate) mod output;
+pub(crate) mod simulation;

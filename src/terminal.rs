@@ -1,17 +1,14 @@
 //! Adapts standard output to where it goes: colors, symbols and the width of a terminal.
 
-use std::io::{self, IsTerminal as _};
+use std::io;
 
 use clap::ColorChoice;
 
 use crate::config::environment::Environment;
+use crate::console::Console;
 use crate::text::{display_width, one_line, wrap};
 
 const MIN_TEXT_COLUMNS: usize = 20;
-
-pub(crate) fn stdout_is_terminal() -> bool {
-    io::stdout().is_terminal()
-}
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Style {
@@ -27,8 +24,12 @@ impl Style {
     ///
     /// Symbols such as `✓` need a UTF-8 locale. In a pipe or a file, they are used only with
     /// `Always`, so that scripts get the same text everywhere.
-    pub(crate) fn for_stdout(color: ColorChoice, environment: &Environment) -> Style {
-        let is_terminal = stdout_is_terminal();
+    pub(crate) fn for_stdout(
+        console: &Console,
+        color: ColorChoice,
+        environment: &Environment,
+    ) -> Style {
+        let is_terminal = console.is_stdout_a_terminal();
         let is_seen = is_terminal || color == ColorChoice::Always;
         // The first variable that is set determines the encoding (POSIX, Environment Variables,
         // 8.2).
@@ -43,7 +44,7 @@ impl Style {
             },
             unicode: is_seen && locale.is_some_and(|locale| is_utf8(&locale)),
             width: match rustix::termios::tcgetwinsize(io::stdout()) {
-                Ok(size) if size.ws_col > 0 => size.ws_col.into(),
+                Ok(size) if is_terminal && size.ws_col > 0 => size.ws_col.into(),
                 _ => usize::MAX,
             },
         }

@@ -13,6 +13,7 @@ pub(crate) mod librados;
 mod question;
 pub(crate) mod quotas;
 mod session;
+mod simulated;
 pub mod survey;
 #[cfg(test)]
 mod tests;
@@ -26,6 +27,7 @@ pub(crate) use self::error::{Error, ErrorKind};
 pub(crate) use self::helper::library_version;
 pub(crate) use self::question::{Question, Reply};
 pub(crate) use self::session::Session;
+pub use self::simulated::SimulatedCeph;
 use crate::config::Checks;
 use crate::facts::{ClusterStatus, Health, OsdTree, SpaceUsage};
 

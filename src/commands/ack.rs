@@ -1,6 +1,5 @@
 //! `petanotify ack`: stops mails about problems that have already been reported.
 
-use std::io::{self, IsTerminal as _};
 use std::slice;
 
 use serde_json::{Value, json};
@@ -14,7 +13,7 @@ use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::incident::{Ack, Incident};
 use crate::notify::diff::ProblemRef;
 use crate::notify::on_call::Call;
-use crate::runtime::context::{Context, print, print_json};
+use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::runtime::locked_state::{self, LockedState};
 use crate::state::State;
@@ -45,7 +44,7 @@ pub(crate) fn ack(context: &Context, options: &cli::Ack) -> Result<Completion, C
     let names = &options.incidents;
     let is_about_all = names.is_empty() && !options.undo && !options.format.json;
     if is_about_all && !confirm_all(context)? {
-        print("Nothing was acknowledged.\n")?;
+        context.print("Nothing was acknowledged.\n")?;
         return Ok(Completion::Incomplete);
     }
     let mut locked = LockedState::for_change(context)?;
@@ -125,7 +124,7 @@ fn reported(cluster: &Cluster, category: Category) -> impl Iterator<Item = Probl
 /// Lists the open incidents and asks the user to confirm, because `ack` without a name acknowledges
 /// all of them. Without a terminal, as in a script, returns `true` and does not ask.
 fn confirm_all(context: &Context) -> Result<bool, CommandError> {
-    if !(io::stdin().is_terminal() && io::stderr().is_terminal()) {
+    if !context.console().is_interactive() {
         return Ok(true);
     }
     let state = locked_state::read_state(context)?;
@@ -133,7 +132,7 @@ fn confirm_all(context: &Context) -> Result<bool, CommandError> {
     if lines.is_empty() {
         return Ok(true);
     }
-    print(&(lines.join("\n") + "\n"))?;
+    context.print(&(lines.join("\n") + "\n"))?;
     confirm("Acknowledge all of this?")
 }
 
@@ -209,9 +208,10 @@ fn print_result(
                 shown
             })
             .collect();
-        print_json(&json!({"version": 1, "changed": is_changed, "incidents": incidents}))?;
+        context
+            .print_json(&json!({"version": 1, "changed": is_changed, "incidents": incidents}))?;
     } else if open.is_empty() {
-        print("No incident is open.\n")?;
+        context.print("No incident is open.\n")?;
     } else {
         let completion = if options.undo {
             "no longer acknowledged"
@@ -226,7 +226,7 @@ fn print_result(
                 Some(names) => list_first(names.iter().map(|it| sanitize_name(it)), MAX_NAMED),
                 None => line,
             };
-            print(&format!("{completion}: {what}\n"))?;
+            context.print(&format!("{completion}: {what}\n"))?;
         }
         if !is_changed {
             context.log.hint("Nothing has changed: it was so already.");

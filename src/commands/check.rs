@@ -21,23 +21,22 @@ use crate::pass::log_lines::{log_findings, mail_subject};
 use crate::pass::observe::{Mode, ask_ceph, observe};
 use crate::pass::{self, Summary};
 use crate::report::waits;
-use crate::runtime::context::{Context, print, print_json};
+use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::runtime::locked_state;
 use crate::state::State;
-use crate::terminal::stdout_is_terminal;
 use crate::text::count;
 
 pub(crate) fn check(context: &Context, options: cli::Check) -> Result<Completion, CommandError> {
     if options.dry_run {
         return dry_run(context, options.format);
     }
-    let is_terminal = stdout_is_terminal();
+    let is_terminal = context.console().is_stdout_a_terminal();
     pass::run(context, &|summary| {
         if options.format.json {
-            print_json(&to_json(context, summary))
+            context.print_json(&to_json(context, summary))
         } else if is_terminal {
-            print(&format_summary(context, summary))
+            context.print(&format_summary(context, summary))
         } else {
             Ok(())
         }
@@ -108,7 +107,7 @@ fn dry_run(context: &Context, format: cli::OutputFormat) -> Result<Completion, C
         let mut document = to_json(context, &summary);
         document["dry_run"] = json!(true);
         document["would_mail"] = json!(mails);
-        print_json(&document)?;
+        context.print_json(&document)?;
     } else {
         if others > 0 {
             let others = count(others, "mail");
@@ -121,7 +120,7 @@ fn dry_run(context: &Context, format: cli::OutputFormat) -> Result<Completion, C
         if lines.is_empty() {
             lines.push("nothing to mail".to_owned());
         }
-        print(&format!(
+        context.print(&format!(
             "{}{}\n",
             format_checks(context, &state),
             lines.join("\n")

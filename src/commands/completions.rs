@@ -6,8 +6,8 @@ use clap::builder::PossibleValuesParser;
 use clap_complete::aot::{self, generate};
 
 use crate::cli::{Cli, Shell};
+use crate::console::Console;
 use crate::monitor::Category;
-use crate::runtime::context::print;
 use crate::runtime::exit::{CommandError, Completion};
 
 /// clap_complete offers files in bash where a host name is wanted.
@@ -22,7 +22,7 @@ _petanotify_with_hosts() {
 }
 "#;
 
-pub(crate) fn completions(shell: Shell) -> Result<Completion, CommandError> {
+pub(crate) fn completions(console: &Console, shell: Shell) -> Result<Completion, CommandError> {
     // `ack` also takes the ids of incidents, so these are only suggestions.
     let incidents = Category::ALL.map(Category::as_str);
     let mut command = Cli::command().mut_subcommand("ack", |ack| {
@@ -57,6 +57,6 @@ pub(crate) fn completions(shell: Shell) -> Result<Completion, CommandError> {
             generated(aot::Shell::Fish) + &lines.concat()
         }
     };
-    print(&script)?;
+    console.print(&script)?;
     Ok(Completion::Complete)
 }

@@ -8,23 +8,26 @@ mod night;
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::sync::mpsc::{self, Receiver};
 use std::time::Duration;
 
 use anyhow::Context as _;
 use jiff::Timestamp;
+use jiff::tz::TimeZone;
 
 use self::mailbox::ReceivedMail;
-use self::night::{Action, Narration, SCENES, Scene};
+use self::night::{Action, Narration, SCENES, Scene, World};
 use super::{history, status};
 use crate::cli::{self, OutputFormat};
 use crate::config::environment::Environment;
 use crate::i18n::Catalog;
 use crate::logging::Log;
 use crate::pass::deliver::watch_signals;
-use crate::runtime::context::{Context, Simulation, print};
+use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
+use crate::runtime::simulation::Simulation;
 use crate::state::file::StateStore;
 use crate::terminal::Style;
 use crate::transport::simulated::SimulatedServer;
@@ -42,7 +45,6 @@ cluster.name = "prod"
 ha.mode = "off"
 # The figures of the simulator never lag.
 ceph.settle_timeout = "off"
-mail.time_zone = "UTC"
 smtp.host = "mail.example.org"
 smtp.from = "Storage <storage@example.org>"
 recipient = [{ address = "ops@example.org" }]
@@ -68,7 +70,7 @@ pub(crate) fn demo(
     let mut demo = Demo::new(options, folder.path().join("state.json"), style, log);
     demo.say("", night::INTRODUCTION)?;
     for (midnight, used_percent) in night::days_before() {
-        demo.simulation.cluster.used_percent = used_percent;
+        demo.world.cluster.used_percent = used_percent;
         demo.play_minute(midnight)?;
     }
     for now in night::passes() {
@@ -85,7 +87,7 @@ pub(crate) fn demo(
 
 struct Demo<'a> {
     options: &'a cli::Demo,
-    simulation: Simulation,
+    world: World,
     context: Context,
     mailbox: Receiver<Vec<u8>>,
     mails: usize,
@@ -106,14 +108,13 @@ impl<'a> Demo<'a> {
         let catalog = Catalog::builtin(options.language);
         Demo {
             options,
-            simulation: Simulation {
+            world: World {
                 cluster: night::cluster(),
                 mail_server: SimulatedServer {
                     name: "mail.example.org:587".to_owned(),
                     is_up: true,
                     mailbox: sender,
                 },
-                node: "node1".to_owned(),
             },
             context: Context {
                 state_option: true,
@@ -125,7 +126,7 @@ impl<'a> Demo<'a> {
     }
 
     fn play_minute(&mut self, now: Timestamp) -> Result<(), CommandError> {
-        self.simulation.cluster.now = now;
+        self.world.cluster.now = now;
         let scene = SCENES.iter().find(|it| it.time() == now);
         if let Some(Scene {
             narration, action, ..
@@ -133,10 +134,18 @@ impl<'a> Demo<'a> {
         {
             self.narrate(*narration)?;
             if let Action::Change(change) = action {
-                change(&mut self.simulation);
+                change(&mut self.world);
             }
         }
-        self.context.simulate(self.simulation.clone());
+        let World {
+            cluster,
+            mail_server,
+        } = &self.world;
+        self.context.simulate(Simulation {
+            consul: Some(cluster.clone()),
+            mail_server: Some(mail_server.clone()),
+            ..Simulation::new(now, TimeZone::UTC, Arc::new(cluster.clone()))
+        });
         pass::run(&self.context, &|_| Ok(()))?;
         while let Ok(mail) = self.mailbox.try_recv() {
             self.show_mail(&mail)?;
@@ -162,17 +171,17 @@ impl<'a> Demo<'a> {
     fn say(&self, label: &str, narration: Narration) -> Result<(), CommandError> {
         let style = self.context.style;
         let text = style.wrap_beside(label, narration.text(self.options.language));
-        print(&(style.bold(text.trim_end()) + "\n"))
+        self.context.print(&(style.bold(text.trim_end()) + "\n"))
     }
 
     fn narrate(&self, narration: Narration) -> Result<(), CommandError> {
-        print("\n")?;
-        let time = self.simulation.cluster.now.strftime("%H:%M");
+        self.context.print("\n")?;
+        let time = self.world.cluster.now.strftime("%H:%M");
         self.say(&format!("{time}  "), narration)
     }
 
     fn show_command(&self, command: &str) -> Result<(), CommandError> {
-        print(&format!("\n$ {command}\n"))
+        self.context.print(&format!("\n$ {command}\n"))
     }
 
     fn show_mail(&mut self, bytes: &[u8]) -> Result<(), CommandError> {
@@ -187,12 +196,13 @@ impl<'a> Demo<'a> {
             "" => format!("  {margin}\n"),
             _ => format!("  {margin} {line}\n"),
         });
-        print(&lines.collect::<String>())?;
+        self.context.print(&lines.collect::<String>())?;
         if let Some(folder) = &self.options.html {
             let file = folder.join(format!("mail-{}.html", self.mails));
             safe_fs::replace_world_readable(&file, mail.html.as_bytes())
                 .map_err(CommandError::Output)?;
-            print(&format!("  HTML: {}\n", file.display()))?;
+            self.context
+                .print(&format!("  HTML: {}\n", file.display()))?;
         }
         Ok(())
     }

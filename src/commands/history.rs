@@ -7,7 +7,7 @@ use crate::history::RETENTION;
 use crate::history::entry::Entry;
 use crate::history::event::{Event, EventKind, MailOutcome};
 use crate::report::timeline::Timeline;
-use crate::runtime::context::{Context, print, print_json};
+use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::runtime::locked_state;
 use crate::text::sanitize_name;
@@ -46,15 +46,15 @@ pub(crate) fn history(
             .iter()
             .map(|it| entry_to_json(context, it))
             .collect();
-        print_json(
+        context.print_json(
             &json!({"version": 1, "recorded_since": history.since, "last_check": history.observed,
                 "incidents": incidents}),
         )?;
     } else if options.incident.is_some() {
         let texts: Vec<String> = entries.iter().map(|it| timeline.render_entry(it)).collect();
-        print(&texts.join("\n"))?;
+        context.print(&texts.join("\n"))?;
     } else {
-        print(&timeline.render_list(&entries, &history, from))?;
+        context.print(&timeline.render_list(&entries, &history, from))?;
     }
     Ok(Completion::Complete)
 }

@@ -7,9 +7,10 @@ use anyhow::anyhow;
 use jiff::Timestamp;
 use rustix::fs::{StatVfsMountFlags, statvfs};
 
+use crate::console::Console;
 use crate::pass::self_monitoring::published_verdict;
 use crate::report::verdict::{Level, Verdict, plugin_line};
-use crate::runtime::context::{Context, print};
+use crate::runtime::context::Context;
 use crate::runtime::exit::CommandError;
 use crate::runtime::locked_state;
 
@@ -39,7 +40,7 @@ fn is_full_or_read_only(file: &Path) -> bool {
 }
 
 /// Prints the line, and returns the exit status.
-pub(crate) fn answer(verdict: anyhow::Result<Verdict>, now: Timestamp) -> u8 {
+pub(crate) fn answer(console: &Console, verdict: anyhow::Result<Verdict>, now: Timestamp) -> u8 {
     let (level, line) = match verdict {
         Ok(verdict) => verdict.report(now),
         Err(error) => {
@@ -47,5 +48,5 @@ pub(crate) fn answer(verdict: anyhow::Result<Verdict>, now: Timestamp) -> u8 {
             (Level::Unknown, line)
         }
     };
-    print(&line).map_or(Level::Unknown, |()| level) as u8
+    console.print(&line).map_or(Level::Unknown, |()| level) as u8
 }

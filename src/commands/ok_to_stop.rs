@@ -13,7 +13,7 @@ use crate::monitor::foresight::stopping::{Obstacle, Verdict};
 use crate::monitor::timing::LOOK_PAUSE;
 use crate::pass::observe::survey_now;
 use crate::report::stopping::{self, describe, name_nodes};
-use crate::runtime::context::{Context, print, print_json};
+use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::runtime::locked_state;
 use crate::text::format_duration;
@@ -36,7 +36,7 @@ pub(crate) fn ok_to_stop(
             .map(|it| json!({"kind": stopping::kind(it), "text": describe(it, &context.english)}));
         let cautions = verdict.cautions.iter();
         let cautions = cautions.map(|it| json!({"code": it.code, "text": stopping::quote(it)}));
-        print_json(&json!({
+        context.print_json(&json!({
             "version": 1, "ok": verdict.is_yes(), "nodes": nodes,
             "waiting_may_help": !verdict.is_yes() && verdict.lasting.is_empty(),
             "stops_last_manager": verdict.stops_last_manager,
@@ -44,7 +44,7 @@ pub(crate) fn ok_to_stop(
             "cautions": cautions.collect::<Value>(),
         }))?;
     } else {
-        print(&stopping::render(
+        context.print(&stopping::render(
             &verdict,
             nodes,
             &context.style,

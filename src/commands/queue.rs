@@ -1,7 +1,5 @@
 //! `petanotify queue`: lists, shows, sends and drops the queued mails.
 
-use std::fs;
-use std::io::{self, IsTerminal as _};
 use std::slice;
 use std::time::{Duration, Instant};
 
@@ -22,12 +20,11 @@ use crate::pass::import::CacheUse;
 use crate::pass::log_lines::{log_former_recipients, log_undelivered, mail_subject};
 use crate::pass::routing::{Routing, mail_sender};
 use crate::pass::time_budget::mail_time_budget;
-use crate::runtime::context::{Context, print, print_json};
+use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::runtime::locked_state::{self, LockedState};
 use crate::state::State;
 use crate::state::admin_changes::AdminAction;
-use crate::terminal::stdout_is_terminal;
 use crate::text::{count, format_duration, format_time, one_line, truncate, wrap};
 
 /// The width of the columns `ID`, `RAISED`, `TRIES` and `NEXT TRY` together. The last column can
@@ -41,11 +38,11 @@ pub(crate) fn list(context: &Context, format: OutputFormat) -> Result<Completion
             .queue
             .iter()
             .map(|mail| mail_to_json(context, &state, mail));
-        print_json(&json!({"version": 1, "messages": mails.collect::<Value>()}))?;
+        context.print_json(&json!({"version": 1, "messages": mails.collect::<Value>()}))?;
     } else if state.queue.is_empty() {
-        print("No mail is pending.\n")?;
+        context.print("No mail is pending.\n")?;
     } else {
-        print(&format_table(context, &state))?;
+        context.print(&format_table(context, &state))?;
     }
     Ok(Completion::Complete)
 }
@@ -87,7 +84,7 @@ fn format_table(context: &Context, state: &State) -> String {
         "ID", "RAISED", "TRIES", "NEXT TRY", "TO, SUBJECT, LAST ERROR"
     ));
     // In a pipe or a file, nothing is cut or wrapped, so that `grep` finds it.
-    let width = if stdout_is_terminal() {
+    let width = if context.console().is_stdout_a_terminal() {
         style.width
     } else {
         usize::MAX
@@ -169,7 +166,7 @@ pub(crate) fn show(context: &Context, options: &cli::Show) -> Result<Completion,
     let from = from.cloned().unwrap_or_else(|| unknown.clone().into());
     let usual = mail_sender(context, from);
     let sender = routing.sender_for(context, &usual, to).unwrap_or(usual);
-    let text = if options.raw || options.format.json || is_stdout_a_file() {
+    let text = if options.raw || options.format.json || context.console().is_stdout_a_file() {
         raw_message(&notification, to, &sender)
     } else {
         format_for_terminal(&notification, to, &sender)
@@ -178,16 +175,12 @@ pub(crate) fn show(context: &Context, options: &cli::Show) -> Result<Completion,
     if options.format.json {
         let mut document = mail_to_json(context, &state, mail);
         (document["version"], document["mail"]) = (json!(1), json!(text));
-        print_json(&document)?;
+        context.print_json(&document)?;
     } else {
         // Lines end with CR LF in a mail, but with LF in a local file.
-        print(&text.replace("\r\n", "\n"))?;
+        context.print(&text.replace("\r\n", "\n"))?;
     }
     Ok(Completion::Complete)
-}
-
-pub(crate) fn is_stdout_a_file() -> bool {
-    fs::metadata("/proc/self/fd/1").is_ok_and(|stdout| stdout.is_file())
 }
 
 fn raw_message(
@@ -250,11 +243,13 @@ pub(crate) fn flush(context: &Context, format: OutputFormat) -> Result<Completio
     if format.json {
         let sent = sent.len();
         let queued = queue.len();
-        print_json(&json!({"version": 1, "sent": sent, "queued": queued, "messages": messages}))?;
+        context.print_json(
+            &json!({"version": 1, "sent": sent, "queued": queued, "messages": messages}),
+        )?;
     } else if tried.is_empty() {
-        print("No mail is pending.\n")?;
+        context.print("No mail is pending.\n")?;
     } else {
-        print(&lines)?;
+        context.print(&lines)?;
     }
     Ok(Completion::complete_if(queue.is_empty()))
 }
@@ -301,7 +296,7 @@ pub(crate) fn remove(context: &Context, options: &cli::Drop) -> Result<Completio
     if options.all && !options.yes {
         counted = confirm_drop(context)?;
         if counted.is_none() {
-            print("Nothing was dropped.\n")?;
+            context.print("Nothing was dropped.\n")?;
             return Ok(Completion::Incomplete);
         }
     }
@@ -338,9 +333,9 @@ pub(crate) fn remove(context: &Context, options: &cli::Drop) -> Result<Completio
         save_dropped(context, locked, mails)?;
     }
     if options.format.json {
-        print_json(&documents)?;
+        context.print_json(&documents)?;
     } else {
-        print(&lines)?;
+        context.print(&lines)?;
     }
     Ok(Completion::Complete)
 }
@@ -350,7 +345,7 @@ pub(crate) fn remove(context: &Context, options: &cli::Drop) -> Result<Completio
 ///
 /// Does not lock the state, so that checks can run until the user answers.
 fn confirm_drop(context: &Context) -> Result<Option<Vec<MailId>>, CommandError> {
-    if !(io::stdin().is_terminal() && io::stderr().is_terminal()) {
+    if !context.console().is_interactive() {
         return Err(CommandError::Usage(anyhow!(
             "queue drop --all asks first, and here is no terminal to ask on: say --yes as well to drop all mails unasked"
         )));

@@ -5,7 +5,7 @@ use lettre::Address;
 use crate::cli;
 use crate::pass::routing::{Routing, mail_sender};
 use crate::pass::weekly_report::write_report;
-use crate::runtime::context::{Context, print};
+use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::runtime::locked_state;
 
@@ -31,8 +31,8 @@ pub(crate) fn report(context: &Context, options: cli::Report) -> Result<Completi
     )
     .to_bulletin();
     match report.render() {
-        (_, Some(html)) => print(&html)?,
-        (text, None) => print(&format!("{}\n\n{text}", report.subject()))?,
+        (_, Some(html)) => context.print(&html)?,
+        (text, None) => context.print(&format!("{}\n\n{text}", report.subject()))?,
     }
     Ok(Completion::Complete)
 }

@@ -17,7 +17,7 @@ use crate::monitor::memory::wear;
 use crate::pass::errands::is_smart_wanted;
 use crate::pass::observe::survey_now;
 use crate::report::risks::{self, Examination};
-use crate::runtime::context::{Context, print, print_json};
+use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::runtime::locked_state::{self, LockedState};
 use crate::state::State;
@@ -47,14 +47,14 @@ pub(crate) fn risks(context: &Context, options: &cli::Risks) -> Result<Completio
         let mut all: Vec<&Risk> = findings.risks.iter().collect();
         sort_worst_first(&mut all);
         let unjudged = findings.unjudged.iter();
-        print_json(&json!({
+        context.print_json(&json!({
             "version": 1,
             "risks": to_json(context, &all, log),
             "unjudged": unjudged.map(|(part, why)| json!({"part": part, "why": why})).collect::<Value>(),
             "examined": examined_to_json(findings, examination.ssds),
         }))?;
     } else {
-        print(&risks::render(
+        context.print(&risks::render(
             &examination,
             log,
             &context.style,
@@ -226,13 +226,13 @@ fn accept(
         "accepted"
     };
     if is_json {
-        print_json(
+        context.print_json(
             &json!({"version": 1, "changed": is_changed, "ids": known, "accepted": !options.undo}),
         )?;
     } else if known.is_empty() {
-        print("There is no such risk.\n")?;
+        context.print("There is no such risk.\n")?;
     } else {
-        print(
+        context.print(
             &known
                 .iter()
                 .map(|id| format!("{done}: {id}\n"))

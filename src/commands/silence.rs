@@ -20,7 +20,7 @@ use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::silence::times::{parse_from, parse_until};
 use crate::monitor::problems::silence::{MAX_SILENCES, OsdRange, Silence, SilenceScope};
 use crate::monitor::{Category, age};
-use crate::runtime::context::{Context, print, print_json};
+use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::runtime::locked_state::{self, LockedState};
 use crate::state::State;
@@ -94,13 +94,13 @@ pub(crate) fn add(
     }
     warn_of_unknown_osds(context, &silence.scope, &cluster);
     if options.format.json {
-        print_json(&json!({"version": 1, "silence": silence_to_json(&silence)}))?;
+        context.print_json(&json!({"version": 1, "silence": silence_to_json(&silence)}))?;
     } else {
         let text = describe(context, &silence, &cluster);
-        print(&context.style.wrap_beside("", &text))?;
+        context.print(&context.style.wrap_beside("", &text))?;
         if silence.scope.is_everything() && !silence.is_planned {
             let note = "This also hides blocked clients. A silence with --node does not.";
-            print(&context.style.wrap_beside("", note))?;
+            context.print(&context.style.wrap_beside("", note))?;
         }
     }
     if !options.nodes.is_empty() && since == now {
@@ -220,7 +220,7 @@ pub(crate) fn list(
     let state = locked_state::read_state(context)?;
     let current = active_silences(&state.cluster, context.now);
     if format.json {
-        print_json(&json!({
+        context.print_json(&json!({
             "version": 1,
             "silences": silences_to_json(&state.cluster, context.now),
             "planned": planned::to_json(context, &state),
@@ -228,12 +228,12 @@ pub(crate) fn list(
         return Ok(Completion::Complete);
     }
     if current.is_empty() {
-        print("Nothing is silenced.\n")?;
+        context.print("Nothing is silenced.\n")?;
     } else {
-        print(&format_table(&current, context))?;
+        context.print(&format_table(&current, context))?;
     }
     for line in planned::describe(context, &state) {
-        print(&context.style.wrap_beside("planned: ", &line))?;
+        context.print(&context.style.wrap_beside("planned: ", &line))?;
     }
     Ok(Completion::Complete)
 }
@@ -323,9 +323,9 @@ pub(crate) fn end(
     }
     if options.format.json {
         let ended: Value = ended.iter().map(silence_to_json).collect();
-        print_json(&json!({"version": 1, "ended": ended}))?;
+        context.print_json(&json!({"version": 1, "ended": ended}))?;
     } else {
-        print(&lines)?;
+        context.print(&lines)?;
     }
     Ok(Completion::Complete)
 }

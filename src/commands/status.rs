@@ -21,7 +21,7 @@ use crate::pass::routing::{Routing, mail_sender};
 use crate::report::screen::{self, STALE_AFTER, ScreenView};
 use crate::report::verdict::is_stale;
 use crate::report::waits;
-use crate::runtime::context::{Context, print, print_json};
+use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::runtime::locked_state;
 use crate::state::State;
@@ -29,7 +29,7 @@ use crate::state::State;
 pub(crate) fn status(context: &Context, format: OutputFormat) -> Result<Completion, CommandError> {
     let state = locked_state::read_state(context)?;
     if format.json {
-        print_json(&to_json(context, &state))?;
+        context.print_json(&to_json(context, &state))?;
         return Ok(Completion::Complete);
     }
     let last = state.last_pass.as_ref();
@@ -48,7 +48,7 @@ pub(crate) fn status(context: &Context, format: OutputFormat) -> Result<Completi
     };
     let plan = Routing::from_cache(context).plan_mails(context, &mut state.clone());
     let waits = waits::describe_waits(&plan.waits, context.now, &context.zone);
-    print(&screen::render_status(
+    context.print(&screen::render_status(
         &state,
         &view,
         &waits,

@@ -19,7 +19,7 @@ use crate::pass::channel::Channel;
 use crate::pass::import::CacheUse;
 use crate::pass::routing::{Routing, certificate_history, mail_sender};
 use crate::pass::time_budget::MAX_MAIL_TIME;
-use crate::runtime::context::{Context, print, print_json};
+use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::state::DEFAULT_CLUSTER_NAME;
 use crate::state::certificates::CertificateHistory;
@@ -95,7 +95,7 @@ pub(crate) fn test_mail(
         }
     }
     if options.format.json {
-        print_json(&to_json(reports))?;
+        context.print_json(&to_json(reports))?;
     }
     Ok(Completion::complete_if(is_complete))
 }
@@ -121,7 +121,7 @@ fn send_all(
     let is_undecided =
         matches!(channel, Channel::Server(relay) if relay.trust == TrustPolicy::Opportunistic);
     if !options.format.json && !is_undecided {
-        print(&format!("through {}\n", channel.describe()))?;
+        context.print(&format!("through {}\n", channel.describe()))?;
     }
     let mut transport = channel.open(context, history, &context.log);
     let mut mails = Vec::new();
@@ -145,7 +145,7 @@ fn send_all(
         let outcome = transport.send(message, until);
         channel.record_certificate(transport.as_ref(), history);
         if !options.format.json && is_undecided && mails.is_empty() {
-            print(&format!(
+            context.print(&format!(
                 "through {}\n",
                 channel.describe_after(transport.as_ref())
             ))?;
@@ -157,13 +157,13 @@ fn send_all(
                 .log
                 .error(format!("test mail to {to} {word}: {answer}"));
         } else if !options.format.json {
-            print(&format!("{word}  {to}  {answer}\n"))?;
+            context.print(&format!("{word}  {to}  {answer}\n"))?;
         }
         mails.push(json!({"to": to, "outcome": word.replace(' ', "_"), "answer": answer, "checks": test.checks_for(to)}));
     }
     let is_any_taken = mails.iter().any(|mail| mail["outcome"] == "accepted");
     if is_any_taken && channel.is_on_this_machine() && !options.format.json {
-        print(
+        context.print(
             "This machine's mail server has only accepted it. If it does not arrive, read the mail log: journalctl SYSLOG_FACILITY=2\n",
         )?;
     }

@@ -31,8 +31,10 @@ impl<'a> Channel<'a> {
         history: &CertificateHistory,
         log: &Log,
     ) -> Box<dyn Transport + 'a> {
-        if let Some(simulation) = &context.simulation {
-            return Box::new(simulation.mail_server.clone());
+        if let Some(simulation) = &context.simulation
+            && let Some(server) = &simulation.mail_server
+        {
+            return Box::new(server.clone());
         }
         match self {
             Channel::Webhook(_, webhook) => Box::new(WebhookTransport::new(webhook)),

@@ -133,7 +133,11 @@ pub(crate) fn deliver(
         channels,
         locked,
         deadline: Instant::now() + time,
-        is_stopping: watch_signals(),
+        is_stopping: match context.simulation {
+            // The signals of the process belong to whoever plays the simulation.
+            Some(_) => Arc::default(),
+            None => watch_signals(),
+        },
         took: Duration::ZERO,
         counts: DeliveryCounts::default(),
     };

@@ -2,7 +2,6 @@
 //! answer.
 
 use std::collections::BTreeMap;
-use std::io::{self, IsTerminal as _};
 use std::path::Path;
 use std::sync::Arc;
 use std::thread::{self, JoinHandle, ScopedJoinHandle};
@@ -125,7 +124,7 @@ pub(crate) fn observe(
     mode: Mode,
     begin: Instant,
 ) -> PassInput {
-    if io::stderr().is_terminal() {
+    if context.console().is_stderr_a_terminal() {
         context.log.hint("asking Ceph and Consul ...");
     }
     let before = &state.cluster;

@@ -1,9 +1,7 @@
 //! What most commands need: the settings, the clock, the log and the way to Consul.
 
-use std::io::{self, ErrorKind, Write as _};
 use std::net::{Ipv4Addr, TcpStream};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, LazyLock, OnceLock};
 use std::time::Duration;
 
@@ -11,25 +9,23 @@ use anyhow::anyhow;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use serde::Serialize;
-use serde_json::json;
 
 use super::exit::CommandError;
+use super::simulation::Simulation;
 use crate::clients::ceph::Session;
 use crate::clients::consul::Agent;
 use crate::config::environment::Environment;
 use crate::config::{
     CheckName, HaMode, Language, Origin, Secret, Settings, key, locate, petasan, secret,
 };
+use crate::console::Console;
 use crate::i18n::Catalog;
 use crate::logging::Log;
 use crate::mail::MailSource;
-use crate::simulator::SimulatedCluster;
 use crate::state::file::{LoadedState, StateStore};
 use crate::state::identity::state_file_beside;
 use crate::state::{Clock, DEFAULT_CLUSTER_NAME, State};
 use crate::terminal::Style;
-use crate::text::escape_unsafe_json;
-use crate::transport::simulated::SimulatedServer;
 
 /// The default address of a Consul agent.
 const CONSUL: (Ipv4Addr, u16) = (Ipv4Addr::LOCALHOST, 8500);
@@ -65,7 +61,6 @@ pub(crate) struct Context {
     pub other_catalogs: Vec<Arc<Catalog>>,
     pub english: Catalog,
     pub agent: OnceLock<Result<Arc<Agent>, String>>,
-    /// Set only in `petanotify demo`.
     pub simulation: Option<Simulation>,
 }
 
@@ -75,15 +70,6 @@ pub(crate) struct Separation {
     /// Set if the regular state would be shared with other nodes.
     pub would_share: bool,
     ha_mode: HaMode,
-}
-
-/// Takes the place of Ceph, Consul, the mail servers and the clock.
-#[derive(Debug, Clone)]
-pub(crate) struct Simulation {
-    pub cluster: SimulatedCluster,
-    pub mail_server: SimulatedServer,
-    /// The name of the machine on which petanotify runs.
-    pub node: String,
 }
 
 impl Context {
@@ -121,17 +107,35 @@ impl Context {
         }
     }
 
-    /// Lets the next command run in `simulation`, at the time of its cluster.
+    /// Lets the next command run in `simulation`.
     pub(crate) fn simulate(&mut self, simulation: Simulation) {
-        self.now = simulation.cluster.now;
+        self.now = simulation.now;
         self.clock = Clock {
             wall: self.now,
             // Both clocks advance together, so that the time does not seem to jump.
             uptime_ms: self.now.as_millisecond(),
         };
-        let agent = Agent::simulated(&self.settings.consul, simulation.cluster.clone());
-        self.agent = OnceLock::from(Ok(Arc::new(agent)));
+        let configured = self.settings.mail.time_zone.as_ref();
+        let zone = configured.unwrap_or(&simulation.zone).clone();
+        self.zone = LazyLock::new(Box::new(|| zone));
+        self.store = StateStore::temporary(self.store.file().to_owned());
+        if let Some(cluster) = &simulation.consul {
+            let agent = Agent::simulated(&self.settings.consul, cluster.clone());
+            self.agent = OnceLock::from(Ok(Arc::new(agent)));
+        }
         self.simulation = Some(simulation);
+    }
+
+    pub(crate) fn console(&self) -> &Console {
+        self.log.console()
+    }
+
+    pub(crate) fn print(&self, text: &str) -> Result<(), CommandError> {
+        self.console().print(text)
+    }
+
+    pub(crate) fn print_json(&self, document: &impl Serialize) -> Result<(), CommandError> {
+        self.console().print_json(document)
     }
 
     /// `None` stands for `mail.language`.
@@ -147,7 +151,7 @@ impl Context {
     /// Returns the time now. [`Context::now`] is when the command started.
     pub(crate) fn current_time(&self) -> Timestamp {
         match &self.simulation {
-            Some(simulation) => simulation.cluster.now,
+            Some(simulation) => simulation.now,
             None => wall_clock(),
         }
     }
@@ -161,7 +165,10 @@ impl Context {
 
     /// Returns a new session. It connects to Ceph only when it is used.
     pub(crate) fn ceph(&self) -> Session {
-        let simulated = self.simulation.as_ref().map(|it| it.cluster.clone());
+        let simulated = self
+            .simulation
+            .as_ref()
+            .map(|it| (Arc::clone(&it.ceph), it.now));
         Session::new(&self.settings.ceph, &self.log).answered_by(simulated)
     }
 
@@ -283,38 +290,6 @@ pub(crate) fn store_for(environment: &Environment, file: PathBuf) -> StateStore 
 pub(crate) fn wall_clock() -> Timestamp {
     let now = Timestamp::now();
     Timestamp::from_millisecond(now.as_millisecond()).unwrap_or(now)
-}
-
-static HAS_PRINTED: AtomicBool = AtomicBool::new(false);
-
-/// Prints an error as JSON, unless the command has printed its own document. A script that asks for
-/// JSON then always gets one document.
-pub(crate) fn print_json_error(error: &str, exit_status: u8) {
-    if !HAS_PRINTED.load(Ordering::Relaxed) {
-        // The error is on standard error as well.
-        let _ = print_json(&json!({"version": 1, "error": error, "exit_status": exit_status}));
-    }
-}
-
-/// Prints a text on standard output. Unlike `println!`, this does not panic if the reader has
-/// closed the pipe.
-pub(crate) fn print(text: &str) -> Result<(), CommandError> {
-    HAS_PRINTED.store(true, Ordering::Relaxed);
-    let mut stdout = io::stdout().lock();
-    let written = stdout.write_all(text.as_bytes());
-    match written.and_then(|()| stdout.flush()) {
-        Err(error) if error.kind() != ErrorKind::BrokenPipe => Err(CommandError::Output(anyhow!(
-            "cannot write to standard output: {error}"
-        ))),
-        _ => Ok(()),
-    }
-}
-
-pub(crate) fn print_json(document: &impl Serialize) -> Result<(), CommandError> {
-    let text = serde_json::to_string_pretty(document).map_err(|error| {
-        CommandError::Output(anyhow!("cannot write the answer as JSON: {error}"))
-    })?;
-    print(&(escape_unsafe_json(&text) + "\n"))
 }
 
 /// Returns whether an earlier pass has reached Consul. Only Consul knows the nodes, so it must have

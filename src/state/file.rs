@@ -42,12 +42,19 @@ pub struct StateStore {
 
 #[derive(Debug)]
 pub(crate) struct Lock {
-    #[allow(dead_code, reason = "closing the file is what gives the lock up")]
     file: File,
     holder: LockHolder,
     /// Set if the state file exists but can't be read. Do not replace the file then, because its
     /// content would be lost.
     is_state_file_unreadable: bool,
+}
+
+/// Closing the file is not enough: a child that another thread is just starting shares the lock
+/// until it has executed its program.
+impl Drop for Lock {
+    fn drop(&mut self) {
+        let _ = FileExt::unlock(&self.file);
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

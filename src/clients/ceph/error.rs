@@ -76,10 +76,6 @@ impl Error {
         Error::new(ErrorKind::Unavailable, message.into())
     }
 
-    pub(super) fn not_simulated() -> Self {
-        Error::new(ErrorKind::Failed, "the simulator lacks this command".into())
-    }
-
     /// `stderr` ends with the message of the dynamic linker.
     pub(super) fn no_library(via: Via, stderr: &[u8]) -> Self {
         let linker = last_line(stderr).unwrap_or_default();

@@ -11,10 +11,10 @@ use super::cli::{self, HEAD_START};
 use super::error::{Error, ErrorKind};
 use super::helper::{Helper, Ticket};
 use super::question::{Question, Reply};
+use super::simulated::{self, SimulatedCeph};
 use crate::clients::process::join_or_panic;
 use crate::config::{self, Via};
 use crate::logging::Log;
-use crate::simulator::SimulatedCluster;
 
 /// After a pass in which the library hung, it has this long before the command is asked, too. It
 /// needs some milliseconds when it works.
@@ -32,7 +32,7 @@ pub(crate) struct Session {
     has_library_hung: AtomicBool,
     /// Set if the library hung in the last pass.
     is_library_doubted: bool,
-    simulated: Option<SimulatedCluster>,
+    simulated: Option<(Arc<dyn SimulatedCeph>, Timestamp)>,
 }
 
 impl Session {
@@ -48,8 +48,11 @@ impl Session {
         }
     }
 
-    /// If there is a `simulated` cluster, it gets all questions instead of Ceph.
-    pub(crate) fn answered_by(self, simulated: Option<SimulatedCluster>) -> Self {
+    /// If there is a `simulated` cluster, it answers all questions, at the given time.
+    pub(crate) fn answered_by(
+        self,
+        simulated: Option<(Arc<dyn SimulatedCeph>, Timestamp)>,
+    ) -> Self {
         Session { simulated, ..self }
     }
 
@@ -71,7 +74,7 @@ impl Session {
     pub(super) fn now(&self) -> Timestamp {
         self.simulated
             .as_ref()
-            .map_or_else(Timestamp::now, |it| it.now)
+            .map_or_else(Timestamp::now, |(_, now)| *now)
     }
 
     /// Asks one question, and waits for at most `limit`. Other threads may ask at the same time.
@@ -144,8 +147,8 @@ struct Attempt<'a> {
 impl Attempt<'_> {
     fn finish(self) -> Result<Reply, Error> {
         let Session { settings, log, .. } = self.session;
-        if let Some(cluster) = &self.session.simulated {
-            return ask_simulator(cluster, self.question);
+        if let Some((ceph, _)) = &self.session.simulated {
+            return simulated::ask(ceph.as_ref(), settings, self.question);
         }
         if !settings.prefers_librados() {
             return cli::ask(settings, self.question, self.limit, self.limit, log);
@@ -244,17 +247,5 @@ impl Attempt<'_> {
     fn time_left(&self) -> Option<Duration> {
         let left = self.deadline.saturating_duration_since(Instant::now());
         (left > HEAD_START.min(self.limit * 2 / 3)).then_some(left)
-    }
-}
-
-fn ask_simulator(cluster: &SimulatedCluster, question: &Question) -> Result<Reply, Error> {
-    let asked_as = format!("{question}, simulated");
-    match cluster.ask_ceph(&question.words().join(" ")) {
-        Some(answer) => Ok(Reply {
-            asked_as,
-            bytes: answer.to_string().into_bytes(),
-            remarks: Vec::new(),
-        }),
-        None => Err(Error::not_simulated().asked_as(&asked_as)),
     }
 }

@@ -25,12 +25,13 @@ use crate::clients::process::join_or_panic;
 use crate::commands::wording;
 use crate::config::access::is_world_readable;
 use crate::config::environment::Environment;
+use crate::console::Console;
 use crate::error::from_anyhow;
 use crate::logging::Log;
 use crate::monitor::age;
 use crate::pass::self_monitoring::describe_clash;
 use crate::runtime::as_service::{Output, Privileges, ServiceUnit, run_in_unit};
-use crate::runtime::context::{Context, print, print_json};
+use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::terminal::Style;
 use crate::text::{count, format_bytes, format_duration, shell_quote};
@@ -95,7 +96,7 @@ pub(crate) fn check(
     if is_first_run {
         first_run::add_next_step(&mut checks, &context.settings);
     }
-    print_diagnostics(checks, format, &context.style)
+    print_diagnostics(context.console(), checks, format, &context.style)
 }
 
 /// Tests what needs no server, no secret and no state. Nobody reads the warnings of a script, so a
@@ -110,7 +111,7 @@ pub(crate) fn check_offline(
         schedules::diagnose(context),
         mail::diagnose_offline(&context.settings),
     ];
-    print_diagnostics(checks.concat(), format, &context.style)
+    print_diagnostics(context.console(), checks.concat(), format, &context.style)
 }
 
 /// Runs `config check` as the service, and adds the results that only root can get, such as the
@@ -135,19 +136,21 @@ pub(crate) fn check_as_service(
         // Without this document, the command has failed and has already logged the
         // reason.
         if format.json {
-            let _ = print(&String::from_utf8_lossy(&ended.stdout));
+            let _ = log.console().print(&String::from_utf8_lossy(&ended.stdout));
         }
         return Ok(ended.code);
     };
     let mut checks = found.checks;
     checks.extend(check_credential_modes(service, &checks));
     checks.extend(service::diagnose(&Privileges::Service, environment, log));
-    Ok(match print_diagnostics(checks, format, style) {
-        // `ended.code` is the exit status of the tests that ran as the service. Return it if it is
-        // higher. For example, 78 means that some settings are invalid.
-        Ok(completion) => completion.code().max(ended.code),
-        Err(error) => error.log_and_exit_code(log),
-    })
+    Ok(
+        match print_diagnostics(log.console(), checks, format, style) {
+            // `ended.code` is the exit status of the tests that ran as the service. Return it if it is
+            // higher. For example, 78 means that some settings are invalid.
+            Ok(completion) => completion.code().max(ended.code),
+            Err(error) => error.log_and_exit_code(log),
+        },
+    )
 }
 
 /// Warns of the service's secrets that everybody may read, unless `found` contains that warning.
@@ -170,6 +173,7 @@ fn check_credential_modes(service: &ServiceUnit, found: &[Diagnostic]) -> Vec<Di
 }
 
 fn print_diagnostics(
+    console: &Console,
     mut checks: Vec<Diagnostic>,
     format: OutputFormat,
     style: &Style,
@@ -177,14 +181,14 @@ fn print_diagnostics(
     first_run::put_off_the_timer(&mut checks);
     let ok = checks.iter().all(|one| one.outcome != Grade::Failed);
     if format.json {
-        print_json(&Document {
+        console.print_json(&Document {
             version: 1,
             ok,
             checks,
         })?;
     } else {
         let lines: String = checks.iter().map(|one| one.format(style)).collect();
-        print(&(lines + &format_totals(&checks)))?;
+        console.print(&(lines + &format_totals(&checks)))?;
     }
     Ok(Completion::complete_if(ok))
 }

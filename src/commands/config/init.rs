@@ -12,7 +12,6 @@ use crate::config::environment::Environment;
 use crate::config::keys::example_file;
 use crate::config::locate;
 use crate::logging::Log;
-use crate::runtime::context::print;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::text::shell_quote;
 
@@ -30,7 +29,7 @@ pub(crate) fn init(
     log: &Log,
 ) -> Result<Completion, CommandError> {
     if options.path.as_deref() == Some(Path::new("-")) {
-        print(&example_file())?;
+        log.console().print(&example_file())?;
         return Ok(Completion::Complete);
     }
     let named = options.path.as_deref().or(flag);
@@ -53,7 +52,8 @@ pub(crate) fn init(
             "cannot write {file}: {error}{advice}"
         )));
     }
-    print(&next_steps(&path, !locate::is_searched(&path, environment)))?;
+    log.console()
+        .print(&next_steps(&path, !locate::is_searched(&path, environment)))?;
     Ok(Completion::Complete)
 }
 

@@ -6,7 +6,7 @@ use crate::cli::OutputFormat;
 use crate::clients::ceph;
 use crate::config::{self, Origin, ShownSetting, Via, petasan};
 use crate::pass::import::{self, CacheUse};
-use crate::runtime::context::{Context, print, print_json};
+use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::state::DEFAULT_CLUSTER_NAME;
 use crate::text::{display_width, quote};
@@ -29,7 +29,7 @@ pub(crate) fn show(context: &Context, format: OutputFormat) -> Result<Completion
     let is_auto = context.settings.ceph.via == Via::Auto;
     let ceph = is_auto.then(|| CephAccess::detect(&context.settings.ceph));
     if format.json {
-        print_json(&Document {
+        context.print_json(&Document {
             version: 1,
             state: context.store.file().display().to_string(),
             ceph,
@@ -43,7 +43,7 @@ pub(crate) fn show(context: &Context, format: OutputFormat) -> Result<Completion
         .iter()
         .partition(|it| it.origin != Origin::Default || it.key == CLUSTER_NAME);
     let lines: String = set.into_iter().chain(defaults).map(line).collect();
-    print(&lines)?;
+    context.print(&lines)?;
     Ok(Completion::Complete)
 }
 

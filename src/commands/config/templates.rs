@@ -3,7 +3,7 @@
 
 use crate::cli;
 use crate::i18n::builtin_source;
-use crate::runtime::context::{Context, print};
+use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 
 pub(crate) fn templates(
@@ -11,6 +11,6 @@ pub(crate) fn templates(
     options: cli::Templates,
 ) -> Result<Completion, CommandError> {
     let language = options.language.unwrap_or(context.settings.mail.language);
-    print(builtin_source(language))?;
+    context.print(builtin_source(language))?;
     Ok(Completion::Complete)
 }

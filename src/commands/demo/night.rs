@@ -6,8 +6,8 @@ use jiff::{SignedDuration, Timestamp};
 
 use crate::config::Language;
 use crate::facts::OsdId;
-use crate::runtime::context::Simulation;
 use crate::simulator::{FailureCause, Machine, Pool, SimulatedCluster};
+use crate::transport::simulated::SimulatedServer;
 
 /// 2026-11-23, 00:00 UTC.
 const MIDNIGHT: Timestamp = Timestamp::constant(1_795_392_000, 0);
@@ -38,10 +38,17 @@ impl Narration {
     }
 }
 
+/// What the scenes can change.
+#[derive(Debug)]
+pub(super) struct World {
+    pub cluster: SimulatedCluster,
+    pub mail_server: SimulatedServer,
+}
+
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Action {
     /// Changes the cluster or the mail server just before a pass.
-    Change(fn(&mut Simulation)),
+    Change(fn(&mut World)),
     /// Runs `petanotify status` after a pass.
     Status,
     /// Runs `petanotify history` after a pass.
