@@ -1,4 +1,6 @@
-//! Plays the decisions of a pass on a [`State`] in memory. Only tests use this module.
+//! Plays the decisions of a pass on a [`State`] in memory. It is for tests that play
+//! thousands of passes, or stop between two steps. Other tests run the real pass with
+//! [`run_simulated`](crate::app::run_simulated).
 //!
 //! The steps and their order are those of [`crate::pass`]. The caller plays the cluster and the
 //! mail server. The history of incidents and the record of failing servers are not kept.
@@ -9,16 +11,15 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
 use crate::config::{Checks, Notify, Recipient};
-use crate::mail::{MailSource, Notification};
+use crate::mail::Notification;
 use crate::monitor::checks::EvaluationRules;
 use crate::monitor::evaluation::{Observations, answered};
-use crate::monitor::problems::incident::TopicState;
 use crate::monitor::settling::Settling;
 use crate::notify::log::SentMail;
 use crate::notify::outcome::FailedAttempt;
 use crate::notify::plan::{MailRules, QueueExit};
 use crate::notify::queue::QueuedMail;
-use crate::state::{DEFAULT_CLUSTER_NAME, State};
+use crate::state::State;
 
 /// The settings and the time of one pass.
 #[derive(Clone, Copy)]
@@ -152,19 +153,12 @@ impl PlayedPass<'_> {
         state: &'s State,
         mail: &'s QueuedMail,
     ) -> Option<Notification<'s>> {
-        let source = MailSource {
-            name: state.name.as_deref().unwrap_or(DEFAULT_CLUSTER_NAME),
-            cluster: &state.cluster,
-            log: &state.notified,
-            now: self.now,
-        };
-        Notification::new(source, mail)
+        Notification::new(state.mail_source(self.now), mail)
     }
 
     /// Returns what the recipient will know from the mail. Call it before the mail is sent.
     pub fn prepare(&self, state: &mut State, mail: &QueuedMail) -> SentMail {
-        let id = self.notification(state, mail).map(|it| it.message_id());
-        state.record_for_sending(mail, id.unwrap_or_default(), self.now)
+        state.prepare_mail(mail, self.now)
     }
 
     /// Records the attempt. `sent` comes from [`Self::prepare`].
@@ -188,11 +182,6 @@ impl PlayedPass<'_> {
             message: message.to_owned(),
             wait: Duration::ZERO,
         };
-        let topic_state = state.cluster.topic(mail.topic());
-        let last_change = topic_state.map_or(0, TopicState::last_change);
-        let unconfirmed = mail.unconfirmed.clone();
-        state
-            .queue
-            .record_failure(&mail.id, failed, unconfirmed, last_change, self.now);
+        state.record_failed_attempt(mail, failed, mail.unconfirmed.clone(), self.now);
     }
 }

@@ -27,6 +27,7 @@ use self::replica::{Leader, Replica};
 use crate::config::{Destination, Severity};
 use crate::history::History;
 use crate::history::event::MailOutcome;
+use crate::mail::{MailSource, Notification};
 use crate::monitor::Topic;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::{Harm, HarmKinds, Urgency};
@@ -42,6 +43,7 @@ use crate::notify::log::{
 use crate::notify::news::Comparison;
 use crate::notify::on_call::Call;
 use crate::notify::open_alerts::OpenAlerts;
+use crate::notify::outcome::FailedAttempt;
 use crate::notify::plan::{MailRules, Plan, Planner, QueueExit};
 use crate::notify::queue::{MailId, MailKind, Queue, QueuedMail};
 use crate::stored::{deserialize_or_default, is_default};
@@ -233,6 +235,35 @@ impl State {
             self.history
                 .record_mail(mail, None, MailOutcome::Withdrawn, now);
         }
+    }
+
+    pub(crate) fn mail_source(&self, now: Timestamp) -> MailSource<'_> {
+        MailSource {
+            name: self.name.as_deref().unwrap_or(DEFAULT_CLUSTER_NAME),
+            cluster: &self.cluster,
+            log: &self.notified,
+            now,
+        }
+    }
+
+    /// `unconfirmed` is a copy of the mail that may have arrived all the same.
+    pub(crate) fn record_failed_attempt(
+        &mut self,
+        mail: &QueuedMail,
+        failed: FailedAttempt,
+        unconfirmed: Option<SentMail>,
+        now: Timestamp,
+    ) {
+        let topic_state = self.cluster.topic(mail.topic());
+        let last_change = topic_state.map_or(0, TopicState::last_change);
+        self.queue
+            .record_failure(&mail.id, failed, unconfirmed, last_change, now);
+    }
+
+    /// Calls [`Self::record_for_sending`] with the `Message-ID` that the mail will have.
+    pub(crate) fn prepare_mail(&mut self, mail: &QueuedMail, now: Timestamp) -> SentMail {
+        let id = Notification::new(self.mail_source(now), mail).map(|it| it.message_id());
+        self.record_for_sending(mail, id.unwrap_or_default(), now)
     }
 
     /// Returns what the recipient will know from this mail. The caller records it once the mail is
@@ -468,12 +499,14 @@ mod tests {
     use crate::config::{Checks, Notify, Recipient};
     use crate::facts::{DownOsd, OsdId, OsdTree};
     use crate::mail::tests::stories::STORIES;
+    use crate::mail::{MailSource, Notification};
     use crate::monitor::Topic;
     use crate::monitor::checks;
     use crate::monitor::evaluation::Observations;
     use crate::monitor::problems::silence::{Silence, SilenceScope};
     use crate::notify::diff::Subscription;
     use crate::notify::log::LastNotified;
+    use crate::notify::outcome::FailedAttempt;
     use crate::notify::queue::MailKind;
     use crate::text::fnv1a;
 

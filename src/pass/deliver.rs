@@ -24,7 +24,6 @@ use crate::history::event::MailOutcome;
 use crate::logging::Log;
 use crate::mail::render::webhook_message::WebhookMessage;
 use crate::mail::{Composer, Notification, SenderSettings};
-use crate::monitor::problems::incident::TopicState;
 use crate::notify::log::SentMail;
 use crate::notify::outcome::{DeliveryOutcome, FailedAttempt};
 use crate::notify::plan::{QueueExit, recipient_name};
@@ -265,11 +264,7 @@ impl Delivery<'_, '_> {
                 let Some(mail) = state.queue.get(id).cloned() else {
                     continue;
                 };
-                let notification = Notification::new(self.context.mail_source(state), &mail);
-                let message_id = notification
-                    .map(|notification| notification.message_id())
-                    .unwrap_or_default();
-                let sent = state.record_for_sending(&mail, message_id, self.context.now);
+                let sent = state.prepare_mail(&mail, self.context.now);
                 state.queue.set_unconfirmed(id, Some(sent.clone()));
                 marked.insert(id.clone(), sent);
                 before.push(mail);
@@ -505,12 +500,8 @@ impl Delivery<'_, '_> {
             return;
         };
         let state = &mut self.locked.state;
-        let topic_state = state.cluster.topic(mail.topic());
-        let last_change = topic_state.map_or(0, TopicState::last_change);
         let words = failed.message.clone();
-        state
-            .queue
-            .record_failure(&mail.id, failed, unconfirmed, last_change, now);
+        state.record_failed_attempt(mail, failed, unconfirmed, now);
         self.counts.failed += 1;
         // Log only the first attempt, and the one after which the pauses become longer. For the
         // others, each pass logs why mails stay queued.

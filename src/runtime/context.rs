@@ -24,7 +24,7 @@ use crate::logging::Log;
 use crate::mail::MailSource;
 use crate::state::file::{LoadedState, StateStore};
 use crate::state::identity::state_file_beside;
-use crate::state::{Clock, DEFAULT_CLUSTER_NAME, State};
+use crate::state::{Clock, State};
 use crate::terminal::Style;
 
 /// The default address of a Consul agent.
@@ -271,12 +271,7 @@ impl Context {
     }
 
     pub(crate) fn mail_source<'a>(&self, state: &'a State) -> MailSource<'a> {
-        MailSource {
-            name: state.name.as_deref().unwrap_or(DEFAULT_CLUSTER_NAME),
-            cluster: &state.cluster,
-            log: &state.notified,
-            now: self.now,
-        }
+        state.mail_source(self.now)
     }
 }
 
