@@ -1,17 +1,21 @@
 //! A stand-in for the `ceph` command that gives scripted answers and records its calls.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::fs;
+use std::os::unix::process::ExitStatusExt as _;
 use std::path::{Path, PathBuf};
+use std::process::{Command, ExitStatus, Output, Stdio};
+use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
+use petanotify::clients::ceph::SimulatedCeph;
 use petanotify::facts::OsdId;
 use petanotify::simulator::{FailureCause, Machine, Pool, SimulatedCluster};
 use serde_json::{Value, json};
 
-use crate::support::cluster::{LIMIT, chmod};
+use crate::support::cluster::{Cluster, LIMIT, NEEDS_BUILT_PROGRAM, chmod};
 
 /// The queries that petanotify asks in each pass. Without a behaviour of its own, `Space` does what
 /// `Status` does.
@@ -154,6 +158,38 @@ pub(crate) fn tree(hosts: &[(&str, &[(u32, &str)])]) -> Vec<u8> {
 pub(crate) struct Ceph {
     folder: PathBuf,
     command: PathBuf,
+    cache: Option<Arc<CachedScript>>,
+}
+
+/// Runs the script once for each question, and again only after the test has changed an answer.
+#[derive(Debug)]
+struct CachedScript {
+    command: PathBuf,
+    answers: Mutex<HashMap<String, Output>>,
+}
+
+impl SimulatedCeph for CachedScript {
+    fn run(&self, question: &str) -> Output {
+        let ask = || {
+            let mut command = Command::new(&self.command);
+            command
+                .env_clear()
+                .args(["--connect-timeout", "8", question, "--format", "json"]);
+            command.stdout(Stdio::piped()).stderr(Stdio::piped());
+            let run = Cluster::spawn(command).wait();
+            let wait_status = run.code.map(|code| code << 8).or(run.signal);
+            Output {
+                status: ExitStatus::from_raw(wait_status.unwrap()),
+                stdout: run.stdout.into(),
+                stderr: run.stderr.into(),
+            }
+        };
+        let mut answers = self.answers.lock().unwrap();
+        answers
+            .entry(question.to_owned())
+            .or_insert_with(ask)
+            .clone()
+    }
 }
 
 impl Ceph {
@@ -165,6 +201,7 @@ impl Ceph {
         let ceph = Self {
             folder,
             command: bin.join("ceph"),
+            cache: None,
         };
         let script = SCRIPT.replace("@FOLDER@", ceph.folder.to_str().unwrap());
         fs::write(&ceph.command, script).unwrap();
@@ -185,6 +222,27 @@ impl Ceph {
         ceph
     }
 
+    /// Returns the stand-in for commands that run in the test process.
+    pub(crate) fn in_process(&mut self) -> Arc<dyn SimulatedCeph> {
+        let cache = Arc::new(CachedScript {
+            command: self.command.clone(),
+            answers: Mutex::default(),
+        });
+        self.cache.insert(cache).clone()
+    }
+
+    fn forget_answers(&self) {
+        if let Some(cache) = &self.cache {
+            cache.answers.lock().unwrap().clear();
+        }
+    }
+
+    /// In-process, the script has no timeout and does not see every call.
+    #[track_caller]
+    fn require_built_program(&self) {
+        assert!(self.cache.is_none(), "{NEEDS_BUILT_PROGRAM}");
+    }
+
     pub(crate) fn bin(&self) -> &Path {
         self.command.parent().unwrap()
     }
@@ -194,11 +252,13 @@ impl Ceph {
     }
 
     pub(crate) fn make_executable(&self, executable: bool) {
+        self.require_built_program();
         let mode = if executable { 0o755 } else { 0o644 };
         chmod(&self.command, mode);
     }
 
     pub(crate) fn uninstall(&self) {
+        self.require_built_program();
         fs::remove_file(&self.command).unwrap();
     }
 
@@ -238,6 +298,7 @@ impl Ceph {
 
     /// Reports one disk, that of osd.1, with this output of `smartctl`.
     pub(crate) fn disk(&self, smart: Value) {
+        self.forget_answers();
         let place = json!({"host": "node2", "dev": "sdb", "path": "/dev/disk/by-path/pci-0000:00:1f.2-ata-1"});
         let disks = json!([{"devid": DISK, "location": [place], "daemons": ["osd.1"]}]);
         fs::write(self.folder.join("disks.answer"), disks.to_string()).unwrap();
@@ -249,10 +310,16 @@ impl Ceph {
     pub(crate) fn further(&self, question: &str, answer: &Value) {
         let file = self.folder.join(format!("{question}.json"));
         fs::write(&file, answer.to_string()).unwrap();
-        self.further_script(question, &format!("exec cat '{}'", file.display()));
+        self.write_further(question, &format!("exec cat '{}'", file.display()));
     }
 
     pub(crate) fn further_script(&self, question: &str, script: &str) {
+        self.require_built_program();
+        self.write_further(question, script);
+    }
+
+    fn write_further(&self, question: &str, script: &str) {
+        self.forget_answers();
         let folder = self.folder.join("further");
         fs::create_dir_all(&folder).unwrap();
         fs::write(folder.join(format!("{question}.sh")), script).unwrap();
@@ -297,6 +364,13 @@ impl Ceph {
     }
 
     pub(crate) fn set_behaviour(&self, query: Query, behaviour: &Behaviour) {
+        if !matches!(
+            behaviour,
+            Behaviour::Answer(_) | Behaviour::Fail { .. } | Behaviour::Signal(_)
+        ) {
+            self.require_built_program();
+        }
+        self.forget_answers();
         let name = query.file();
         let other = match query {
             Query::Status => Query::OsdTree.file(),
@@ -425,8 +499,12 @@ impl Ceph {
 
     /// Returns the arguments of each call so far.
     pub(crate) fn calls(&self) -> Vec<String> {
-        let calls = fs::read_to_string(self.folder.join("calls")).unwrap_or_default();
-        calls.lines().map(ToOwned::to_owned).collect()
+        self.require_built_program();
+        self.report().lines().map(ToOwned::to_owned).collect()
+    }
+
+    pub(crate) fn report(&self) -> String {
+        fs::read_to_string(self.folder.join("calls")).unwrap_or_default()
     }
 
     /// Returns the command lines of the processes that this stand-in started and that still run.

@@ -1,8 +1,9 @@
-//! Runs the built petanotify in a temporary folder, with stand-ins for Ceph, Consul and the mail
+//! Runs petanotify in a temporary folder, with stand-ins for Ceph, Consul and the mail
 //! server. When a test fails, it prints everything that happened.
 
 use std::collections::BTreeMap;
 use std::env;
+use std::ffi::OsString;
 use std::fmt::Write as _;
 use std::fs;
 use std::io::Read;
@@ -22,10 +23,13 @@ use tempfile::TempDir;
 
 use crate::support::ceph::Ceph;
 use crate::support::consul::Consul;
+use crate::support::in_process::{InProcess, is_end_to_end};
 use crate::support::relay::{Mail, Relay};
 
 /// How long a run may take. A pass has 50 s for mail, and the checks have timeouts of their own.
 pub(crate) const LIMIT: Duration = Duration::from_secs(75);
+
+pub(crate) const NEEDS_BUILT_PROGRAM: &str = "this needs the built program: use Cluster::new()";
 
 /// The user `nobody`. Tests of permissions switch to it, because root may read and write
 /// everything.
@@ -173,6 +177,8 @@ pub(crate) struct Cluster {
     environment: BTreeMap<String, String>,
     flags: bool,
     nobody: bool,
+    /// `None` runs the built program.
+    in_process: Option<InProcess>,
     history: Mutex<String>,
 }
 
@@ -191,6 +197,16 @@ impl Cluster {
         let consul = Consul::start();
         consul.five_nodes();
         Self::with_consul(consul)
+    }
+
+    /// Like [`Self::new`], but runs the commands in this process, which is much faster. The clock
+    /// begins at a fixed time.
+    pub(crate) fn for_story() -> Self {
+        let mut cluster = Self::new();
+        if !is_end_to_end() {
+            cluster.in_process = Some(InProcess::new(cluster.ceph.in_process()));
+        }
+        cluster
     }
 
     /// Starts a cluster with an empty configuration: mail settings and recipients come from
@@ -230,6 +246,7 @@ impl Cluster {
             environment: BTreeMap::new(),
             flags: true,
             nobody: false,
+            in_process: None,
             history: Mutex::new(String::new()),
         };
         cluster.set("cluster.name", "\"prod\"");
@@ -252,6 +269,9 @@ impl Cluster {
     /// Sets a key of the configuration, such as `smtp.port`, to a TOML value.
     pub(crate) fn set(&mut self, key: &str, value: &str) {
         let (section, name) = key.rsplit_once('.').unwrap();
+        if ["ceph", "fallback"].contains(&section) {
+            self.require_built_program();
+        }
         self.settings
             .entry(section.to_owned())
             .or_default()
@@ -348,16 +368,21 @@ impl Cluster {
     }
 
     pub(crate) fn env(&mut self, name: &str, value: &str) {
+        if name != "TZ" {
+            self.require_built_program();
+        }
         self.environment.insert(name.to_owned(), value.to_owned());
     }
 
     /// Runs petanotify without `--config` and `--state` from now on.
     pub(crate) fn without_flags(&mut self) {
+        self.require_built_program();
         self.flags = false;
     }
 
     /// Runs petanotify as the user `nobody` from now on, if the tests run as root.
     pub(crate) fn as_nobody(&mut self) {
+        self.require_built_program();
         self.nobody = rustix::process::geteuid().is_root();
     }
 
@@ -380,6 +405,7 @@ impl Cluster {
     }
 
     pub(crate) fn install(&self, path: &Path, script: &str) {
+        self.require_built_program();
         let _nobody_starts = PROGRAMS.write();
         fs::write(path, script).unwrap();
         chmod(path, 0o755);
@@ -449,8 +475,18 @@ impl Cluster {
         all
     }
 
-    /// Makes the state this much older, as if the machine had been running meanwhile.
+    /// Returns the time that the next command sees.
+    pub(crate) fn now(&self) -> Timestamp {
+        self.in_process
+            .as_ref()
+            .map_or_else(Timestamp::now, InProcess::now)
+    }
+
+    /// Lets time pass. The built program reads the machine's clock, so its state is made older.
     pub(crate) fn advance_time(&self, time: SignedDuration) {
+        if let Some(in_process) = &self.in_process {
+            return in_process.advance(time);
+        }
         self.set_clock_ahead(time);
         let passed = i64::try_from(time.as_millis()).unwrap();
         self.change_state(|value| {
@@ -602,7 +638,10 @@ impl Cluster {
 
     #[track_caller]
     pub(crate) fn run(&self, arguments: &[&str]) -> Run {
-        let run = self.start(arguments).wait();
+        let run = match &self.in_process {
+            Some(in_process) => in_process.run(self.arguments(arguments), self.variables()),
+            None => self.start(arguments).wait(),
+        };
         self.remember(arguments, &run);
         run
     }
@@ -637,30 +676,55 @@ impl Cluster {
 
     /// Returns a command that runs petanotify in this cluster, with an environment of its own.
     pub(crate) fn command(&self, arguments: &[&str]) -> Command {
+        self.require_built_program();
         let mut command = Command::new(self.binary());
         command
             .env_clear()
             .current_dir(self.folder.path())
             .stdin(Stdio::null());
         command
-            .env("PATH", self.ceph.bin())
-            // The file in this folder is no library, and hides the machine's librados.
-            .env("LD_LIBRARY_PATH", self.ceph.bin())
-            .env("HOME", self.folder.path().join("home"))
-            .env("LANG", "C.UTF-8");
-        command.envs(&self.environment);
-        if self.flags {
-            command
-                .arg("--config")
-                .arg(self.config_file())
-                .arg("--state")
-                .arg(self.state_file());
-        }
+            .envs(self.variables())
+            .args(self.arguments(arguments));
         if self.nobody {
             command.uid(NOBODY).gid(NOBODY);
         }
-        command.args(arguments);
         command
+    }
+
+    fn variables(&self) -> BTreeMap<String, OsString> {
+        let usual = [
+            ("PATH", self.ceph.bin().into()),
+            // The file in this folder is no library, and hides the machine's librados.
+            ("LD_LIBRARY_PATH", self.ceph.bin().into()),
+            ("HOME", self.folder.path().join("home").into()),
+            ("LANG", "C.UTF-8".into()),
+            ("TZ", "UTC0".into()),
+        ];
+        let own = self
+            .environment
+            .iter()
+            .map(|(name, value)| (name.as_str(), value.into()));
+        usual
+            .into_iter()
+            .chain(own)
+            .map(|(name, value)| (name.to_owned(), value))
+            .collect()
+    }
+
+    fn arguments(&self, own: &[&str]) -> Vec<OsString> {
+        let mut all = Vec::new();
+        if self.flags {
+            all.extend(["--config".into(), self.config_file().into()]);
+            all.extend(["--state".into(), self.state_file().into()]);
+        }
+        all.extend(own.iter().map(OsString::from));
+        all
+    }
+
+    /// Stops a story that sets up something which has no effect in-process.
+    #[track_caller]
+    fn require_built_program(&self) {
+        assert!(self.in_process.is_none(), "{NEEDS_BUILT_PROGRAM}");
     }
 
     /// Returns `$PETANOTIFY` or what cargo built. For `nobody`, who may not be able to read that
@@ -701,7 +765,7 @@ impl Cluster {
                 .unwrap_or_else(std::sync::PoisonError::into_inner),
             String::from_utf8_lossy(&config),
             self.environment,
-            self.ceph.calls().join("\n"),
+            self.ceph.report(),
             self.consul.report(),
             self.relay.report(),
             self.all_state(),

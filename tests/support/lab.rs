@@ -10,7 +10,14 @@ use crate::support::ceph::{status_used, tree_of};
 use crate::support::cluster::Cluster;
 
 pub(crate) fn lab() -> Cluster {
-    let mut cluster = Cluster::new();
+    as_lab(Cluster::new())
+}
+
+pub(crate) fn lab_for_story() -> Cluster {
+    as_lab(Cluster::for_story())
+}
+
+fn as_lab(mut cluster: Cluster) -> Cluster {
     cluster.set("cluster.name", "\"lab\"");
     cluster.set("ha.mode", "\"off\"");
     make_healthy(&cluster);

@@ -8,6 +8,7 @@ pub(crate) mod cluster;
 pub(crate) mod consul;
 pub(crate) mod consul_servers;
 pub(crate) mod health_rules;
+pub(crate) mod in_process;
 pub(crate) mod lab;
 pub(crate) mod pauses;
 pub(crate) mod petasan;

@@ -177,6 +177,25 @@ mod tests {
     }
 
     #[test]
+    fn every_whole_threshold_is_exceeded_by_one_byte_more() {
+        for threshold in 1..=99_u32 {
+            let limits = Limits {
+                warn_percent: threshold.into(),
+                critical_percent: 100.0,
+                clear_margin_percent: 0.0,
+                ..LIMITS
+            };
+            let level = |used| next_level(used_percent(used, 1_000_000_000), Fine, &limits);
+            let exactly = u64::from(threshold) * 10_000_000;
+            assert_eq!(
+                [level(exactly), level(exactly + 1)],
+                [Fine, Warn],
+                "{threshold} %"
+            );
+        }
+    }
+
+    #[test]
     fn without_a_margin_a_level_is_left_where_it_is_entered() {
         let limits = Limits {
             clear_margin_percent: 0.0,

@@ -5,14 +5,14 @@ use serde_json::{Value, json};
 
 use crate::support::ceph::{Status, tree_of};
 use crate::support::cluster::Cluster;
+use crate::support::in_process::end_to_end;
 
 const ALL_IS_SERVED: &str = "can read and write everything";
 
 /// Returns a cluster without Consul that has seen these hosts, with two OSDs each, at work.
 pub(super) fn running(hosts: &[&str]) -> Cluster {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     cluster.set("checks.nodes.enabled", "false");
-    cluster.set("ceph.settle_timeout", "\"off\"");
     cluster.ceph.osds(tree_of(hosts, 2, &[]));
     assert!(cluster.pass(0).is_empty());
     cluster
@@ -70,6 +70,11 @@ fn restoring_is_promised_only_if_there_is_a_place() {
         assert_says(&mail, &whole_host, &[]);
         assert_eq!(mail.contains(promise), expected == promise, "{mail}");
     }
+}
+
+#[test]
+fn restoring_is_promised_only_if_there_is_a_place_end_to_end() {
+    end_to_end(restoring_is_promised_only_if_there_is_a_place);
 }
 
 #[test]

@@ -4,12 +4,13 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::SignedDuration;
 use serde_json::{Value, json};
 
 use super::answers::{assert_says, degraded, running};
 use crate::support::ceph::{Status, tree, tree_of};
 use crate::support::cluster::Cluster;
+use crate::support::in_process::end_to_end;
 
 const RELEASES: [&str; 4] = ["14.2.21", "16.2.15", "18.2.7", "20.2.4"];
 const PACIFIC: &str = "16.2.15";
@@ -54,9 +55,8 @@ fn tree_with(down: &[u32]) -> Vec<u8> {
 
 /// Returns a cluster in which these OSDs have failed since its last pass.
 fn failed(down: &[u32]) -> Cluster {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     cluster.set("checks.nodes.enabled", "false");
-    cluster.set("ceph.settle_timeout", "\"off\"");
     set_down(&cluster, &[]);
     assert!(cluster.pass(0).is_empty());
     set_down(&cluster, down);
@@ -72,7 +72,7 @@ fn answer(cluster: &Cluster, question: &str, release: &str, name: &str) {
 fn post_crashes(cluster: &Cluster, name: &str, minutes_ago: i64) {
     let mut reports = recorded(PACIFIC, name);
     for report in reports.as_array_mut().unwrap() {
-        report["timestamp"] = json!(Timestamp::now() - SignedDuration::from_mins(minutes_ago));
+        report["timestamp"] = json!(cluster.now() - SignedDuration::from_mins(minutes_ago));
     }
     cluster.ceph.further("crash ls-new", &reports);
 }
@@ -105,6 +105,11 @@ fn log_says_why_an_osd_is_down() {
             assert_reason(&cluster.only_mail_within(1), Some(reason));
         }
     }
+}
+
+#[test]
+fn log_says_why_an_osd_is_down_end_to_end() {
+    end_to_end(log_says_why_an_osd_is_down);
 }
 
 #[test]
@@ -458,7 +463,7 @@ fn mail_leaves_whatever_becomes_of_the_further_questions() {
         "exec yes '[{}, '",
         "exec sleep 60",
     ] {
-        let cluster = failed(&[0, 4]);
+        let cluster = end_to_end(|| failed(&[0, 4]));
         for question in QUESTIONS {
             cluster.ceph.further_script(question, script);
         }
@@ -472,7 +477,7 @@ fn mail_leaves_whatever_becomes_of_the_further_questions() {
 
 #[test]
 fn healthy_pass_asks_no_further_question() {
-    let mut cluster = failed(&[]);
+    let mut cluster = end_to_end(|| failed(&[]));
     // The daily look for risks asks some of the same questions, on its own schedule.
     cluster.set("notify.risks", "false");
     cluster.ceph.capacity(Status::healthy().into());

@@ -6,10 +6,13 @@ use serde_json::Value;
 
 use crate::support::ceph::{Behaviour, Query};
 use crate::support::cluster::Cluster;
+use crate::support::in_process::end_to_end;
 
 fn jumps() -> Vec<(SignedDuration, String)> {
     let day = SignedDuration::from_hours(24);
-    let to_1970 = Timestamp::now().duration_since(Timestamp::UNIX_EPOCH);
+    let to_1970 = Cluster::for_story()
+        .now()
+        .duration_since(Timestamp::UNIX_EPOCH);
     [
         (SignedDuration::from_hours(1), "an hour"),
         (day * 30, "a month"),
@@ -30,7 +33,7 @@ fn jumps() -> Vec<(SignedDuration, String)> {
 /// Returns a cluster with a failed OSD, a daily reminder, a deferred mail to `busy` and a refused
 /// one to `gone`.
 fn troubled() -> Cluster {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     cluster.recipients(&["ops@example.org", "busy@example.org", "gone@example.org"]);
     cluster
         .relay
@@ -78,7 +81,7 @@ fn clock_jump_changes_neither_recipients_nor_timing() {
         }
         assert_eq!(tries(), [busy + 3, gone], "{name}: in every pass, hourly");
         let state = cluster.state();
-        let now = Timestamp::now();
+        let now = cluster.now();
         let mut found = Vec::new();
         times("", &state, &mut found);
         for (key, time) in found {
@@ -107,7 +110,7 @@ fn clock_jump_changes_neither_recipients_nor_timing() {
         for mail in mails {
             let header = mail.header("Date").unwrap();
             let date = jiff::fmt::rfc2822::parse(&header).unwrap().timestamp();
-            let age = Timestamp::now().duration_since(date);
+            let age = cluster.now().duration_since(date);
             let since = SignedDuration::from_hours(25);
             assert!(age >= since, "{name}: dated {date}");
             assert!(age < since + SignedDuration::from_mins(5), "{name}: {date}");
@@ -118,7 +121,7 @@ fn clock_jump_changes_neither_recipients_nor_timing() {
 #[test]
 fn blind_alert_keeps_its_delay_across_a_clock_jump() {
     for (jump, name) in jumps() {
-        let cluster = Cluster::new();
+        let cluster = Cluster::for_story();
         cluster.check().exits(0);
         cluster.ceph.situation("18.2.7", "one-osd-down");
         cluster.ceph.set_behaviour(
@@ -144,20 +147,25 @@ fn blind_alert_keeps_its_delay_across_a_clock_jump() {
 #[test]
 fn reason_that_begins_with_a_time_is_not_shifted() {
     let why = "2026-09-21T16:00:00Z swap the disk";
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     cluster.check().exits(0);
     let add = ["silence", "add", "--for", "2h", "--why", why];
     cluster.run(&add).exits(0);
     // The last run now seems to be an hour ahead. `set_clock_ahead` would change the reason itself.
     cluster.change_state(|value| {
         if let Some(wall) = value.get_mut("wall") {
-            let ahead = Timestamp::now() + SignedDuration::from_hours(1);
+            let ahead = cluster.now() + SignedDuration::from_hours(1);
             *wall = ahead.to_string().into();
         }
     });
     let listed = cluster.run(&["silence", "list", "--json"]).json();
     let silence = &listed["silences"][0];
     let since: Timestamp = silence["since"].as_str().unwrap().parse().unwrap();
-    assert!(since < Timestamp::now() - SignedDuration::from_mins(50));
+    assert!(since < cluster.now() - SignedDuration::from_mins(50));
     assert_eq!(silence["why"], why);
+}
+
+#[test]
+fn reason_that_begins_with_a_time_is_not_shifted_end_to_end() {
+    end_to_end(reason_that_begins_with_a_time_is_not_shifted);
 }

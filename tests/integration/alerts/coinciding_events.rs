@@ -41,7 +41,7 @@ struct Story {
 
 impl Story {
     fn new() -> Self {
-        let mut cluster = Cluster::new();
+        let mut cluster = Cluster::for_story();
         cluster.recipients(&[]);
         for (who, keys) in PEOPLE {
             cluster.recipient_with(&format!("{who}@example.org"), keys);

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use crate::commands::risks::sound_cluster;
 use crate::support::ceph::Status;
 use crate::support::cluster::Cluster;
+use crate::support::in_process::end_to_end;
 use crate::support::relay::Mail;
 
 const GROWS: &str = "[prod] damage grows on a disk: sdb on node2 (osd.1)";
@@ -77,6 +78,11 @@ fn growing_damage_gets_one_calm_mail_and_no_all_clear() {
 }
 
 #[test]
+fn growing_damage_gets_one_calm_mail_and_no_all_clear_end_to_end() {
+    end_to_end(growing_damage_gets_one_calm_mail_and_no_all_clear);
+}
+
+#[test]
 fn old_damage_is_listed_and_can_be_accepted_but_its_growth_is_mailed() {
     let cluster = cluster_with(sata(8));
     let id = "old-damage:SAMSUNG_MZ7LH960_S45NNA0M312345";
@@ -114,7 +120,7 @@ fn growth_waits_for_the_end_of_a_silence() {
 
 #[test]
 fn growth_is_mailed_beside_a_problem_for_today() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     let status = Status::healthy().groups(&[("active+clean+inconsistent", 32)]);
     let status = status.error("PG_DAMAGED", "Possible data damage: 32 pgs inconsistent");
     cluster.ceph.capacity(status.into());

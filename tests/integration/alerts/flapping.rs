@@ -2,7 +2,8 @@
 
 use crate::support::ceph::tree_of;
 use crate::support::cluster::{Cluster, matches_wildcard};
-use crate::support::lab::{lab, osds};
+use crate::support::in_process::end_to_end;
+use crate::support::lab::{lab_for_story, osds};
 
 const DOWN: &str = "[prod] 1 OSD down on node1: osd.1";
 const UP: &str = "[prod] all OSDs are up again";
@@ -15,7 +16,7 @@ fn minutes(cluster: &Cluster, down: &[u32], number: usize) -> Vec<String> {
     cluster.run_minutes(number)
 }
 fn healthy() -> Cluster {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     cluster.check().exits(0);
     assert!(minutes(&cluster, &[], 1).is_empty());
     cluster
@@ -79,6 +80,11 @@ fn upgrade_is_one_alert_and_an_osd_that_stays_down_is_reported() {
 }
 
 #[test]
+fn upgrade_is_one_alert_and_an_osd_that_stays_down_is_reported_end_to_end() {
+    end_to_end(upgrade_is_one_alert_and_an_osd_that_stays_down_is_reported);
+}
+
+#[test]
 fn intermittent_ceph_is_one_alert() {
     let cluster = healthy();
     let mut told = Vec::new();
@@ -94,7 +100,7 @@ fn intermittent_ceph_is_one_alert() {
 
 #[test]
 fn each_step_of_a_growing_outage_is_mailed_by_the_pass_that_finds_it() {
-    let cluster = lab();
+    let cluster = lab_for_story();
     let steps: [(&[u32], &[u32], &str); 4] = [
         (&[], &[4], "1 OSD down on node2: osd.4"),
         (&[], &[4, 9], "2 OSDs down on *: osd.4, osd.9"),
@@ -120,7 +126,7 @@ fn each_step_of_a_growing_outage_is_mailed_by_the_pass_that_finds_it() {
 
 #[test]
 fn silencing_a_reported_disk_does_not_delay_the_next_host() {
-    let cluster = lab();
+    let cluster = lab_for_story();
     cluster.ceph.osds(osds(&[4]));
     assert_eq!(cluster.subjects().len(), 1);
     let silence = ["silence", "add", "--osd", "4", "--for", "1h"];

@@ -5,11 +5,12 @@ use serde_json::{Value, json};
 
 use crate::support::ceph::{Behaviour, Query, status_used};
 use crate::support::cluster::Cluster;
+use crate::support::in_process::end_to_end;
 use crate::support::usage_history::record_ten_days_of_usage;
 
 #[test]
 fn growing_storage_is_reported_with_rate_and_forecast() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     record_ten_days_of_usage(&cluster, |day| 55.0 + day / 2.0);
     assert!(cluster.relay.take_mails().is_empty());
     let document = cluster.run(&["status", "--json"]).exits(0).json();
@@ -29,8 +30,13 @@ fn growing_storage_is_reported_with_rate_and_forecast() {
 }
 
 #[test]
+fn growing_storage_is_reported_with_rate_and_forecast_end_to_end() {
+    end_to_end(growing_storage_is_reported_with_rate_and_forecast);
+}
+
+#[test]
 fn flat_or_short_history_gives_no_forecast() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     cluster.ceph.capacity(status_used(61.0));
     let young = cluster.pass(0)[0].text();
     assert!(!young.contains("grows"), "{young}");
@@ -48,7 +54,7 @@ fn flat_or_short_history_gives_no_forecast() {
 
 #[test]
 fn pass_adds_no_sample_soon_after_the_last() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     let looks = || cluster.state()["cluster"]["samples"].clone();
     cluster.check().exits(0);
     let first = looks();
@@ -76,7 +82,7 @@ fn pools(vms: f64, backup: f64) -> Value {
 
 #[test]
 fn each_class_of_disks_is_reported_by_its_name() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     cluster.ceph.capacity(status_used(30.0));
     assert!(cluster.pass(0).is_empty());
     for (hdd, ssd, expected) in [
@@ -101,7 +107,7 @@ fn each_class_of_disks_is_reported_by_its_name() {
 
 #[test]
 fn each_pool_is_reported_from_85_percent() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     cluster.ceph.capacity(status_used(30.0));
     assert!(cluster.pass(0).is_empty());
     for (vms, backup, expected) in [
@@ -125,7 +131,7 @@ fn each_pool_is_reported_from_85_percent() {
 
 #[test]
 fn status_without_class_and_pool_figures_is_no_all_clear() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     cluster.ceph.capacity(status_used(30.0));
     cluster.ceph.space(classes(30, 62), json!([]));
     assert_eq!(cluster.subjects().len(), 1);

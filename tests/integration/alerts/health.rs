@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 
 use crate::support::ceph::{Status, status, status_used, status_with, tree_of};
 use crate::support::cluster::Cluster;
+use crate::support::in_process::end_to_end;
 use crate::support::relay::{Fault, Stage};
 
 const DAMAGED: (&str, &str, &str, bool) = (
@@ -24,7 +25,7 @@ const POOL: (&str, &str, &str, bool) = (
 /// Returns a cluster that reports health checks from this level on, in the first pass that sees
 /// them.
 fn asked(level: &str) -> Cluster {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     cluster.set("checks.health.enabled", "true");
     cluster.set("checks.health.level", &format!("\"{level}\""));
     cluster.set("checks.health.hold_passes", "1");
@@ -33,7 +34,7 @@ fn asked(level: &str) -> Cluster {
 
 #[test]
 fn damaged_data_are_reported_until_all_is_well_again() {
-    let cluster = asked("error");
+    let cluster = end_to_end(|| asked("error"));
     cluster.ceph.capacity(status_with(&[POOL]));
     assert!(cluster.pass(0).is_empty(), "a warning is no error");
 
@@ -86,7 +87,7 @@ fn damaged_data_are_reported_until_all_is_well_again() {
 
 #[test]
 fn errors_and_client_outages_are_reported_by_default() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     let paused = (
         "OSDMAP_FLAGS",
         "HEALTH_WARN",
@@ -114,7 +115,7 @@ fn full_osds_are_reported_however_full_the_storage_is() {
     let full = ("OSD_FULL", "HEALTH_ERR", "1 full osd(s)", false);
     let pools = ("POOL_FULL", "HEALTH_WARN", "2 pool(s) full", false);
     let nearly = ("OSD_NEARFULL", "HEALTH_WARN", "1 nearfull osd(s)", false);
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     cluster.ceph.capacity(status_with(&[nearly]));
     assert_eq!(cluster.subjects(), ["[prod] 1 OSD is nearly full"]);
     cluster.ceph.capacity(status_with(&[full, pools]));
@@ -245,7 +246,7 @@ fn missing_manager_suppresses_stale_figures_but_not_full_osds() {
         status["mgrmap"]["available"] = json!(false);
         status.to_string().into_bytes()
     };
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     assert!(cluster.pass(0).is_empty());
     // The manager fails a minute after an OSD. Its last figures are outdated.
     cluster.ceph.capacity(status_with(&[inactive]));
@@ -263,7 +264,7 @@ fn missing_manager_suppresses_stale_figures_but_not_full_osds() {
 
 #[test]
 fn manager_that_has_just_taken_over_knows_only_some_of_the_storage() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     cluster
         .ceph
         .capacity(status(61_000_000_000, 100_000_000_000, true));
@@ -291,7 +292,7 @@ fn manager_that_has_just_taken_over_knows_only_some_of_the_storage() {
 
 #[test]
 fn copies_that_are_not_restored_are_reported_after_an_hour() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     let lacking = (
         "PG_DEGRADED",
         "HEALTH_WARN",
@@ -317,7 +318,7 @@ fn copies_that_are_not_restored_are_reported_after_an_hour() {
 
 #[test]
 fn effect_on_clients_is_reported_as_soon_as_ceph_knows_it() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     let osds = |down: &[u32], groups: &str, checks: &[(&str, &str, &str, bool)]| {
         let mut status: Value = serde_json::from_slice(&status_with(checks)).unwrap();
         status["pgmap"]["pgs_by_state"] = json!([{"state_name": groups, "count": 97}]);
@@ -347,7 +348,7 @@ fn effect_on_clients_is_reported_as_soon_as_ceph_knows_it() {
 fn replication_job_failure_is_reported_once_without_an_all_clear() {
     const KEY: &str = "PetaSAN/Replication/Failed_Jobs/00012";
     let told = "[prod] a replication job failed: nightly (00012), node2 to dr-site";
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     let fail = || {
         let job = json!({"job_id": "00012", "job_name": "nightly", "node_name": "node2",
             "source_disk_id": "00003", "destination_cluster_name": "dr-site", "destination_disk_id": "00007"});
@@ -383,7 +384,7 @@ fn replication_job_failure_is_reported_once_without_an_all_clear() {
 /// Some of the disks are asked every ten minutes.
 #[test]
 fn predicted_disk_failure_is_reported_once_with_its_location() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     let said =
         |passed: bool| json!({"device": {"name": "/dev/sdb"}, "smart_status": {"passed": passed}});
     let told = "[prod] a disk may fail soon: sdb on node2 (osd.1)";
@@ -579,7 +580,7 @@ fn file_system_that_stays_slow_becomes_critical_whatever_ceph_prints() {
             &[],
         ),
     ] {
-        let mut cluster = Cluster::new();
+        let mut cluster = Cluster::for_story();
         cluster.recipient_with("boss@example.org", "severity = \"critical\"");
         show(&cluster, check);
         assert!(cluster.subjects().is_empty());

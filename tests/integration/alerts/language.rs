@@ -4,10 +4,11 @@ use std::fs;
 use std::time::{Duration, Instant};
 
 use crate::support::cluster::Cluster;
+use crate::support::in_process::end_to_end;
 
 #[test]
 fn mails_are_in_the_language_that_is_set() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     for (language, full, subject, words) in [
         ("en", "en", "test mail from petanotify", "This is a test."),
         ("de", "de", "Testmail von petanotify", "Dies ist ein Test."),
@@ -36,8 +37,13 @@ fn mails_are_in_the_language_that_is_set() {
 }
 
 #[test]
+fn mails_are_in_the_language_that_is_set_end_to_end() {
+    end_to_end(mails_are_in_the_language_that_is_set);
+}
+
+#[test]
 fn custom_wording_is_used_and_its_mistakes_are_reported() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     let folder = cluster.folder().join("templates");
     fs::create_dir(&folder).unwrap();
     cluster.set("mail.template_dir", &format!("{folder:?}"));
@@ -137,7 +143,7 @@ fn broken_wording_never_blocks_an_alert() {
         ("too long", "#".repeat(2_000_000)),
         ("a folder", String::new()),
     ] {
-        let mut cluster = Cluster::new();
+        let mut cluster = Cluster::for_story();
         let folder = cluster.folder().join("templates");
         fs::create_dir(&folder).unwrap();
         cluster.set("mail.template_dir", &format!("{folder:?}"));

@@ -4,7 +4,8 @@ use jiff::SignedDuration;
 
 use crate::support::ceph::status_with;
 use crate::support::cluster::Cluster;
-use crate::support::lab::{lab, osds};
+use crate::support::in_process::end_to_end;
+use crate::support::lab::{lab_for_story, osds};
 use crate::support::relay::Mail;
 use crate::support::time_of_day::{NIGHT, set_local_hour};
 
@@ -26,7 +27,7 @@ pub(super) fn suffer(cluster: &Cluster, harms: &[Harm]) {
 
 /// Each recipient is a name and further keys.
 fn team(recipients: &[(&str, &str)]) -> Cluster {
-    let mut cluster = lab();
+    let mut cluster = lab_for_story();
     cluster.recipients(&[]);
     for (name, keys) in recipients {
         cluster.recipient_with(&format!("{name}@example.org"), keys);
@@ -135,6 +136,11 @@ fn second_person_is_woken_takes_over_and_both_hear_the_end() {
     }
     suffer(&cluster, &[]);
     assert_eq!(calls(&cluster, 8), ["4 ops", "4 second"]);
+}
+
+#[test]
+fn second_person_is_woken_takes_over_and_both_hear_the_end_end_to_end() {
+    end_to_end(second_person_is_woken_takes_over_and_both_hear_the_end);
 }
 
 #[test]

@@ -1,18 +1,19 @@
 //! `silence add --from` and `[[maintenance]]`.
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::SignedDuration;
 use serde_json::json;
 
 use super::on_call::{OFFLINE, suffer};
 use crate::support::cluster::Cluster;
-use crate::support::lab::{lab, osds};
+use crate::support::in_process::end_to_end;
+use crate::support::lab::{lab_for_story, osds};
 use crate::support::time_of_day::{DAY, NIGHT, set_local_hour};
 
 /// Plans a silence of two hours that begins in a day.
 fn planned(options: &[&str]) -> Cluster {
-    let cluster = lab();
+    let cluster = lab_for_story();
     assert!(cluster.pass(0).is_empty());
-    let from = (Timestamp::now() + SignedDuration::from_hours(24)).to_string();
+    let from = (cluster.now() + SignedDuration::from_hours(24)).to_string();
     let words = [
         &[
             "silence", "add", "--from", &from, "--for", "2h", "--why", "updates",
@@ -29,7 +30,7 @@ fn planned(options: &[&str]) -> Cluster {
 }
 
 fn with_maintenance(keys: &str) -> Cluster {
-    let mut cluster = lab();
+    let mut cluster = lab_for_story();
     set_local_hour(&mut cluster, NIGHT);
     cluster.write_config_around("", &format!("[[maintenance]]\nhours = \"0-4\"\n{keys}\n"));
     cluster
@@ -67,6 +68,11 @@ fn what_is_still_wrong_at_the_end_is_reported_with_the_silence_that_held_it() {
         ),
         "{mail}"
     );
+}
+
+#[test]
+fn what_is_still_wrong_at_the_end_is_reported_with_the_silence_that_held_it_end_to_end() {
+    end_to_end(what_is_still_wrong_at_the_end_is_reported_with_the_silence_that_held_it);
 }
 
 #[test]
@@ -124,7 +130,7 @@ fn maintenance_silences_nothing_at_other_hours_or_with_a_mistake() {
 
 #[test]
 fn silence_of_everything_says_that_it_hides_blocked_clients() {
-    let run = lab().run(&["silence", "add", "--for", "1h"]);
+    let run = lab_for_story().run(&["silence", "add", "--for", "1h"]);
     assert!(
         run.exits(0).stdout.contains("also hides blocked clients"),
         "{}",
@@ -134,7 +140,7 @@ fn silence_of_everything_says_that_it_hides_blocked_clients() {
 
 #[test]
 fn cancelled_plan_can_be_made_again() {
-    let cluster = lab();
+    let cluster = lab_for_story();
     for length in ["2h", "3h"] {
         cluster
             .run(&["silence", "add", "--from", "sat 02:00", "--for", length])

@@ -5,7 +5,8 @@ use serde_json::{Value, json};
 
 use crate::support::ceph::{Status, status_with};
 use crate::support::cluster::Cluster;
-use crate::support::lab::{lab, osds, status};
+use crate::support::in_process::end_to_end;
+use crate::support::lab::{lab_for_story, osds, status};
 
 /// Something that stops clients: Ceph's code and summary, and what "Clients" says of it.
 type Harm = (&'static str, &'static str, &'static str);
@@ -25,7 +26,7 @@ const BLOCKED: Harm = (
 const HARMS: [Harm; 4] = [QUOTA, HANG, OFFLINE, BLOCKED];
 
 fn healthy() -> Cluster {
-    let cluster = lab();
+    let cluster = lab_for_story();
     suffer(&cluster, &[], false);
     assert!(cluster.pass(0).is_empty());
     cluster
@@ -308,6 +309,11 @@ fn harm_that_an_earlier_release_reported_is_not_repeated_and_hides_no_other() {
     drop_harms();
     suffer(&cluster, &[OFFLINE, HANG], false);
     assert_eq!(cluster.run_minutes(3).len(), 1);
+}
+
+#[test]
+fn harm_that_an_earlier_release_reported_is_not_repeated_and_hides_no_other_end_to_end() {
+    end_to_end(harm_that_an_earlier_release_reported_is_not_repeated_and_hides_no_other);
 }
 
 /// Promise 2.

@@ -7,13 +7,14 @@ use serde_json::json;
 use crate::support::ceph::status_with;
 use crate::support::cluster::Cluster;
 use crate::support::consul::Fault as ConsulFault;
+use crate::support::in_process::end_to_end;
 use crate::support::petasan::petasan;
 use crate::support::relay::{Fault, Mail, Stage, fault_reply};
 use crate::support::time_of_day::{DAY, NIGHT, set_local_hour};
 
 /// Returns a cluster whose only recipient has quiet hours now.
 fn asleep() -> Cluster {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     cluster.recipients(&[]);
     cluster.recipient_with("ops@example.org", "quiet_hours = \"22:00-07:00\"");
     set_local_hour(&mut cluster, NIGHT);
@@ -74,6 +75,11 @@ fn quiet_hours_hold_one_mail_back_until_the_morning() {
     cluster.advance_time(SignedDuration::from_mins(1));
     let ends = cluster.pass(0);
     assert_eq!(ends[0].header("In-Reply-To"), Some(mails[0].id()));
+}
+
+#[test]
+fn quiet_hours_hold_one_mail_back_until_the_morning_end_to_end() {
+    end_to_end(quiet_hours_hold_one_mail_back_until_the_morning);
 }
 
 #[test]
@@ -161,7 +167,7 @@ fn id_and_date(mail: &Mail) -> (String, String) {
 
 #[test]
 fn copies_of_a_mail_have_one_id_and_date() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     cluster.recipients(&["ops@example.org", "list@example.org"]);
     cluster.ceph.situation("18.2.7", "one-osd-down");
     cluster
@@ -194,7 +200,7 @@ fn mails_after_quiet_hours_survive_a_kill_at_any_moment() {
         (Stage::End, Fault::Hang),
         (Stage::End, Fault::TakeAndHang),
     ] {
-        let mut cluster = night();
+        let mut cluster = end_to_end(night);
         cluster.recipient_with("boss@example.org", "quiet_hours = \"21:00-08:00\"");
         assert!(cluster.pass(0).is_empty());
         assert_eq!(cluster.queue().len(), 2);
@@ -228,7 +234,7 @@ fn mails_after_quiet_hours_survive_a_kill_at_any_moment() {
 
 #[test]
 fn added_recipients_get_open_alerts_and_removed_ones_nothing() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     cluster.recipients(&["ops@example.org", "gone@example.org"]);
     cluster
         .relay

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use crate::support::ceph::{status_used, status_with, tree, tree_of};
 use crate::support::cluster::Cluster;
 use crate::support::consul::{Fault, Member, NODES, Reads};
+use crate::support::in_process::end_to_end;
 use crate::support::relay::Mail;
 
 /// Lets these nodes fail for Consul and these OSDs for Ceph. The first host has OSDs 0 and 1, the
@@ -34,7 +35,7 @@ fn in_one_line(mail: &Mail) -> String {
 
 #[test]
 fn node_alert_mentions_that_the_node_has_no_osds() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     down(&cluster, HOSTS, &[], &[]);
     assert!(cluster.pass(0).is_empty());
     down(&cluster, HOSTS, &[5], &[]);
@@ -45,7 +46,7 @@ fn node_alert_mentions_that_the_node_has_no_osds() {
 
 #[test]
 fn dead_machine_is_one_mail_and_one_more_when_it_is_back() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     down(&cluster, HOSTS, &[3], &[4, 5]);
     let mail = only(cluster.pass(0));
     assert_eq!(mail.subject(), "[prod] node down: node3");
@@ -61,8 +62,13 @@ fn dead_machine_is_one_mail_and_one_more_when_it_is_back() {
 }
 
 #[test]
+fn dead_machine_is_one_mail_and_one_more_when_it_is_back_end_to_end() {
+    end_to_end(dead_machine_is_one_mail_and_one_more_when_it_is_back);
+}
+
+#[test]
 fn node_that_is_reported_after_its_osds_is_the_same_failure() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     down(&cluster, HOSTS, &[], &[4, 5]);
     let two_osds = "[prod] 2 OSDs down on node3: osd.4, osd.5";
     assert_eq!(cluster.subjects(), [two_osds]);
@@ -76,7 +82,7 @@ fn node_that_is_reported_after_its_osds_is_the_same_failure() {
 
 #[test]
 fn osd_only_recipients_get_the_osds_of_a_dead_machine() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     cluster.recipient_for("osds@example.org", r#"["osds"]"#);
     down(&cluster, HOSTS, &[3], &[4, 5]);
     let mut told: Vec<(String, String)> = cluster
@@ -100,7 +106,7 @@ fn osd_only_recipients_get_the_osds_of_a_dead_machine() {
 
 #[test]
 fn monitor_that_dies_with_its_machine_is_in_the_same_mail() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     let mut status: Value = serde_json::from_slice(&status_used(30.0)).unwrap();
     status["quorum_names"] = json!(["node1", "node2", "node3"]);
     cluster.ceph.capacity(status.to_string().into_bytes());
@@ -119,7 +125,7 @@ fn monitor_that_dies_with_its_machine_is_in_the_same_mail() {
 
 #[test]
 fn osds_that_stay_down_when_their_node_is_back_are_reported_after_an_hour() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     down(&cluster, HOSTS, &[3], &[4, 5]);
     assert_eq!(cluster.pass(0).len(), 1);
     down(&cluster, HOSTS, &[], &[5]);
@@ -150,7 +156,7 @@ fn ceph_hosts_map_to_nodes_as_configured() {
             "[prod] 2 nodes down: node2, node3",
         ),
     ] {
-        let mut cluster = Cluster::new();
+        let mut cluster = Cluster::for_story();
         cluster.set("checks.osds.hosts", names);
         down(&cluster, &hosts, &[2, 3], &[2, 3, 4, 5]);
         assert_eq!(cluster.subjects(), [subject]);
@@ -159,7 +165,7 @@ fn ceph_hosts_map_to_nodes_as_configured() {
 
 #[test]
 fn failure_of_most_nodes_is_named_as_such() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     down(&cluster, HOSTS, &[1, 2, 3], &[0, 1, 2, 3, 4, 5]);
     let subject = "[prod] 3 of 5 nodes down: node1, node2, node3";
     assert_eq!(cluster.subjects(), [subject]);
@@ -167,7 +173,7 @@ fn failure_of_most_nodes_is_named_as_such() {
 
 #[test]
 fn consul_without_a_leader_is_reported() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     cluster.consul.lose_leader();
     let members = [
         ("node1", Member::Alive),
@@ -203,7 +209,7 @@ fn leader_that_does_not_answer_is_not_missing() {
             failed("No known Consul servers"),
         ] {
             all.spawn(move || {
-                let mut cluster = Cluster::new();
+                let mut cluster = Cluster::for_story();
                 cluster.set("consul.timeout", "\"2s\"");
                 cluster
                     .consul
@@ -224,7 +230,7 @@ fn leader_that_does_not_answer_is_not_missing() {
 
 #[test]
 fn one_pass_without_an_answer_of_ceph_is_no_outage() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     down(&cluster, HOSTS, &[3], &[4, 5]);
     assert_eq!(cluster.pass(0).len(), 1);
     cluster.ceph.fails(1, "timed out");
@@ -238,7 +244,7 @@ fn one_pass_without_an_answer_of_ceph_is_no_outage() {
 #[test]
 fn node_that_consul_alone_has_lost_is_not_down() {
     let lost = |members: &[(&str, Member)], osds: &[u32]| {
-        let cluster = Cluster::new();
+        let cluster = Cluster::for_story();
         assert!(cluster.pass(0).is_empty());
         down(&cluster, HOSTS, &[], osds);
         let others = ["node1", "node2", "node4", "node5"].map(|name| (name, Member::Alive));
@@ -261,20 +267,20 @@ fn node_that_consul_alone_has_lost_is_not_down() {
 
 #[test]
 fn node_unknown_to_ceph_is_down_by_consul_alone() {
-    let flagged = Cluster::new();
+    let flagged = Cluster::for_story();
     let nodown = ("OSDMAP_FLAGS", "HEALTH_WARN", "nodown flag(s) set", false);
     down(&flagged, HOSTS, &[3], &[]);
     flagged.ceph.capacity(status_with(&[nodown]));
     assert_eq!(flagged.subjects(), ["[prod] node down: node3"]);
     // Ceph marks an OSD down when OSDs on two other hosts report it. Here is only one other host.
-    let small = Cluster::new();
+    let small = Cluster::for_story();
     down(&small, &HOSTS[..2], &[2], &[]);
     assert_eq!(small.subjects(), ["[prod] node down: node2"]);
 }
 
 #[test]
 fn osd_that_has_yet_to_start_is_no_failure_for_ten_minutes() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     let osds = |osds: &[(u32, &str)], third| {
         let third = [(3, third)];
         cluster.ceph.osds(tree(&[
@@ -299,7 +305,7 @@ fn osd_that_has_yet_to_start_is_no_failure_for_ten_minutes() {
 
 #[test]
 fn osd_that_replaces_another_is_no_failure() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     let osds = |osds: &[(u32, &str)]| cluster.ceph.osds(tree(&[("node1", osds)]));
     osds(&[(0, "up"), (1, "up")]);
     assert!(cluster.pass(0).is_empty());
@@ -311,7 +317,7 @@ fn osd_that_replaces_another_is_no_failure() {
 /// before counts.
 #[test]
 fn live_node_is_not_down_because_another_one_dies() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     down(&cluster, HOSTS, &[], &[]);
     cluster.consul.nodes(5, &[3]);
     assert!(cluster.pass(0).is_empty());
@@ -331,7 +337,7 @@ fn live_node_is_not_down_because_another_one_dies() {
 
 #[test]
 fn iscsi_disk_that_no_node_serves_is_an_outage() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     let put = |key: &str, value: &str| {
         let key = format!("PetaSAN/Disks/00001{key}");
         cluster.consul.put_base64(&key, &STANDARD.encode(value));
@@ -361,7 +367,7 @@ fn iscsi_disk_that_no_node_serves_is_an_outage() {
 
 #[test]
 fn second_disk_of_a_host_is_reported_once_it_has_lasted() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     let osds = |down: &[u32]| cluster.ceph.osds(tree_of(&["node1", "node2"], 3, down));
     osds(&[]);
     assert!(cluster.pass(0).is_empty());
@@ -379,7 +385,7 @@ fn second_disk_of_a_host_is_reported_once_it_has_lasted() {
 
 #[test]
 fn lost_node_list_alert_names_the_cause_before_the_advice() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     assert!(cluster.pass(0).is_empty());
     for number in 1..=5 {
         cluster
@@ -395,7 +401,7 @@ fn lost_node_list_alert_names_the_cause_before_the_advice() {
 
 #[test]
 fn host_grace_lets_osds_wait_for_their_node() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     cluster.set("checks.osds.host_grace", "\"3m\"");
     down(&cluster, HOSTS, &[], &[4, 5]);
     assert!(cluster.subjects().is_empty());
@@ -406,7 +412,7 @@ fn host_grace_lets_osds_wait_for_their_node() {
 
 #[test]
 fn return_grace_lets_a_node_start_its_osds() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     cluster.set("checks.nodes.hold_passes", "3");
     cluster.set("checks.osds.return_grace", "\"5m\"");
     down(&cluster, HOSTS, &[3], &[4, 5]);

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use crate::support::ceph::{Behaviour, Query, Status, recorded, status_used, tree, tree_of};
 use crate::support::cluster::{Cluster, chmod};
 use crate::support::consul::{Consul, Member};
+use crate::support::in_process::end_to_end;
 use crate::support::relay::{Fault, Mail, Stage};
 
 const DOWN: &str = "[prod] 1 OSD down on node2: osd.1";
@@ -55,7 +56,7 @@ fn silences(cluster: &Cluster) -> Vec<Value> {
 #[test]
 fn silenced_problem_is_reported_when_the_silence_ends() {
     for ends in ["by hand", "by its time"] {
-        let cluster = Cluster::new();
+        let cluster = Cluster::for_story();
         let said = silence(
             &cluster,
             &["--osd", "osd.1", "--for", "2h", "--why", "disk swap"],
@@ -92,8 +93,13 @@ fn silenced_problem_is_reported_when_the_silence_ends() {
 }
 
 #[test]
+fn silenced_problem_is_reported_when_the_silence_ends_end_to_end() {
+    end_to_end(silenced_problem_is_reported_when_the_silence_ends);
+}
+
+#[test]
 fn unsilenced_problem_is_reported_and_the_mail_names_the_silences() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     let node2 = ["--node", "NODE2.example.org"];
     let why = ["--for", "1h", "--why", "disk swap"];
     silence(&cluster, &[&node2[..], &why].concat());
@@ -153,7 +159,7 @@ fn unsilenced_problem_is_reported_and_the_mail_names_the_silences() {
 
 #[test]
 fn problem_reported_before_a_silence_gets_its_all_clear() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     cluster.set("notify.remind_every", "\"10m\"");
     one_down(&cluster);
     assert_eq!(cluster.subjects(), [DOWN]);
@@ -170,7 +176,7 @@ fn problem_reported_before_a_silence_gets_its_all_clear() {
 
 #[test]
 fn global_silence_is_named_and_covers_nodes_and_blindness() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     let said = silence(&cluster, &["--for", "1h"]);
     assert!(said.starts_with("silence 1: everything until "), "{said}");
     cluster
@@ -195,7 +201,7 @@ fn global_silence_is_named_and_covers_nodes_and_blindness() {
 
 #[test]
 fn acknowledged_incident_is_not_repeated_but_new_problems_are_reported() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     cluster.set("notify.remind_every", "\"10m\"");
     cluster.run(&["ack"]).prints("No incident is open.\n");
     one_down(&cluster);
@@ -304,7 +310,7 @@ fn unknown_silence_or_incident_cannot_be_ended_or_acknowledged() {
 
 #[test]
 fn silence_for_an_unknown_entity_causes_a_warning() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     let add = |named: &[&str]| {
         let arguments = [&["silence", "add", "--for", "1h"], named].concat();
         let run = cluster.run(&arguments);
@@ -329,7 +335,7 @@ fn silence_for_an_unknown_entity_causes_a_warning() {
 
 #[test]
 fn number_of_silences_is_limited() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     for _ in 0..50 {
         silence(&cluster, &["--osd", "1", "--for", "1h"]);
     }
@@ -403,7 +409,7 @@ fn silence_records_its_author() {
 
 #[test]
 fn flags_and_mutes_of_ceph_are_named_in_every_mail() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     cluster.ceph.situation("18.2.7", "noout");
     let (subject, text) = mail(&cluster);
     assert_eq!(
@@ -437,7 +443,7 @@ fn flags_and_mutes_of_ceph_are_named_in_every_mail() {
 
 #[test]
 fn noout_delays_osd_alerts_as_configured() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     cluster.set("checks.osds.hold_while_noout", "\"4h\"");
     cluster.ceph.situation("18.2.7", "noout");
     assert_eq!(cluster.subjects(), Vec::<String>::new());
@@ -490,7 +496,7 @@ fn noout_holds_nothing_back_if_no_check_reads_the_status() {
 
 #[test]
 fn noout_is_detected_if_only_the_health_check_reads_the_status() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     cluster.set("checks.osds.hold_while_noout", "\"4h\"");
     cluster.set("checks.capacity.enabled", "false");
     cluster.set("checks.health.enabled", "true");
@@ -526,7 +532,7 @@ fn noout_is_detected_if_only_the_health_check_reads_the_status() {
 
 #[test]
 fn queued_mail_is_held_while_its_problem_is_silenced() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     cluster
         .ceph
         .osds(tree(&[("node2", &[(1, "down"), (3, "up")])]));
@@ -573,7 +579,7 @@ fn silence_of_a_node_covers_its_daemons_but_no_harm_to_clients() {
         (&["node1", "node3"], &unreachable, 1),
     ];
     for (quorum, change, mails) in cases {
-        let mut cluster = Cluster::new();
+        let mut cluster = Cluster::for_story();
         cluster.set("checks.nodes.enabled", "false");
         monitors(&cluster, &["node1", "node2", "node3"], |it| it);
         cluster.check().exits(0);
@@ -589,7 +595,7 @@ fn silence_of_a_node_covers_its_daemons_but_no_harm_to_clients() {
 
 #[test]
 fn mistyped_node_is_refused_where_the_machines_are_known() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     cluster.set("checks.nodes.enabled", "false");
     let add = |more: &[&str]| cluster.run(&[&["silence", "add", "--for", "1h"], more].concat());
     cluster.check().exits(0);
@@ -603,7 +609,7 @@ fn mistyped_node_is_refused_where_the_machines_are_known() {
 
 #[test]
 fn reboot_script_silences_a_machine_that_is_not_known() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     cluster.check().exits(0);
     for node in ["mds1", "node16"] {
         cluster
@@ -620,7 +626,7 @@ fn reboot_script_silences_a_machine_that_is_not_known() {
 
 #[test]
 fn silence_ends_for_one_node_and_goes_on_for_the_rest() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     cluster.check().exits(0);
     silence(
         &cluster,
