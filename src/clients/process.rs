@@ -396,6 +396,7 @@ mod tests {
     #![allow(clippy::unwrap_used)]
 
     use super::*;
+    use crate::clients::short_timeout::with_short_timeout;
 
     const LIMITS: RunLimits = RunLimits {
         time: Duration::from_secs(30),
@@ -419,24 +420,40 @@ mod tests {
         }
     }
 
-    fn is_there(marker: &str) -> bool {
-        std::fs::read_dir("/proc").unwrap().flatten().any(|entry| {
-            std::fs::read(entry.path().join("cmdline")).is_ok_and(|line| {
+    /// Returns the processes that a script has started with the argument `MARKER.$PPID`. The id of
+    /// this process tells them from those of another test run.
+    fn marked(marker: u32) -> Vec<Pid> {
+        let argument = format!("{marker}.{}", std::process::id());
+        let entries = std::fs::read_dir("/proc").unwrap().flatten();
+        entries
+            .filter(|entry| {
+                let line = std::fs::read(entry.path().join("cmdline")).unwrap_or_default();
                 line.split(|&byte| byte == 0)
-                    .any(|arg| arg == marker.as_bytes())
+                    .any(|it| it == argument.as_bytes())
             })
-        })
+            .filter_map(|entry| Pid::from_raw(entry.file_name().to_str()?.parse().ok()?))
+            .collect()
     }
 
-    fn is_gone(marker: &str) -> bool {
+    fn eventually(condition: impl Fn() -> bool) -> bool {
         let started = Instant::now();
-        while started.elapsed() < Duration::from_secs(10) {
-            if !is_there(marker) {
+        while started.elapsed() < LIMITS.time {
+            if condition() {
                 return true;
             }
             thread::sleep(Duration::from_millis(10));
         }
         false
+    }
+
+    fn is_gone(marker: u32) -> bool {
+        eventually(|| marked(marker).is_empty())
+    }
+
+    /// Kills a process that `run` has left running. Returns whether there was one.
+    fn end_stray(marker: u32) -> bool {
+        let kill = |pid| rustix::process::kill_process(pid, Signal::KILL).is_ok();
+        eventually(|| marked(marker).into_iter().any(kill))
     }
 
     #[test]
@@ -468,9 +485,9 @@ mod tests {
         assert_eq!(run.stdout, input);
         let unread = fed("exit 0", &input, LIMITS);
         assert!(matches!(unread.end, Termination::Exit(status) if status.success()));
-        let asleep = fed("sleep 605.25", &input, short(300));
+        let asleep = fed("sleep 605.$PPID", &input, short(300));
         assert_eq!(asleep.end, Termination::Deadline);
-        assert!(is_gone("605.25"));
+        assert!(is_gone(605));
     }
 
     #[test]
@@ -494,16 +511,15 @@ mod tests {
             ..LIMITS
         };
         for (script, limits, marker, goes_on) in [
-            ("sleep 655.25 & exit 0", go_on, "655.25", true),
-            ("sleep 656.25 & exit 1", go_on, "656.25", false),
-            ("sleep 657.25 & exit 0", LIMITS, "657.25", false),
+            ("sleep 655.$PPID & exit 0", go_on, 655, true),
+            ("sleep 656.$PPID & exit 1", go_on, 656, false),
+            ("sleep 657.$PPID & exit 0", LIMITS, 657, false),
         ] {
             let started = Instant::now();
             fed(script, b"", limits);
             assert!(started.elapsed() < limits.time);
             if goes_on {
-                assert!(is_there(marker), "{script}");
-                end_stray(marker);
+                assert!(end_stray(marker), "{script}");
             }
             assert!(is_gone(marker), "{script}");
         }
@@ -511,9 +527,9 @@ mod tests {
 
     #[test]
     fn deadline_ends_the_program_and_its_children() {
-        let run = shell("sleep 611.25 & sleep 611.25", short(300), |_| false);
+        let run = shell("sleep 611.$PPID & sleep 611.$PPID", short(300), |_| false);
         assert_eq!(run.end, Termination::Deadline);
-        assert!(is_gone("611.25"));
+        assert!(is_gone(611));
     }
 
     #[test]
@@ -523,24 +539,26 @@ mod tests {
             ..LIMITS
         };
         let is_answer = |stdout: &[u8]| stdout == b"whole\n";
-        let run = shell("echo whole; sleep 612.25", limits(300), is_answer);
+        let run = shell("echo whole; sleep 612.$PPID", limits(300), is_answer);
         assert_eq!(
             (run.end, run.stdout.as_slice()),
             (Termination::Answered, &b"whole\n"[..])
         );
-        assert!(is_gone("612.25"));
+        assert!(is_gone(612));
         let failed = shell("echo whole; sleep 0.4; exit 1", limits(20_000), is_answer);
         assert!(matches!(failed.end, Termination::Exit(status) if status.code() == Some(1)));
-        let at_the_deadline = RunLimits {
-            time: Duration::from_secs(2),
-            ..limits(20_000)
-        };
         for (printed, end) in [
             ("whole", Termination::Answered),
             ("half", Termination::Deadline),
         ] {
-            let script = format!("echo {printed}; sleep 613.25");
-            assert_eq!(shell(&script, at_the_deadline, is_answer).end, end);
+            let script = format!("echo {printed}; sleep 613.$PPID");
+            with_short_timeout([1, 8], |seconds| {
+                let at_the_deadline = RunLimits {
+                    time: Duration::from_secs(seconds),
+                    ..limits(20_000)
+                };
+                assert_eq!(shell(&script, at_the_deadline, is_answer).end, end);
+            });
         }
     }
 
@@ -561,15 +579,15 @@ mod tests {
 
     #[test]
     fn endless_output_is_cut_off() {
-        let run = shell("yes 622.25", LIMITS, |_| false);
+        let run = shell("yes 622.$PPID", LIMITS, |_| false);
         assert_eq!(run.end, Termination::TooLong(Stream::Stdout));
         // The program is killed after the first read that exceeds the limit, so the output may be
         // one chunk longer than the limit.
         assert!(run.stdout.len() <= 1024 * 1024 + CHUNK_BYTES);
-        assert!(is_gone("622.25"));
-        let endless = shell("yes 623.25 >&2", LIMITS, |_| false);
+        assert!(is_gone(622));
+        let endless = shell("yes 623.$PPID >&2", LIMITS, |_| false);
         assert_eq!(endless.end, Termination::TooLong(Stream::Stderr));
-        assert!(is_gone("623.25"));
+        assert!(is_gone(623));
     }
 
     #[test]
@@ -582,23 +600,25 @@ mod tests {
     #[test]
     fn whole_answer_is_used_although_a_child_in_another_session_holds_the_pipe() {
         let started = Instant::now();
-        let run = shell("setsid sleep 633.25 & echo whole", LIMITS, |stdout| {
+        let run = shell("setsid sleep 633.$PPID & echo whole", LIMITS, |stdout| {
             stdout == b"whole\n"
         });
         assert!(matches!(run.end, Termination::Exit(status) if status.success()));
         assert_eq!(run.stdout, b"whole\n");
         assert!(started.elapsed() < LIMITS.time);
-        end_stray("633.25");
+        end_stray(633);
     }
 
     #[test]
     fn failure_is_reported_although_a_child_holds_the_pipes() {
         let started = Instant::now();
-        let run = shell("sleep 644.25 & echo broken >&2; exit 5", LIMITS, |_| false);
+        let run = shell("sleep 644.$PPID & echo broken >&2; exit 5", LIMITS, |_| {
+            false
+        });
         assert!(matches!(run.end, Termination::Exit(status) if status.code() == Some(5)));
         assert_eq!(run.stderr, b"broken\n");
         assert!(started.elapsed() < LIMITS.time);
-        assert!(is_gone("644.25"));
+        assert!(is_gone(644));
     }
 
     #[test]
@@ -610,15 +630,17 @@ mod tests {
 
     #[test]
     fn no_zombie_is_left() {
-        for (script, limits) in [
-            ("echo $$; exit 0", LIMITS),
-            ("echo $$; sleep 615.25", short(300)),
-        ] {
-            let run = shell(script, limits, |_| false);
-            reap();
-            let pid = String::from_utf8(run.stdout).unwrap();
-            assert!(!std::path::Path::new("/proc").join(pid.trim()).exists());
-        }
+        with_short_timeout([300, 5000], |time_ms| {
+            for (script, limits) in [
+                ("echo $$; exit 0", LIMITS),
+                ("echo $$; sleep 615.$PPID", short(time_ms)),
+            ] {
+                let run = shell(script, limits, |_| false);
+                reap();
+                let pid = String::from_utf8(run.stdout).unwrap();
+                assert!(!std::path::Path::new("/proc").join(pid.trim()).exists());
+            }
+        });
     }
 
     #[test]
@@ -626,20 +648,5 @@ mod tests {
         let mut command = Command::new("/nonexistent/ceph");
         let error = run(&mut command, None, LIMITS, |_| false).unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::NotFound);
-    }
-
-    /// Kills a process that `run` has left running. `marker` is one of the arguments of that
-    /// process.
-    fn end_stray(marker: &str) {
-        for entry in std::fs::read_dir("/proc").unwrap().flatten() {
-            let pid = entry.file_name().to_string_lossy().parse().ok();
-            let is_it = std::fs::read(entry.path().join("cmdline")).is_ok_and(|line| {
-                line.split(|&byte| byte == 0)
-                    .any(|arg| arg == marker.as_bytes())
-            });
-            if let Some(pid) = pid.and_then(Pid::from_raw).filter(|_| is_it) {
-                let _ = rustix::process::kill_process(pid, Signal::KILL);
-            }
-        }
     }
 }

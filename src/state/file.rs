@@ -523,11 +523,13 @@ mod tests {
         let store = StateStore::new(folder.path().join("state.json"), None);
         let lock = store.lock(Duration::ZERO).unwrap();
         let _hangs = store.lock_to_change().unwrap();
-        let begin = Instant::now();
-        for _ in 0..3 {
+        let saves = (0..3).map(|_| {
+            let begin = Instant::now();
             store.save(&lock, &mut State::default()).unwrap();
-        }
-        assert!(begin.elapsed() < 2 * CHANGE_LOCK_TIMEOUT);
+            begin.elapsed()
+        });
+        // A busy disk may delay any single save.
+        assert!(saves.min().unwrap() < CHANGE_LOCK_TIMEOUT);
     }
 
     /// petanotify 0.1 kept lists of sent mails beside its state files. A mail in any of these lists

@@ -149,6 +149,7 @@ mod tests {
     #![allow(clippy::unwrap_used)]
 
     use super::*;
+    use crate::clients::short_timeout::with_short_timeout;
     use crate::logging::Priority;
 
     const MAIL: &[u8] = b"To: ops@example.org\r\nSubject: down\r\n\r\n.\r\nbody\r\n";
@@ -217,18 +218,19 @@ mod tests {
                 hand_over(&["/"], Duration::from_secs(1)),
                 unusable("fallback /: Permission denied (os error 13); check fallback.command"),
             ),
-            (
-                hand_over(
-                    &["sh", "-c", "echo busy >&2; sleep 661.25"],
-                    Duration::from_millis(300),
-                ),
-                DeliveryOutcome::Unconfirmed(ClientError::from(
-                    "fallback sh: did not end within 0.3 s, so it was ended (fallback.timeout): busy",
-                )),
-            ),
         ] {
             assert_eq!(found, expected);
         }
+        with_short_timeout([0.3, 5.0], |seconds| {
+            let hanging = ["sh", "-c", "echo busy >&2; sleep 661.25"];
+            let error = format!(
+                "fallback sh: did not end within {seconds:.1} s, so it was ended (fallback.timeout): busy"
+            );
+            assert_eq!(
+                hand_over(&hanging, Duration::from_secs_f64(seconds)),
+                DeliveryOutcome::Unconfirmed(ClientError::from(error.as_str()))
+            );
+        });
     }
 
     #[test]

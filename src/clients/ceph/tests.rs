@@ -12,6 +12,7 @@ use std::process::Command;
 use serde_json::json;
 
 use super::*;
+use crate::clients::short_timeout::with_short_timeout;
 use crate::config::{self, Via};
 use crate::facts::{
     Domain, DownOsd, Flag, HealthCheck, HealthSeverity, Host, Maintenance, OsdId, OsdTree, Usage,
@@ -748,15 +749,19 @@ fn failure_is_reported_in_the_words_of_the_cli_and_what_to_do() {
 
 #[test]
 fn deadline_is_reported() {
-    let settings = config::Ceph {
-        timeout: Duration::from_millis(300),
-        ..cli("echo connecting >&2; sleep 655.25")
-    };
-    assert_eq!(
-        told(&settings),
-        "ceph status: no answer within 0.3 s, so it was ended, its last words: \"connecting\"; \
+    with_short_timeout([0.3, 5.0], |seconds| {
+        let settings = config::Ceph {
+            timeout: Duration::from_secs_f64(seconds),
+            ..cli("echo connecting >&2; sleep 655.25")
+        };
+        assert_eq!(
+            told(&settings),
+            format!(
+                "ceph status: no answer within {seconds} s, so it was ended, its last words: \"connecting\"; \
          do the monitors answer `ceph status` by hand? (ceph.timeout)"
-    );
+            )
+        );
+    });
 }
 
 #[test]

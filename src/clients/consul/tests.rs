@@ -13,6 +13,7 @@ use std::time::Duration;
 use serde::de::DeserializeOwned;
 
 use super::*;
+use crate::clients::short_timeout::with_short_timeout;
 use crate::error::from_anyhow;
 use crate::facts::Absence;
 use crate::logging::Priority;
@@ -546,7 +547,7 @@ fn only_consul_says_that_it_has_no_leader() {
                 leader.clone()
             }
         });
-        let agent = hasty_agent(&address);
+        let agent = hasty_agent(&address, timeout);
         let keys = agent.nodes(NODES, &log()).unwrap();
         let asked = paths(&received);
         assert_eq!(asked[0], "/v1/kv/PetaSAN/Nodes/?recurse");
@@ -626,28 +627,31 @@ fn servers_that_have_too_much_to_do_are_asked_again_in_a_moment() {
 /// the members.
 #[test]
 fn agent_is_still_asked_if_no_server_answers() {
-    let (address, received) = serve(|path| match path {
-        "/v1/agent/members" => ok(ALL_ALIVE),
-        _ => Reply::Hang(Vec::new()),
+    with_short_timeout(HASTY, |timeout| {
+        let (address, received) = serve(|path| match path {
+            "/v1/agent/members" => ok(ALL_ALIVE),
+            _ => Reply::Hang(Vec::new()),
+        });
+        let agent = hasty_agent(&address, timeout);
+        let told = [
+            agent.get_value("PetaSAN/Config", &log()).unwrap_err(),
+            agent.list_prefix(NODES, &log()).unwrap_err(),
+        ];
+        // Both calls must return the same error. The second call must not ask Consul again, because no
+        // server answered the first one.
+        for words in told {
+            let stale =
+                format!("Consul: GET {address}/v1/kv/PetaSAN/Config?stale: no answer within");
+            assert!(words.to_string().starts_with(&stale), "{words}");
+        }
+        assert!(!agent.members(&log()).unwrap().presence.is_empty());
+        let asked = [
+            "/v1/kv/PetaSAN/Config",
+            "/v1/kv/PetaSAN/Config?stale",
+            "/v1/agent/members",
+        ];
+        assert_eq!(paths(&received), asked);
     });
-    let agent = hasty_agent(&address);
-    let told = [
-        agent.get_value("PetaSAN/Config", &log()).unwrap_err(),
-        agent.list_prefix(NODES, &log()).unwrap_err(),
-    ];
-    // Both calls must return the same error. The second call must not ask Consul again, because no
-    // server answered the first one.
-    for words in told {
-        let stale = format!("Consul: GET {address}/v1/kv/PetaSAN/Config?stale: no answer within");
-        assert!(words.to_string().starts_with(&stale), "{words}");
-    }
-    assert!(!agent.members(&log()).unwrap().presence.is_empty());
-    let asked = [
-        "/v1/kv/PetaSAN/Config",
-        "/v1/kv/PetaSAN/Config?stale",
-        "/v1/agent/members",
-    ];
-    assert_eq!(paths(&received), asked);
 }
 
 /// Simulates servers that have found no leader since a power failure. They can't return the list of
@@ -658,34 +662,36 @@ fn agent_is_still_asked_if_no_server_answers() {
 /// petanotify may see a timeout in place of the refusal.
 #[test]
 fn server_that_never_heard_a_leader_still_knows_the_servers() {
-    const NO_LEADER: &str = "No cluster leader";
-    for keys in [failed(NO_LEADER), Reply::Hang(Vec::new())] {
-        let (address, _) = serve(move |path| match path {
-            "/v1/status/leader" => ok(r#""""#),
-            "/v1/status/peers" => ok(r#"["10.0.0.1:8300","10.0.0.2:8300","[fd00::3]:8300"]"#),
-            _ => keys.clone(),
-        });
-        let of_hasty = hasty_agent(&address).nodes(NODES, &log()).unwrap();
-        let member = r#"[{"Name":"node1","Addr":"10.0.0.1","Status":1,"Tags":{"role":"consul"}}]"#;
-        let found = membership(NODES, &of_hasty, &parsed(member.as_bytes()));
-        let missing = Presence::Down(Absence::Missing);
-        let servers = [
-            ("10.0.0.2", missing),
-            ("fd00::3", missing),
-            ("node1", Presence::Alive),
-        ]
-        .map(|(name, presence)| (name.to_owned(), presence));
-        assert_eq!(found.leaderless, Some(servers.into()));
-        assert!(found.unreadable[NODES].starts_with("Consul: GET"));
-    }
+    with_short_timeout(HASTY, |timeout| {
+        const NO_LEADER: &str = "No cluster leader";
+        for keys in [failed(NO_LEADER), Reply::Hang(Vec::new())] {
+            let (address, _) = serve(move |path| match path {
+                "/v1/status/leader" => ok(r#""""#),
+                "/v1/status/peers" => ok(r#"["10.0.0.1:8300","10.0.0.2:8300","[fd00::3]:8300"]"#),
+                _ => keys.clone(),
+            });
+            let of_hasty = hasty_agent(&address, timeout).nodes(NODES, &log()).unwrap();
+            let member =
+                r#"[{"Name":"node1","Addr":"10.0.0.1","Status":1,"Tags":{"role":"consul"}}]"#;
+            let found = membership(NODES, &of_hasty, &parsed(member.as_bytes()));
+            let missing = Presence::Down(Absence::Missing);
+            let servers = [
+                ("10.0.0.2", missing),
+                ("fd00::3", missing),
+                ("node1", Presence::Alive),
+            ]
+            .map(|(name, presence)| (name.to_owned(), presence));
+            assert_eq!(found.leaderless, Some(servers.into()));
+            assert!(found.unreadable[NODES].starts_with("Consul: GET"));
+        }
+    });
 }
 
 /// The time limit for all requests of a test together. After two requests without an answer, an
 /// eighth of the time is left. That must be enough for one more answer on a busy machine.
-const HASTY: Duration = Duration::from_secs(8);
+const HASTY: [Duration; 2] = [Duration::from_secs(3), Duration::from_secs(24)];
 
-fn hasty_agent(address: &str) -> Agent {
-    let timeout = HASTY;
+fn hasty_agent(address: &str, timeout: Duration) -> Agent {
     Agent::new(&config::Consul {
         timeout,
         ..settings(address)
@@ -695,46 +701,46 @@ fn hasty_agent(address: &str) -> Agent {
 
 #[test]
 fn all_questions_together_have_one_time() {
-    let (address, received) = serve(|_| {
-        thread::sleep(HASTY / 3);
-        ok(ALL_ALIVE)
+    with_short_timeout(HASTY, |timeout| {
+        let (address, received) = serve(move |_| {
+            thread::sleep(timeout / 3);
+            ok(ALL_ALIVE)
+        });
+        let agent = hasty_agent(&address, timeout);
+        let answered = (0..9).take_while(|_| agent.members(&log()).is_ok());
+        assert!(answered.count() <= 3);
+        assert!(!paths(&received).is_empty());
+        agent.members(&log()).unwrap_err();
+        assert!(paths(&received).is_empty());
     });
-    let agent = hasty_agent(&address);
-    let answered = (0..9).take_while(|_| agent.members(&log()).is_ok());
-    assert!(answered.count() <= 3);
-    assert!(!paths(&received).is_empty());
-    agent.members(&log()).unwrap_err();
-    assert!(paths(&received).is_empty());
 }
 
 #[test]
 fn agent_that_hangs_is_waited_for_once() {
-    for head in [
-        "",
-        "HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n[",
-        "HTTP/1.1 200",
-    ] {
-        let (address, received) = serve(move |_| Reply::Hang(head.as_bytes().to_vec()));
-        let agent = Agent::new(&config::Consul {
-            timeout: Duration::from_millis(300),
-            ..settings(&address)
-        })
-        .unwrap();
-        assert_eq!(
-            agent.members(&log()).unwrap_err().to_string(),
-            format!(
-                "Consul: GET {address}/v1/agent/members: no answer within 0.3 s; \
-                 does the agent answer `consul members` on this node? (consul.timeout)"
-            )
-        );
-        for told in [
-            agent.list_prefix(NODES, &log()).unwrap_err(),
-            agent.get_value("PetaSAN/Config", &log()).unwrap_err(),
+    with_short_timeout([0.3, 4.0], |seconds| {
+        for head in [
+            "",
+            "HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n[",
+            "HTTP/1.1 200",
         ] {
-            assert!(told.to_string().contains("/v1/agent/members: no answer"));
+            let (address, received) = serve(move |_| Reply::Hang(head.as_bytes().to_vec()));
+            let agent = hasty_agent(&address, Duration::from_secs_f64(seconds));
+            assert_eq!(
+                agent.members(&log()).unwrap_err().to_string(),
+                format!(
+                    "Consul: GET {address}/v1/agent/members: no answer within {seconds} s; \
+                 does the agent answer `consul members` on this node? (consul.timeout)"
+                )
+            );
+            for told in [
+                agent.list_prefix(NODES, &log()).unwrap_err(),
+                agent.get_value("PetaSAN/Config", &log()).unwrap_err(),
+            ] {
+                assert!(told.to_string().contains("/v1/agent/members: no answer"));
+            }
+            assert_eq!(paths(&received), ["/v1/agent/members"]);
         }
-        assert_eq!(paths(&received), ["/v1/agent/members"]);
-    }
+    });
 }
 
 #[test]

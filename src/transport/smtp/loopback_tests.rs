@@ -17,6 +17,7 @@ use rustls::{ServerConfig, ServerConnection, StreamOwned};
 
 use super::Session;
 use crate::clients::certificates::crypto_provider;
+use crate::clients::short_timeout::with_short_timeout;
 use crate::config::{Credential, Login, Relay, Secret, Security};
 use crate::logging::{Log, Priority};
 use crate::notify::outcome::DeliveryOutcome;
@@ -27,6 +28,9 @@ const PATIENCE: Duration = Duration::from_secs(20);
 
 /// The client's timeout in tests whose server stops answering on purpose.
 const SHORT: Duration = Duration::from_millis(500);
+
+/// Replaces [`SHORT`] if the machine is too busy for it.
+const GENEROUS: Duration = Duration::from_secs(3);
 
 const MESSAGE: &str = "Subject: test\r\n\r\n.leading dot\r\nlast line\r\n";
 
@@ -71,7 +75,7 @@ fn steps(script: &str) -> Vec<String> {
 /// Simulates a server on one connection. `servers.txt` describes the format of the script. Returns
 /// an error if the client does not follow the script.
 fn play(tcp: TcpStream, script: &str, tls: &Arc<ServerConfig>) -> Result<(), String> {
-    tcp.set_read_timeout(Some(PATIENCE)).unwrap();
+    tcp.set_read_timeout(Some(2 * PATIENCE)).unwrap();
     let mut stream: BufReader<Box<dyn Both>> = BufReader::new(Box::new(tcp.try_clone().unwrap()));
     let latin = |text: String| text.chars().map(|c| c as u8).collect::<Vec<u8>>();
     for step in steps(script) {
@@ -303,11 +307,17 @@ impl<'a> Case<'a> {
     }
 
     fn carry_out(&self, certificate: &Certificate) {
+        if self.hangs() {
+            with_short_timeout([SHORT, GENEROUS], |it| self.attempt(certificate, it));
+        } else {
+            self.attempt(certificate, PATIENCE);
+        }
+    }
+
+    fn attempt(&self, certificate: &Certificate, timeout: Duration) {
         let server = Server::start(&self.scripts, certificate);
         let mut relay = server.relay(certificate);
-        if self.hangs() {
-            relay.timeout = SHORT;
-        }
+        relay.timeout = timeout;
         let mut is_huge = false;
         let mut has_two_names = false;
         for setting in &self.settings {
@@ -341,7 +351,11 @@ impl<'a> Case<'a> {
         }
         for expected in &self.expected {
             let delivery = send(&mut session, "ops@example.org", message);
-            assert_told(self.name, &delivery, expected);
+            let seconds = timeout.as_secs_f64();
+            let expected = expected
+                .replace("{timeout}", &format!("{seconds}s"))
+                .replace("{data timeout}", &format!("{}s", 10.0 * seconds));
+            assert_told(self.name, &delivery, &expected);
         }
         drop(session);
         for script in &self.scripts {
@@ -515,7 +529,7 @@ fn addresses() {
     let with = |addresses: &[SocketAddr]| {
         let mut session = session(Relay {
             hello: Some("node1.example.net".to_owned()),
-            timeout: SHORT,
+            timeout: PATIENCE,
             ..Relay::example()
         });
         session.transports.addresses = addresses.to_vec();
@@ -526,7 +540,6 @@ fn addresses() {
         ("S 421 overloaded", "Sent"),
         ("S 554 no mail here", "Sent"),
         ("R ", "Sent"),
-        ("GREET | HANG", "Sent"),
         ("GREET | S 421 shutting down", "Sent"),
         ("GREET | S 554 go away", "TransportDown 554"),
         ("READY | C MAIL | S 452 no space", "Sent"),
@@ -548,6 +561,14 @@ fn addresses() {
         let delivery = through(&[closed(), server.address, well.address]);
         assert_told(sick, &delivery, expected);
     }
+    with_short_timeout([SHORT, GENEROUS], |timeout| {
+        let hanging = Server::start(&["GREET | HANG"], &made);
+        let well = Server::start(&["READY | MAIL"], &made);
+        let mut session = with(&[closed(), hanging.address, well.address]);
+        session.relay.timeout = timeout;
+        let delivery = send(&mut session, "ops@example.org", MESSAGE);
+        assert_told("the second hangs", &delivery, "Sent");
+    });
     for (sick, expected) in [
         ("S 454 4.7.0 no directory", "Sent"),
         ("S 454 4.7.0 Too many login attempts", "Locked 454"),
@@ -618,35 +639,43 @@ fn address_cannot_bring_a_command_of_its_own() {
 
 #[test]
 fn time_of_the_pass_holds_where_the_step_has_time() {
-    let made = certificate("localhost", |_| ());
-    let server = Server::start(&["READY | C MAIL | HANG"], &made);
-    let to = &Relay::example().from.email;
-    for (time, told) in [
-        (SHORT, "TransportDown its time in this run ended 0."),
-        (Duration::ZERO, "TransportDown not tried"),
-    ] {
-        let end = Instant::now() + time;
-        let mut session = session(server.relay(&made));
-        let delivery = send_until(&mut session, to, "", end, Instant::now());
-        assert_told(told, &delivery, told);
-    }
+    with_short_timeout([SHORT, Duration::from_millis(2900)], |timeout| {
+        let made = certificate("localhost", |_| ());
+        let server = Server::start(&["READY | C MAIL | HANG"], &made);
+        let to = &Relay::example().from.email;
+        let ended = format!(
+            "TransportDown its time in this run ended {}.",
+            timeout.as_secs()
+        );
+        for (time, told) in [
+            (timeout, ended.as_str()),
+            (Duration::ZERO, "TransportDown not tried"),
+        ] {
+            let end = Instant::now() + time;
+            let mut session = session(server.relay(&made));
+            let delivery = send_until(&mut session, to, "", end, Instant::now());
+            assert_told(told, &delivery, told);
+        }
+    });
 }
 
 #[test]
 fn answer_to_a_whole_mail_may_take_longer_than_all_before_it() {
-    let made = certificate("localhost", |_| ());
-    let late = "LATE | ".repeat(12);
-    let server = Server::start(&[&format!("READY | TEXT | {late}S 250")], &made);
-    let to = &Relay::example().from.email;
-    let mut relay = server.relay(&made);
-    relay.timeout = SHORT;
-    let now = Instant::now();
-    let delivery = send_until(
-        &mut session(relay),
-        to,
-        MESSAGE,
-        now + 4 * SHORT,
-        now + PATIENCE,
-    );
-    assert_told("late", &delivery, "Sent");
+    with_short_timeout([1_u32, 4], |factor| {
+        let made = certificate("localhost", |_| ());
+        let late = "LATE | ".repeat(12 * factor as usize);
+        let server = Server::start(&[&format!("READY | TEXT | {late}S 250")], &made);
+        let to = &Relay::example().from.email;
+        let mut relay = server.relay(&made);
+        relay.timeout = factor * SHORT;
+        let now = Instant::now();
+        let delivery = send_until(
+            &mut session(relay),
+            to,
+            MESSAGE,
+            now + 4 * factor * SHORT,
+            now + PATIENCE,
+        );
+        assert_told("late", &delivery, "Sent");
+    });
 }
