@@ -13,6 +13,7 @@ use crate::support::certificates::Authority;
 use crate::support::cluster::{Cluster, Run, chmod, make_fifo, mode};
 use crate::support::consul::{Consul, Fault, Member};
 use crate::support::relay::{self, Stage};
+use crate::support::socket::closed_port;
 use crate::support::usage_history::record_ten_days_of_usage;
 
 const SECRET: &str = "5ec7e7-uuid";
@@ -363,7 +364,7 @@ fn proxy_for_the_other_scheme_is_tried_if_there_is_no_direct_connection() {
     let proxy = Switch::start();
     let mut cluster = with_heartbeat(&proxy);
     // This is a closed port of this machine, by an address that may go through a proxy.
-    let closed = format!("0.0.0.0:{}", Switch::start().0.port());
+    let closed = format!("0.0.0.0:{}", closed_port());
     cluster.set("heartbeat.url", &format!("\"https://{closed}/key\""));
     cluster.env("http_proxy", &format!("http://{}", proxy.0.address()));
     proxy.answers(403);
@@ -427,10 +428,8 @@ fn failed_heartbeat_is_a_warning_without_the_url() {
     switch.0.fault_everywhere(&Fault::Close);
     warns(&cluster, &switch, "");
 
-    let gone = Switch::start();
-    let address = gone.url();
-    let port = gone.0.port();
-    drop(gone);
+    let port = closed_port();
+    let address = format!("http://127.0.0.1:{port}/{SECRET}");
     cluster.set("heartbeat.url", &format!("\"{address}\""));
     let run = cluster.check();
     run.exits(0)

@@ -9,6 +9,7 @@ pub(crate) mod consul;
 pub(crate) mod consul_servers;
 pub(crate) mod health_rules;
 pub(crate) mod in_process;
+pub(crate) mod isolation;
 pub(crate) mod lab;
 pub(crate) mod pauses;
 pub(crate) mod petasan;

@@ -2,7 +2,7 @@
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 use std::thread;
 use std::time::Duration;
 
@@ -42,6 +42,17 @@ pub(crate) fn listen<S: Send + Sync + 'static, T: 'static>(
         }
     });
     address
+}
+
+/// Returns a port of 127.0.0.1 that refuses connections. It is the client's end of a connection
+/// that stays open, so no stand-in of another test can get it.
+pub(crate) fn closed_port() -> u16 {
+    static ENDS: LazyLock<(TcpStream, TcpListener)> = LazyLock::new(|| {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let client = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
+        (client, listener)
+    });
+    ENDS.0.local_addr().unwrap().port()
 }
 
 pub(crate) struct Socket {

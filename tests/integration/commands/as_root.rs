@@ -71,6 +71,8 @@ fn run(cluster: &Cluster, preparation: &str, arguments: &[&str]) -> Run {
         .args(petanotify.get_args())
         .env_clear()
         .envs(variables)
+        // The preloaded library would hide the mounted folders.
+        .env_remove("LD_PRELOAD")
         .current_dir(cluster.folder())
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
@@ -291,5 +293,24 @@ fn only_the_file_that_the_service_really_uses_is_tried_as_the_service() {
             is_started,
             "{config}"
         );
+    }
+}
+
+#[test]
+#[ignore = "needs root"]
+fn installed_service_is_hidden_from_other_tests() {
+    require_root();
+    let mut cluster = Cluster::new();
+    let installed = format!("{INSTALL}; : >>/var/lib/petanotify/state.json");
+    let hidden = format!("{installed}; export LD_PRELOAD=$PWD/bin/isolation.so");
+    let machines = [(installed, true), (hidden, false)];
+    for (machine, is_seen) in &machines {
+        let said = run(&cluster, machine, &["check"]).stderr;
+        assert_eq!(said.contains("shares nothing"), *is_seen, "{said}");
+    }
+    cluster.without_flags();
+    for (machine, is_seen) in &machines {
+        let shown = run(&cluster, machine, &["config", "show"]).stdout;
+        assert_eq!(shown.contains("ops@example.org"), *is_seen, "{shown}");
     }
 }

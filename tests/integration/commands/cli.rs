@@ -505,22 +505,19 @@ fn configuration_is_looked_for_in_order() {
     cluster.without_flags();
     let folder = cluster.folder().to_owned();
     let path = |name: &str| folder.join(name).to_str().unwrap().to_owned();
-    let etc = Path::new("/etc/petanotify/petanotify.toml").exists();
     let name = |at: &Cluster, arguments: &[&str]| {
         setting(&shown(at, arguments), "cluster.name")["value"].clone()
     };
     fs::remove_file(cluster.config_file()).unwrap();
-    if !etc {
-        assert_eq!(name(&cluster, &[]), Value::Null, "none of them is needed");
-        named(
-            &folder.join("home/.config/petanotify/petanotify.toml"),
-            "home",
-        );
-        assert_eq!(name(&cluster, &[]), "\"home\"");
-        named(&folder.join("xdg/petanotify/petanotify.toml"), "xdg");
-        cluster.env("XDG_CONFIG_HOME", &path("xdg"));
-        assert_eq!(name(&cluster, &[]), "\"xdg\"");
-    }
+    assert_eq!(name(&cluster, &[]), Value::Null, "none of them is needed");
+    named(
+        &folder.join("home/.config/petanotify/petanotify.toml"),
+        "home",
+    );
+    assert_eq!(name(&cluster, &[]), "\"home\"");
+    named(&folder.join("xdg/petanotify/petanotify.toml"), "xdg");
+    cluster.env("XDG_CONFIG_HOME", &path("xdg"));
+    assert_eq!(name(&cluster, &[]), "\"xdg\"");
     named(&folder.join("systemd/petanotify.toml"), "systemd");
     cluster.env("CONFIGURATION_DIRECTORY", &path("systemd"));
     assert_eq!(name(&cluster, &[]), "\"systemd\"");

@@ -2,7 +2,6 @@
 //! nothing behind.
 
 use std::fs;
-use std::net::TcpListener;
 use std::path::Path;
 
 use fs2::FileExt as _;
@@ -13,6 +12,7 @@ use crate::support::certificates::{Authority, Identity};
 use crate::support::cluster::{Cluster, Run, chmod, require_root};
 use crate::support::consul::{Consul, Fault as ConsulFault};
 use crate::support::relay::{Fault, Relay, Stage, Tls, fault_reply};
+use crate::support::socket::closed_port;
 
 const PASSWORD: &str = "correct-horse-battery";
 
@@ -137,11 +137,6 @@ fn systemctl(cluster: &Cluster, timer: &str, service: &str) {
          *.timer) cat <<'END'\n{timer}END\n;;\n*) cat <<'END'\n{service}END\n;;\nesac\n"
     );
     cluster.install(&cluster.ceph.bin().join("systemctl"), &script);
-}
-
-fn closed_port() -> u16 {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    listener.local_addr().unwrap().port()
 }
 
 #[test]
@@ -804,9 +799,7 @@ fn inactive_timer_is_a_failure_if_it_should_run() {
     fs::remove_file(cluster.ceph.bin().join("systemctl")).unwrap();
     let found = Found::by(&cluster);
     found.exits(0);
-    if !Path::new("/etc/cron.d/petanotify").exists() {
-        found.told("timer", "cron", "warning", "systemd does not run here", &[]);
-    }
+    found.told("timer", "cron", "warning", "systemd does not run here", &[]);
 }
 
 #[test]

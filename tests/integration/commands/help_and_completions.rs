@@ -134,6 +134,9 @@ fn completed_by_bash(cluster: &Cluster, lines: &[Vec<String>]) -> Vec<BTreeSet<S
     }
     let mut bash = Command::new("bash");
     bash.args(["--norc", "-c", &script])
+        // bash warns of a locale that is not installed.
+        .env("LC_ALL", "C")
+        .env_remove("BASH_ENV")
         .env(
             "HOSTFILE",
             cluster.file("hosts", "192.0.2.1 petasan1\n", 0o644),

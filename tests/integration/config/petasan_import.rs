@@ -51,12 +51,10 @@ fn empty_configuration_is_complete() {
     cluster.without_flags();
     let state = cluster.folder().join("elsewhere.json");
     cluster.env("PETANOTIFY_STATE", state.to_str().unwrap());
-    if !std::path::Path::new("/etc/petanotify/petanotify.toml").exists() {
-        // The other nodes know through Consul who was notified.
-        assert!(cluster.pass(0).is_empty());
-        cluster.ceph.capacity(status_used(61.0));
-        assert_eq!(cluster.pass(0).len(), 1);
-    }
+    // The other nodes know through Consul who was notified.
+    assert!(cluster.pass(0).is_empty());
+    cluster.ceph.capacity(status_used(61.0));
+    assert_eq!(cluster.pass(0).len(), 1);
 }
 
 #[test]

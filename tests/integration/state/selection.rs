@@ -49,6 +49,8 @@ fn run(cluster: &Cluster, user: u32, arguments: &[&str]) -> Run {
     command.env_clear().current_dir(cluster.folder());
     let variables = petanotify.get_envs();
     command.envs(variables.filter_map(|(name, value)| Some((name, value?))));
+    // The preloaded library would hide the mounted folder.
+    command.env_remove("LD_PRELOAD");
     command.stdin(Stdio::null());
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
     Cluster::spawn(command).wait()
