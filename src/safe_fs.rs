@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use jiff::Timestamp;
-use rustix::fs::OFlags;
+use rustix::fs::{Access, OFlags};
 
 use self::place::PinnedPath;
 
@@ -231,6 +231,15 @@ pub(crate) fn with_suffix(file: &Path, suffix: &str) -> PathBuf {
     let mut path = file.to_owned().into_os_string();
     path.push(suffix);
     path.into()
+}
+
+/// Like access(2), but first asks libc whether the path exists. The tests hide an installed service
+/// with a preloaded library, which the system calls of rustix would bypass.
+pub(crate) fn access(path: &Path, rights: Access) -> rustix::io::Result<()> {
+    match path.try_exists() {
+        Ok(false) => Err(rustix::io::Errno::NOENT),
+        _ => rustix::fs::access(path, rights),
+    }
 }
 
 #[cfg(test)]

@@ -7,7 +7,9 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 
 use directories::ProjectDirs;
-use rustix::fs::{Access, access};
+use rustix::fs::Access;
+
+use crate::safe_fs::access;
 
 /// Variables that contain secrets for Consul. petanotify removes them before it starts other
 /// programs.

@@ -6,11 +6,12 @@
 
 use std::path::Path;
 
-use rustix::fs::{Access, access};
+use rustix::fs::Access;
 use rustix::io::Errno;
 
 use crate::config::{Origin, key};
 use crate::runtime::context::Context;
+use crate::safe_fs::access;
 use crate::state::State;
 
 const SERVICE: &str = "/var/lib/petanotify";
@@ -27,7 +28,7 @@ pub(crate) fn is_service_state_inaccessible() -> bool {
 /// one.
 fn has_service_state() -> bool {
     let file = Path::new(SERVICE).join("state.json");
-    matches!(access(file, Access::EXISTS), Ok(()) | Err(Errno::ACCESS))
+    matches!(access(&file, Access::EXISTS), Ok(()) | Err(Errno::ACCESS))
 }
 
 impl Context {
