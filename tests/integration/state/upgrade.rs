@@ -346,12 +346,23 @@ fn pair() -> [Cluster; 2] {
 /// The key that 0.1 updates in each pass on the leader.
 const SIGN: &str = "petanotify/lab/awake";
 
+/// The key with the state of 0.1.
+const MEMORY: &str = "petanotify/lab/memory";
+
+/// Returns the value of [`MEMORY`] as if it had been written at this time.
+fn written_at(memory: &str, time: Timestamp) -> String {
+    let mut head: Value = serde_json::from_slice(&STANDARD.decode(memory).unwrap()).unwrap();
+    head["written_at"] = json!(time);
+    STANDARD.encode(head.to_string())
+}
+
 /// Puts the recorded keys of 0.1 into Consul, as if node1 ran its last pass ten minutes ago.
 fn share_as_0_1(consul: &Consul) -> BTreeMap<String, String> {
     let file = fs::read(recorded("89b39a7-shared").join("consul.json")).unwrap();
     let mut shared: BTreeMap<String, String> = serde_json::from_slice(&file).unwrap();
     let then = Timestamp::now() - SignedDuration::from_mins(10);
     shared.insert(SIGN.to_owned(), STANDARD.encode(format!("node1 {then}")));
+    shared.insert(MEMORY.to_owned(), written_at(&shared[MEMORY], then));
     for (key, value) in &shared {
         consul.put_base64(key, value);
     }
@@ -397,12 +408,8 @@ fn new_node_follows_a_0_1_leader_and_keeps_its_changes() {
         two.run(command).exits(0).logs(&["node1", "petanotify 0.1"]);
     }
     // node1 runs another pass of 0.1.
-    let memory = "petanotify/lab/memory";
-    let text = String::from_utf8(STANDARD.decode(&shared[memory]).unwrap()).unwrap();
-    let mut head: Value = serde_json::from_str(&text).unwrap();
-    head["written_at"] = json!(Timestamp::now());
     one.consul
-        .put_base64(memory, &STANDARD.encode(head.to_string()));
+        .put_base64(MEMORY, &written_at(&shared[MEMORY], Timestamp::now()));
     assert_eq!(told(&pass(&two)), [""; 0]);
     let status = two.run(&["status", "--json"]).exits(0).json();
     assert_eq!(status["silences"][0]["covers"], "osd.7", "{status}");
