@@ -19,6 +19,7 @@ use crate::support::ceph::{status_used, tree_of};
 use crate::support::cluster::{Cluster, Run, require_root};
 use crate::support::consul::Member;
 use crate::support::relay::{Fault, Mail, Stage};
+use crate::support::waiting::wait_for_next_second;
 
 const THREADS: usize = 2;
 
@@ -220,7 +221,7 @@ impl Bench {
         bench.open = incidents.map(str::to_owned).collect();
         assert_eq!(bench.open.len(), 2);
         // The id of an incident contains the second in which it began. The next ones must differ.
-        thread::sleep(Duration::from_secs(1));
+        wait_for_next_second();
         bench
     }
 

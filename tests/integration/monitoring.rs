@@ -15,6 +15,7 @@ use crate::support::consul::{Consul, Fault, Member};
 use crate::support::relay::{self, Stage};
 use crate::support::socket::closed_port;
 use crate::support::usage_history::record_ten_days_of_usage;
+use crate::support::waiting::wait_for_next_second;
 
 const SECRET: &str = "5ec7e7-uuid";
 
@@ -574,10 +575,7 @@ fn failure_right_after_the_all_clear_is_a_new_incident() {
     cluster.calms_down();
     assert_eq!(incident(&cluster), first);
     // The id of an incident contains the second in which it began.
-    let second = Timestamp::now().as_second();
-    while Timestamp::now().as_second() == second {
-        thread::sleep(Duration::from_millis(20));
-    }
+    wait_for_next_second();
     cluster.ceph.situation("18.2.7", "one-osd-down");
     assert_ne!(incident(&cluster), first);
     let open = || cluster.run(&["status", "--json"]).exits(0).json()["incidents"].clone();

@@ -5,13 +5,14 @@ use std::fmt::Write as _;
 use std::net::{SocketAddr, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use rustls::ServerConfig;
 use serde_json::{Value, json};
 
+use crate::support::cluster::LIMIT;
 use crate::support::consul_servers::Servers;
 use crate::support::socket::{self, Closed, Socket};
 
@@ -274,7 +275,7 @@ impl Consul {
     }
 
     pub(crate) fn wait_for_request(&self, path: &str) {
-        let end = Instant::now() + Duration::from_secs(30);
+        let end = Instant::now() + LIMIT;
         let mut log = self.shared.log.lock().unwrap();
         while !log.requests.iter().any(|request| request.path == path) {
             let left = end.saturating_duration_since(Instant::now());

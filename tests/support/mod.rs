@@ -21,3 +21,4 @@ pub(crate) mod time_of_day;
 pub(crate) mod token_endpoint;
 pub(crate) mod toml_writer;
 pub(crate) mod usage_history;
+pub(crate) mod waiting;

@@ -13,7 +13,9 @@ use base64::engine::general_purpose::STANDARD;
 use mailparse::{MailHeaderMap, ParsedMail};
 use rustls::ServerConfig;
 
+use crate::support::cluster::LIMIT;
 use crate::support::socket::{self, Closed, Socket};
+use crate::support::waiting::wait_until;
 
 #[derive(Clone)]
 pub(crate) enum Tls {
@@ -78,6 +80,8 @@ pub(crate) enum Fault {
     Garbage,
     /// Sends the usual answer after this delay.
     Late(Duration),
+    /// Sends the usual answer after [`Relay::heal`].
+    Hold,
 }
 
 pub(crate) fn fault_reply(text: &str) -> Fault {
@@ -323,7 +327,7 @@ impl Relay {
     }
 
     pub(crate) fn wait_for(&self, condition: impl Fn(&[Connection], &[Mail]) -> bool) {
-        let end = Instant::now() + Duration::from_secs(30);
+        let end = Instant::now() + LIMIT;
         let mut log = self.shared.log.lock().unwrap();
         while !condition(&log.connections, &log.mails) {
             let left = end.saturating_duration_since(Instant::now());
@@ -616,7 +620,7 @@ impl Dialogue {
         let fault = self.shared.script.lock().unwrap().fault(Stage::End);
         let kept = matches!(
             fault,
-            None | Some(Fault::TakeAndDrop | Fault::TakeAndHang | Fault::Late(_))
+            None | Some(Fault::TakeAndDrop | Fault::TakeAndHang | Fault::Late(_) | Fault::Hold)
         );
         let mail = Mail {
             connection: self.number,
@@ -664,6 +668,13 @@ impl Dialogue {
             None => self.say(usual)?,
             Some(Fault::Late(delay)) => {
                 thread::sleep(delay);
+                self.say(usual)?;
+            }
+            Some(Fault::Hold) => {
+                wait_until("the mail server is healed", || {
+                    self.shared.closing.load(Ordering::SeqCst)
+                        || self.shared.script.lock().unwrap().faults.is_empty()
+                });
                 self.say(usual)?;
             }
             Some(Fault::Reply(reply)) => {

@@ -13,6 +13,7 @@ use serde_json::Value;
 use crate::support::ceph::{Behaviour, Query, Status, recorded, tree};
 use crate::support::cluster::{Cluster, LIMIT, Run, Running};
 use crate::support::consul::Fault;
+use crate::support::waiting::wait_until;
 
 /// Folders for the dynamic linker, each with one build of the stand-in.
 struct Builds {
@@ -441,14 +442,6 @@ fn helper_ends_with_the_pass_even_if_the_library_hangs() {
     wait_until("the helper ends", || {
         fs::read(&arguments).unwrap_or_default().is_empty()
     });
-}
-
-fn wait_until(what: &str, condition: impl Fn() -> bool) {
-    let begun = Instant::now();
-    while !condition() {
-        assert!(begun.elapsed() < LIMIT, "waited in vain until {what}");
-        thread::sleep(Duration::from_millis(5));
-    }
 }
 
 /// Starts a pass that finds a failed OSD while Ceph's figures are those of the healthy cluster.

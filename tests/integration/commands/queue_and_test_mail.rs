@@ -487,13 +487,8 @@ fn running_pass_blocks_flush_but_not_show_drop_or_test_mail() {
     cluster
         .ceph
         .set_behaviour(Query::Status, &Behaviour::Wait(healthy));
-    let asked = cluster.ceph.calls().len();
     let pass = cluster.start(&["check"]);
-    let end = Instant::now() + Duration::from_secs(30);
-    while cluster.ceph.calls().len() == asked {
-        assert!(Instant::now() < end, "the pass did not begin");
-        thread::sleep(Duration::from_millis(2));
-    }
+    cluster.ceph.wait_for_waiting(Query::Status);
     let flush = cluster.start(&["queue", "flush"]);
     cluster.run(&["queue", "show", &id]).exits(0);
     cluster.run(&["test-mail"]).exits(0);
@@ -558,7 +553,7 @@ fn test_mail_goes_to_every_recipient_and_names_the_transport() {
         assert_eq!(mail.header("To").unwrap(), mail.to[0]);
         assert_eq!(mail.header("Auto-Submitted"), None);
         let date = mailparse::dateparse(&mail.header("Date").unwrap()).unwrap();
-        assert!((start.as_second()..start.as_second() + 60).contains(&date));
+        assert!((start.as_second()..=Timestamp::now().as_second()).contains(&date));
     }
     let texts = [&mails[0], &mails[1]].map(|mail| {
         let text = mail.text();

@@ -11,6 +11,7 @@ use crate::support::ceph::{Behaviour, Query, recorded, status_used};
 use crate::support::cluster::{Cluster, chmod, mode};
 use crate::support::consul::MEMBERS;
 use crate::support::relay::{Fault, Stage};
+use crate::support::waiting::wait_until;
 
 /// Returns a cluster with a failed OSD that was reported.
 fn told() -> Cluster {
@@ -404,11 +405,7 @@ fn killed_pass_leaves_no_lock_behind() {
     cluster.ceph.set_behaviour_for_all(&Behaviour::Hang);
     let pass = cluster.start(&["check"]);
     cluster.consul.wait_for_request(MEMBERS);
-    let limit = std::time::Instant::now() + std::time::Duration::from_secs(30);
-    while cluster.ceph.processes().is_empty() {
-        assert!(std::time::Instant::now() < limit, "ceph was not started");
-        std::thread::yield_now();
-    }
+    wait_until("ceph is started", || !cluster.ceph.processes().is_empty());
     pass.kill();
     cluster.ceph.healthy();
     // The `ceph` command of the killed pass may still run. It must not hold the lock.

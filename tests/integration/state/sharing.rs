@@ -6,6 +6,7 @@ use crate::support::ceph::{Status, tree_of};
 use crate::support::cluster::Cluster;
 use crate::support::consul::{Consul, Fault, Reads, Request};
 use crate::support::relay::{self, Mail, Stage};
+use crate::support::waiting::wait_for_next_second;
 
 const LEADER: &str = "PetaSAN/Services/ClusterLeader";
 
@@ -129,15 +130,14 @@ fn silence_on_one_node_stops_unsent_mails_on_another() {
     one.check().exits(0);
     two.check().exits(0);
     osd_fails([&one, &two]);
-    let late = relay::Fault::Late(std::time::Duration::from_secs(4));
-    one.relay.fault(Stage::End, late);
+    one.relay.fault(Stage::End, relay::Fault::Hold);
     let pass = one.start(&["check"]);
     one.relay.wait_for(|_, mails| !mails.is_empty());
     two.run(&["silence", "add", "--osd", "1", "--for", "1h"])
         .exits(0);
+    one.relay.heal();
     pass.wait().exits(0);
     assert_eq!(one.relay.take_mails().len(), 1);
-    one.relay.heal();
     for node in [&one, &two] {
         assert!(node.pass(0).is_empty());
         let silences = node.run(&["silence", "list", "--json"]).exits(0).json();
@@ -293,7 +293,7 @@ fn pages_of_a_leader_without_quorum_are_resolved_after_it_returns() {
         play(&[one, two], &[3], 1);
         assert_eq!(open_alerts(&receiver).len(), 2);
         // Incidents are named by the second in which they begin.
-        std::thread::sleep(std::time::Duration::from_secs(1));
+        wait_for_next_second();
         play(&[two], &[0], 4);
         assert_eq!(open_alerts(&receiver).len(), 4);
         one.consul.heal();
