@@ -241,7 +241,8 @@ pub(crate) mod tests {
     fn messages_are_all_used_and_all_defined() {
         let source = source(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"));
         let messages = message_variables(builtin_source(Language::English));
-        let unsaid = |name: &&&str| !source.contains(&format!("\"{name}\""));
+        let quoted: BTreeSet<&str> = source.split('"').collect();
+        let unsaid = |name: &&&str| !quoted.contains(**name);
         let unsaid: Vec<&&str> = messages.keys().filter(unsaid).collect();
         assert!(unsaid.is_empty(), "nobody says {unsaid:?}");
         let source = source.replace("include_str!", "");

@@ -498,8 +498,7 @@ mod tests {
     use super::*;
     use crate::config::{Checks, Notify, Recipient};
     use crate::facts::{DownOsd, OsdId, OsdTree};
-    use crate::mail::tests::stories::STORIES;
-    use crate::mail::{MailSource, Notification};
+    use crate::mail::tests::PLAYED;
     use crate::monitor::Topic;
     use crate::monitor::checks;
     use crate::monitor::evaluation::Observations;
@@ -686,8 +685,8 @@ mod tests {
     /// Reading the file must join these parts again.
     #[test]
     fn state_round_trips_after_any_event() {
-        for (name, story) in STORIES {
-            let mut state = story().state;
+        for (name, play, _) in PLAYED.iter() {
+            let mut state = play.state.clone();
             for mail in state.queue.clone().iter() {
                 let sent = state.record_for_sending(mail, "<1@example.org>".to_owned(), at(TODAY));
                 state.queue.set_unconfirmed(&mail.id, Some(sent));

@@ -12,7 +12,14 @@ fn history_of(number: i64, hours: i64) -> History {
     let mut well = Play::small().pass("02:14").state.cluster;
     let start = down.last_evaluated.unwrap();
     let mut history = History::default();
+    let mut earlier = Vec::new();
     for index in 0..number {
+        // Each pass serializes all entries, which is slow. So only the last incidents see them all.
+        if index + 10 < number {
+            earlier.append(&mut history.entries);
+        } else {
+            history.entries.splice(..0, earlier.drain(..));
+        }
         let began = start + SignedDuration::from_hours(index * hours);
         let topic_state = down.topics.get_mut(&Topic::Outage).unwrap();
         topic_state

@@ -115,7 +115,7 @@ pub(crate) fn assert_golden(files: impl IntoIterator<Item = (String, String)>) {
 }
 
 /// All simulated failures, each with its final state and the first mail that is due then.
-static PLAYED: LazyLock<Vec<(&str, Play, QueuedMail)>> = LazyLock::new(|| {
+pub(crate) static PLAYED: LazyLock<Vec<(&str, Play, QueuedMail)>> = LazyLock::new(|| {
     STORIES
         .iter()
         .filter_map(|(name, story)| {

@@ -4,7 +4,7 @@ mod as_root;
 mod cli;
 mod config_check;
 mod config_init;
-mod demo;
+pub(crate) mod demo;
 mod during_pass;
 mod help_and_completions;
 mod ok_to_stop;

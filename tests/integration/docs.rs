@@ -9,6 +9,7 @@ use mailparse::MailHeaderMap as _;
 use petanotify::cli::Cli;
 use petanotify::config::keys::{self, KEYS, SECTIONS};
 
+use crate::commands::demo;
 use crate::commands::risks::sound_cluster;
 use crate::support::cli_definition::{CommandDefinition, commands, mentions, shell_words};
 use crate::support::cluster::Cluster;
@@ -367,6 +368,7 @@ fn every_command_of_the_readme_works() {
                 skip_pauses(&mut cluster);
                 assert_ne!(cluster.run(&words[1..]).exits(0).stdout, "", "{command}");
             }
+            "petanotify" if words[1..] == ["demo"] => assert_ne!(*demo::OUTPUT, ""),
             "petanotify" => {
                 let cluster = one_mail_waits();
                 let id = cluster.queue()[0]["id"].as_str().unwrap().to_owned();
@@ -413,9 +415,7 @@ fn every_command_of_the_readme_works() {
                 assert!(is_typed, "{command}: is it tried anywhere?");
             }
             "cargo" => match words[1..] {
-                ["run", "--", subcommand] => {
-                    Cluster::new().run(&[subcommand]).exits(0);
-                }
+                ["run", "--", "demo"] => assert_ne!(*demo::OUTPUT, ""),
                 ["test"] | ["install", "--locked", "--path", "."] => {}
                 _ => panic!("{command}: is it tried anywhere?"),
             },
@@ -452,8 +452,7 @@ fn golden_subject(name: &str) -> String {
 
 #[test]
 fn mail_in_the_readme_is_the_first_of_the_demo() {
-    let run = Cluster::new().run(&["demo"]);
-    let output = run.exits(0).stdout.replace("  | ", "").replace("  |", "");
+    let output = demo::OUTPUT.replace("  | ", "").replace("  |", "");
     let mail = &output[output.find("Subject:").unwrap()..output.find("\n-- ").unwrap()];
     let block = format!("```text\n{mail}```\n");
     assert!(

@@ -1,7 +1,7 @@
 //! Tests that hostile names, texts and numbers cannot break a mail.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use lettre::Address;
 use mailparse::MailHeaderMap as _;
@@ -182,7 +182,7 @@ fn tags(html: &str) -> Vec<&str> {
         .collect()
 }
 
-fn our_tags() -> BTreeSet<String> {
+static OUR_TAGS: LazyLock<BTreeSet<String>> = LazyLock::new(|| {
     let sender = SenderSettings {
         html: true,
         ..sender(Language::English)
@@ -192,7 +192,7 @@ fn our_tags() -> BTreeSet<String> {
         .filter_map(|(_, play, pending)| render_parts(&play.notice(pending), &sender).1)
         .collect();
     tags(&drawn).into_iter().map(str::to_owned).collect()
-}
+});
 
 /// Returns all tags with their attributes. Leaves out tags with a `title` or `aria-label`, because
 /// the texts in these attributes may contain words such as `http`.
@@ -204,12 +204,7 @@ fn tags_alone(html: &str) -> String {
         .collect()
 }
 
-fn assert_is_sound(
-    notice: &Notification<'_>,
-    to: &Address,
-    sender: &SenderSettings,
-    ours: &BTreeSet<String>,
-) {
+fn assert_is_sound(notice: &Notification<'_>, to: &Address, sender: &SenderSettings) {
     let raw = Composer::new(sender).compose(notice, to).unwrap().bytes;
     let mail = mailparse::parse_mail(&raw).unwrap();
     let shown = String::from_utf8_lossy(&raw);
@@ -238,7 +233,7 @@ fn assert_is_sound(
     assert!(drawn.is_ascii());
     let mut open: BTreeMap<&str, i32> = BTreeMap::new();
     for tag in tags(&drawn) {
-        assert!(ours.contains(tag), "{tag}\n{drawn}");
+        assert!(OUR_TAGS.contains(tag), "{tag}\n{drawn}");
         let ends = tag.starts_with('/');
         *open.entry(tag.trim_start_matches('/')).or_default() += if ends { -1 } else { 1 };
     }
@@ -255,7 +250,6 @@ fn assert_is_sound(
 
 #[test]
 fn no_name_from_outside_can_add_markup_or_a_header_or_end_a_part() {
-    let ours = our_tags();
     let mut names = Names(SplitMix64::seed_from_u64(20_261_123));
     let sender = SenderSettings {
         html: true,
@@ -268,7 +262,7 @@ fn no_name_from_outside_can_add_markup_or_a_header_or_end_a_part() {
             *mails
                 .entry((pending.category, pending.kind.as_str()))
                 .or_insert(0) += 1;
-            assert_is_sound(&play.notice(&pending), play.to(), &sender, &ours);
+            assert_is_sound(&play.notice(&pending), play.to(), &sender);
         }
     }
     assert!(mails.len() >= 9, "{mails:?}");
@@ -276,7 +270,6 @@ fn no_name_from_outside_can_add_markup_or_a_header_or_end_a_part() {
 
 #[test]
 fn no_wording_of_an_admin_can_add_markup_or_a_header_or_end_a_part() {
-    let ours = our_tags();
     let mut names = Names(SplitMix64::seed_from_u64(31_337));
     for language in Language::ALL {
         let templates = names.templates();
@@ -288,7 +281,7 @@ fn no_wording_of_an_admin_can_add_markup_or_a_header_or_end_a_part() {
         };
         for (name, play, pending) in PLAYED.iter() {
             if !name.starts_with("many") {
-                assert_is_sound(&play.notice(pending), play.to(), &sender, &ours);
+                assert_is_sound(&play.notice(pending), play.to(), &sender);
             }
         }
     }

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use jiff::Timestamp;
@@ -663,6 +663,9 @@ impl Play {
 }
 
 pub(crate) fn sender(language: Language) -> SenderSettings {
+    static CATALOGS: LazyLock<[Arc<Catalog>; Language::ALL.len()]> =
+        LazyLock::new(|| Language::ALL.map(|it| Arc::new(Catalog::builtin(it))));
+    let catalog = CATALOGS.iter().find(|it| it.language() == language);
     SenderSettings {
         is_misconfigured: false,
         is_on_petasan: true,
@@ -670,6 +673,6 @@ pub(crate) fn sender(language: Language) -> SenderSettings {
         zone: TimeZone::UTC,
         node: "node1".to_owned(),
         html: false,
-        catalog: Arc::new(Catalog::builtin(language)),
+        catalog: Arc::clone(catalog.unwrap()),
     }
 }

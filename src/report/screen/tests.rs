@@ -155,7 +155,7 @@ fn stuck() -> Play {
     down.up("node4").failed("02:28").failed("02:31")
 }
 
-fn situations() -> Vec<(&'static str, State)> {
+static SITUATIONS: LazyLock<Vec<(&str, State)>> = LazyLock::new(|| {
     let passed = |time| {
         let mut state = healthy().state;
         state.last_pass.as_mut().unwrap().started = at(time);
@@ -188,7 +188,7 @@ fn situations() -> Vec<(&'static str, State)> {
         ("mail-stuck", stuck().state),
         ("nothing-watched", nothing.pass("02:31").state),
     ]
-}
+});
 
 #[test]
 fn screens_match_the_golden_files() {
@@ -198,7 +198,7 @@ fn screens_match_the_golden_files() {
         ("60-utf8", view(60, true, false)),
         ("200-utf8", view(200, true, false)),
     ];
-    let situations = situations();
+    let situations = SITUATIONS.clone();
     assert_golden(situations.iter().flat_map(|(situation, state)| {
         let screen = move |(looks, view): &(&str, ScreenView)| {
             (
@@ -223,7 +223,7 @@ fn plain(screen: &str) -> String {
 
 #[test]
 fn screen_fits_the_terminal() {
-    for (situation, state) in situations() {
+    for (situation, state) in SITUATIONS.clone() {
         for width in [40, 59, 60, 71, 72, 130, 500] {
             let screen = drawn(&state, &view(width, true, true));
             let plain = plain(&screen);
@@ -280,7 +280,7 @@ fn stale_state_is_marked_from_the_first_second() {
 
 #[test]
 fn tiny_terminal_is_no_reason_to_panic() {
-    for (_, state) in situations() {
+    for (_, state) in SITUATIONS.clone() {
         for width in [0, 1, 13, 39] {
             assert!(!drawn(&state, &view(width, true, true)).is_empty());
         }
@@ -321,7 +321,7 @@ fn iscsi_disks_and_the_only_sending_node_have_a_line() {
 
 #[test]
 fn answers_and_first_step_lead_and_an_error_stands_once() {
-    for (situation, state) in situations().into_iter().skip(1) {
+    for (situation, state) in SITUATIONS.clone().into_iter().skip(1) {
         let screen = drawn(&state, &view(80, false, false));
         let (_, below_headline) = screen.split_once("\n\n").unwrap();
         assert!(

@@ -7,7 +7,7 @@ use std::path::Path;
 use serde_json::{Value, from_value, json};
 
 use super::*;
-use crate::mail::tests::stories::STORIES;
+use crate::mail::tests::PLAYED;
 use crate::monitor::Category;
 use crate::monitor::memory::shrinkage::Shrinkage;
 use crate::monitor::problems::incident::Ack;
@@ -185,8 +185,8 @@ fn set_back(state: &mut State) {
 
 #[test]
 fn every_time_in_the_state_file_is_shifted() {
-    for (name, story) in STORIES {
-        let mut state = story().state;
+    for (name, play, _) in PLAYED.iter() {
+        let mut state = play.state.clone();
         fill(&mut state);
         state.clock = Some(Clock {
             wall: NOW,

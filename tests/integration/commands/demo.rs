@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::path::Path;
+use std::sync::LazyLock;
 
 use crate::support::cluster::Cluster;
 
@@ -180,6 +181,9 @@ const CLAIMS: &[Claim] = &[
     }),
 ];
 
+/// The output without options. Tests share it, because the demo takes seconds.
+pub(crate) static OUTPUT: LazyLock<String> = LazyLock::new(|| demo(&Cluster::new(), &[]));
+
 fn demo(cluster: &Cluster, options: &[&str]) -> String {
     let run = cluster.run(&[&["demo"], options].concat());
     let mut log = run.exits(0).stderr.lines();
@@ -189,8 +193,8 @@ fn demo(cluster: &Cluster, options: &[&str]) -> String {
 
 #[test]
 fn each_sentence_of_the_narration_is_true() {
-    let output = demo(&Cluster::new(), &[]);
-    let night = Night::read(&output);
+    let output = OUTPUT.as_str();
+    let night = Night::read(output);
     let claimed: Vec<&str> = CLAIMS.iter().map(|(sentence, _)| *sentence).collect();
     similar_asserts::assert_eq!(night.sentences(), claimed);
     for (sentence, is_true) in CLAIMS {
@@ -201,7 +205,7 @@ fn each_sentence_of_the_narration_is_true() {
 #[test]
 fn translations_tell_the_same_night() {
     let cluster = Cluster::new();
-    let english = Night::read(&demo(&cluster, &[]));
+    let english = Night::read(&OUTPUT);
     let numbers = |text: &str| {
         let runs = text.split(|c: char| !c.is_ascii_digit());
         let mut numbers: Vec<u32> = runs.filter_map(|it| it.parse().ok()).collect();

@@ -4,6 +4,7 @@ use std::fs;
 use std::os::unix::fs::{MetadataExt as _, chown, symlink};
 use std::os::unix::net::UnixListener;
 use std::path::Path;
+use std::time::Duration;
 
 use rustix::fs::{CWD, FileType, Mode, mknodat};
 
@@ -542,16 +543,19 @@ fn mail_that_waits_is_not_lost_while_the_disk_fails_nor_repeated_afterwards() {
 #[test]
 fn terminated_pass_reaches_a_safe_point_first() {
     let mut cluster = Cluster::new();
-    let addresses: Vec<String> = (0..400).map(|n| format!("admin{n}@example.org")).collect();
-    let addresses: Vec<&str> = addresses.iter().map(String::as_str).collect();
-    cluster.recipients(&addresses);
+    cluster.many_recipients(40);
+    // The signal has 20 s to arrive before the last mail leaves.
+    cluster
+        .relay
+        .fault(Stage::End, Fault::Late(Duration::from_millis(500)));
     cluster.ceph.situation("18.2.7", "one-osd-down");
     let pass = cluster.start(&["check"]);
     cluster.relay.wait_for(|_, mails| !mails.is_empty());
     let run = pass.terminate();
+    cluster.relay.heal();
     run.exits(1).logs(&["stay queued: left to the next run"]);
     let sent = cluster.relay.take_mails().len();
-    assert!(sent < 400);
-    assert_eq!(cluster.queue().len(), 400 - sent, "all of it is saved");
-    assert_eq!(cluster.pass(0).len(), 400 - sent, "and nothing is repeated");
+    assert!(sent < 40);
+    assert_eq!(cluster.queue().len(), 40 - sent, "all of it is saved");
+    assert_eq!(cluster.pass(0).len(), 40 - sent, "and nothing is repeated");
 }
