@@ -12,6 +12,7 @@ use crate::support::ceph::tree_of;
 use crate::support::certificates::{Authority, Identity};
 use crate::support::cluster::Cluster;
 use crate::support::relay::{Fault, Stage, Tls, fault_reply};
+use crate::support::short_timeout::with_short_timeout;
 
 /// How many cases run in parallel. Most of the time, they only wait.
 const THREADS: usize = 4;
@@ -58,7 +59,6 @@ fn cluster() -> Cluster {
     cluster.ceph.osds(tree_of(&["node1"], 2, &[0]));
     cluster.set("smtp.security", "\"starttls\"");
     cluster.set("smtp.username", "\"storage\"");
-    cluster.set("smtp.timeout", "\"1s\"");
     let password = cluster.file("password", PASSWORD, 0o600);
     cluster.set("smtp.password_file", &format!("\"{}\"", password.display()));
     cluster.relay.require_login("storage", PASSWORD);
@@ -201,8 +201,9 @@ fn after_good_ones(faults: &[(&str, Fault)]) -> Vec<Case> {
 }
 
 /// Runs a case and returns its line of the table.
-fn carry_out(case: &Case) -> String {
+fn carry_out(case: &Case, seconds: u64) -> String {
     let mut cluster = cluster();
+    cluster.set("smtp.timeout", &format!("\"{seconds}s\""));
     (case.sicken)(&mut cluster);
     let begin = Instant::now();
     let run = cluster.check();
@@ -226,6 +227,7 @@ fn carry_out(case: &Case) -> String {
     );
 
     cluster.relay.heal();
+    cluster.unset("smtp.timeout");
     cluster.relay.offer_mechanisms("PLAIN LOGIN");
     cluster.relay.require_login("storage", PASSWORD);
     cluster.set("smtp.port", &cluster.relay.port().to_string());
@@ -295,7 +297,9 @@ fn faulty_mail_server_neither_blocks_a_pass_nor_loses_a_mail() {
         for _ in 0..THREADS {
             scope.spawn(|| {
                 while let Some((number, case)) = { waiting.lock().unwrap().next() } {
-                    let row = catch_unwind(AssertUnwindSafe(|| carry_out(case)));
+                    let row = catch_unwind(AssertUnwindSafe(|| {
+                        with_short_timeout([1, 4], |seconds| carry_out(case, seconds))
+                    }));
                     rows.lock().unwrap()[number] = row.ok();
                 }
             });

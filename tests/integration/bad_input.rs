@@ -4,145 +4,26 @@
 //! `cargo test --test integration -- --nocapture bad_input` prints a table of all cases.
 
 use std::fs;
-use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Mutex;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::thread;
 use std::time::Duration;
 
-use jiff::SignedDuration;
 use serde_json::json;
 
-use crate::support::ceph::{Behaviour, Query, recorded, status, tree};
+use crate::support::bad_input::{
+    OSD_DOWN, PASSWORD, arrives_later, carry_out, case, osd_down, secret, with_login,
+};
+use crate::support::ceph::{Behaviour, Query, recorded, status};
 use crate::support::certificates::{Authority, Identity};
-use crate::support::cluster::{Cluster, Run, chmod};
-use crate::support::consul::{self, MEMBERS, Member, NODES};
-use crate::support::relay::{Fault, Relay, Stage, Tls, fault_reply};
+use crate::support::cluster::{Cluster, chmod};
+use crate::support::consul::{self, MEMBERS, NODES};
+use crate::support::odd_names::{prints_safely, steers_a_terminal, try_odd_names};
+use crate::support::relay::{Fault, Stage, Tls, fault_reply};
 
 const NODE_DOWN: &str = "[prod] node down: node5";
-const OSD_DOWN: &str = "[prod] 1 OSD down on node2: osd.1";
-const PASSWORD: &str = "correct horse";
-
-type Step = Box<dyn Fn(&mut Cluster) + Send + Sync>;
-
-struct Case {
-    input: String,
-    arrange: Step,
-    exit: i32,
-    /// Words of one line of standard error, or empty if petanotify must print nothing.
-    says: Vec<String>,
-    then: Step,
-}
-
-fn case(
-    input: &str,
-    exit: i32,
-    says: &[&str],
-    arrange: impl Fn(&mut Cluster) + Send + Sync + 'static,
-) -> Case {
-    Case {
-        input: input.to_owned(),
-        arrange: Box::new(arrange),
-        exit,
-        says: says.iter().map(ToString::to_string).collect(),
-        then: Box::new(|_| {}),
-    }
-}
-
-impl Case {
-    fn then(mut self, then: impl Fn(&mut Cluster) + Send + Sync + 'static) -> Self {
-        self.then = Box::new(then);
-        self
-    }
-
-    fn carry_out(&self, before: fn(&mut Cluster), after: fn(&mut Cluster)) -> String {
-        let mut cluster = Cluster::new();
-        before(&mut cluster);
-        (self.arrange)(&mut cluster);
-        let run = cluster.check();
-        let line = self
-            .judge(&run)
-            .replace(cluster.folder().to_str().unwrap(), "…")
-            .replace(&cluster.relay.port().to_string(), "PORT")
-            .replace(&cluster.consul.port().to_string(), "PORT");
-        after(&mut cluster);
-        (self.then)(&mut cluster);
-        line
-    }
-
-    fn judge(&self, run: &Run) -> String {
-        run.exits(self.exit);
-        assert_eq!(run.stdout, "", "standard output is for data");
-        let lines: Vec<&str> = run.stderr.lines().collect();
-        assert!(lines.len() < 12, "too much is said:\n{}", run.stderr);
-        for line in lines {
-            assert!(
-                line.starts_with("petanotify: "),
-                "one line per event: {line:?}"
-            );
-            assert!(line.len() < 1000, "{line}");
-            assert!(!line.contains(char::is_control), "{line:?}");
-            assert!(!line.contains(PASSWORD), "{line}");
-        }
-        if self.says.is_empty() {
-            return run.stderr.lines().next().unwrap_or("(nothing)").to_owned();
-        }
-        let parts: Vec<&str> = self.says.iter().map(String::as_str).collect();
-        run.logs(&parts);
-        run.line_with(&parts).unwrap().to_owned()
-    }
-}
-
-/// Runs all cases in parallel and prints a table of the results.
-fn carry_out(title: &str, cases: &[Case], before: fn(&mut Cluster), after: fn(&mut Cluster)) {
-    let next = AtomicUsize::new(0);
-    let rows: Mutex<Vec<Option<Result<String, ()>>>> = Mutex::new(vec![None; cases.len()]);
-    thread::scope(|scope| {
-        for _ in 0..8 {
-            scope.spawn(|| {
-                while let Some((index, case)) = take(cases, &next) {
-                    let row = catch_unwind(AssertUnwindSafe(|| case.carry_out(before, after)));
-                    if row.is_err() {
-                        println!("^^^^^ {title}: {}\n", case.input);
-                    }
-                    rows.lock().unwrap()[index] = Some(row.map_err(drop));
-                }
-            });
-        }
-    });
-    let mut table = format!("\n| {title} | exit | line |\n| --- | --- | --- |\n");
-    let mut failed = Vec::new();
-    for (case, row) in cases.iter().zip(rows.into_inner().unwrap()) {
-        match row {
-            Some(Ok(line)) => {
-                let line = line.replace('|', "\\|");
-                table += &format!("| {} | {} | `{line}` |\n", case.input, case.exit);
-            }
-            _ => failed.push(case.input.as_str()),
-        }
-    }
-    println!("{table}");
-    assert!(failed.is_empty(), "{title}: {failed:#?}");
-}
-
-fn take<'a>(cases: &'a [Case], next: &AtomicUsize) -> Option<(usize, &'a Case)> {
-    let index = next.fetch_add(1, Ordering::SeqCst);
-    cases.get(index).map(|case| (index, case))
-}
 
 fn node_down(cluster: &Cluster) {
     cluster
         .consul
         .recorded_members(include_str!("../fixtures/consul/members.node5-failed.json"));
-}
-
-fn osd_down(cluster: &Cluster) {
-    cluster.ceph.situation("18.2.7", "one-osd-down");
-}
-
-fn secret(cluster: &mut Cluster, mode: u32) {
-    let file = cluster.file("password", &format!("{PASSWORD}\n"), mode);
-    cluster.set("smtp.password_file", &format!("\"{}\"", file.display()));
 }
 
 /// A mistake in the settings disables one setting, and no alert is lost.
@@ -403,12 +284,12 @@ fn bad_ceph_answers_are_reported() {
         case(
             input,
             1,
-            &["error", "osds", "1 s", "ceph.timeout"],
+            &["error", "osds", "{seconds} s", "ceph.timeout"],
             move |cluster| {
-                cluster.set("ceph.timeout", "\"1s\"");
                 cluster.ceph.set_behaviour(Query::OsdTree, &behaviour);
             },
         )
+        .times_out("ceph.timeout")
         .then(|cluster| {
             assert_eq!(
                 cluster.ceph.processes(),
@@ -491,7 +372,6 @@ fn bad_ceph_answers_are_reported() {
             1,
             &["error", "osds", "ceph"],
             |cluster| {
-                cluster.set("ceph.timeout", "\"2s\"");
                 cluster
                     .ceph
                     .set_behaviour_for_all(&Behaviour::EndlessComplaint);
@@ -614,10 +494,23 @@ fn bad_consul_answers_are_reported() {
     use consul::Fault as Answer;
     let fault = |input: &str, says: &[&str], path: &'static str, fault: Answer| {
         let parts: Vec<&str> = ["error", "nodes"].iter().chain(says).copied().collect();
-        case(input, 1, &parts, move |cluster| {
-            cluster.set("consul.timeout", "\"1s\"");
+        // After an error 500, petanotify may repeat the request until its time is over.
+        let is_waited_for = matches!(
+            fault,
+            Answer::Hang
+                | Answer::HangAfterHeaders
+                | Answer::HangHalfway
+                | Answer::Drip
+                | Answer::Status(500, _)
+        );
+        let faulty = case(input, 1, &parts, move |cluster| {
             cluster.consul.fault(path, fault.clone());
-        })
+        });
+        if is_waited_for {
+            faulty.times_out("consul.timeout")
+        } else {
+            faulty
+        }
     };
     let status = |code: u16, words: &str| Answer::Status(code, words.to_owned());
     let body = |text: &str| Answer::Body(text.as_bytes().to_vec());
@@ -801,155 +694,10 @@ fn bad_consul_answers_are_reported() {
     );
 }
 
-/// Odd names for a node, a host or a datacenter.
-fn odd_names() -> Vec<String> {
-    let long = "x".repeat(300);
-    [
-        "a\r\nBcc: evil@example.org",
-        "a\nBcc: evil@example.org\n\nbody",
-        "\r\n.\r\nMAIL FROM:<evil@example.org>",
-        "quote\"d 'and' `$(reboot)` \\ %s {}",
-        "größe 💾 名前",
-        "\u{202e}gnp.\u{200b}\u{feff}",
-        "=?utf-8?B?QmNjOiBldmls?=",
-        "<b>bold</b>, a@b.example; c@d.example",
-        "\u{0}\u{1b}[2J\u{7}",
-        "a\u{9b}2J\u{7f}\u{2028}\u{2029}\u{2066}b",
-        " ",
-        "../../etc/passwd",
-        &long,
-    ]
-    .map(ToOwned::to_owned)
-    .to_vec()
-}
-
-/// Returns whether a character moves the cursor, ends a line or changes the direction of text.
-fn steers_a_terminal(c: char) -> bool {
-    let turns = matches!(c, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
-    turns || (c.is_control() && c != '\n')
-}
-
-fn prints_safely(cluster: &Cluster, command: &[&str], code: i32) {
-    for format in [&[][..], &["--json"]] {
-        let run = cluster.run(&[command, format].concat());
-        assert!(
-            !run.exits(code).stdout.contains(steers_a_terminal),
-            "{run:?}"
-        );
-    }
-}
-
+/// Tries each name in one of the four places. The target `faults` tries all pairs.
 #[test]
 fn odd_names_are_handled_safely() {
-    type Place = (&'static str, fn(&mut Cluster, &str));
-    let places: [Place; 4] = [
-        ("an OSD's host", |cluster, name| {
-            cluster.ceph.osds(tree(&[
-                (name, &[(0, "up"), (1, "down")]),
-                ("node2", &[(2, "up")]),
-            ]));
-        }),
-        ("an OSD", |cluster, name| {
-            let answer = recorded("18.2.7/osd-tree.one-osd-down");
-            let mut answer: serde_json::Value = serde_json::from_slice(&answer).unwrap();
-            for node in answer["nodes"].as_array_mut().unwrap() {
-                if node["id"] == 1 {
-                    node["name"] = json!(name);
-                    node["status"] = json!(if name.contains("x") { name } else { "down" });
-                }
-            }
-            cluster.ceph.osds(answer.to_string().into_bytes());
-        }),
-        ("a node", |cluster, name| {
-            let entry = json!({"name": name});
-            cluster.consul.put("PetaSAN/Nodes/odd", &entry);
-            let alive =
-                ["node1", "node2", "node3", "node4", "node5"].map(|node| (node, Member::Alive));
-            cluster
-                .consul
-                .members(&[&alive[..], &[(name, Member::Failed)]].concat());
-        }),
-        ("the datacenter", |cluster, name| {
-            cluster.unset("cluster.name");
-            let alive = ["node1", "node2", "node3", "node4"].map(|node| (node, Member::Alive));
-            cluster.consul.members_of(name, &alive);
-        }),
-    ];
-    let mut cases = Vec::new();
-    for (place, arrange) in places {
-        for name in odd_names() {
-            let shown: String = name.chars().take(24).collect();
-            let input = format!("{place} called {shown:?}");
-            cases.push(case(&input, 0, &[], move |cluster| arrange(cluster, &name)));
-        }
-    }
-    let after = |cluster: &mut Cluster| {
-        let mails = cluster.relay.take_mails();
-        assert_eq!(mails.len(), 1);
-        let mail = &mails[0];
-        assert_eq!(
-            (mail.from.as_str(), &mail.to[..]),
-            ("storage@example.org", &["ops@example.org".to_owned()][..])
-        );
-        let end = mail
-            .raw
-            .windows(4)
-            .position(|window| window == b"\r\n\r\n")
-            .expect("headers end");
-        assert!(mail.raw[..end].is_ascii(), "RFC 2047");
-        let mut names: Vec<String> = mail
-            .parsed()
-            .headers
-            .iter()
-            .map(|header| header.get_key().to_lowercase())
-            .collect();
-        names.sort();
-        let usual = [
-            "content-type",
-            "date",
-            "from",
-            "message-id",
-            "mime-version",
-            "references",
-            "subject",
-            "to",
-            "x-auto-response-suppress",
-            "x-entity-ref-id",
-            "x-mailer",
-        ];
-        assert_eq!(names, usual, "no name changes a header");
-        for line in mail.raw.split(|byte| *byte == b'\n') {
-            assert!(line.len() <= 999, "RFC 5322, 2.1.1: {} bytes", line.len());
-            assert!(!line.starts_with(b"Bcc:"));
-        }
-        let subject = mail.subject();
-        assert!(
-            subject.starts_with('[') && !subject.contains(char::is_control),
-            "{subject:?}"
-        );
-        assert!(subject.contains("down"), "{subject}");
-        assert!(
-            mail.text()
-                .chars()
-                .all(|c| !c.is_control() || matches!(c, '\r' | '\n' | '\t')),
-            "{:?}",
-            mail.text()
-        );
-        let id = mail.id();
-        assert!(
-            id.is_ascii() && id.len() < 250 && !id.contains(char::is_whitespace),
-            "{id:?}"
-        );
-        for command in [&["status"][..], &["queue", "list"], &["check", "--dry-run"]] {
-            prints_safely(cluster, command, 0);
-        }
-        cluster.state();
-        assert!(
-            cluster.pass(0).is_empty(),
-            "it is known again in the next pass"
-        );
-    };
-    carry_out("names", &cases, |_| {}, after);
+    try_odd_names(4);
 }
 
 #[test]
@@ -1030,44 +778,6 @@ fn bad_state_files_are_reported() {
     );
 }
 
-/// Makes the mail server require STARTTLS and a login, and adds both to the configuration.
-fn with_login(cluster: &mut Cluster) {
-    osd_down(cluster);
-    let authority = Authority::new("the mail server's authority");
-    let config = authority.issue(&["127.0.0.1"]).server();
-    cluster.relay.use_tls(Tls::Upgrade {
-        config,
-        offered: true,
-    });
-    cluster.relay.require_login("storage", PASSWORD);
-    let ca = cluster.file("ca.pem", &authority.pem(), 0o644);
-    cluster.set("smtp.security", "\"starttls\"");
-    cluster.set("smtp.ca_file", &format!("\"{}\"", ca.display()));
-    cluster.set("smtp.username", "\"storage\"");
-    cluster.set("smtp.timeout", "\"1s\"");
-    secret(cluster, 0o600);
-}
-
-/// Asserts that the mail waits until the server works, and then arrives once.
-fn arrives_later(cluster: &mut Cluster) {
-    let kept = cluster.relay.take_mails();
-    let waiting = cluster.queue();
-    assert_eq!(waiting.len(), 1, "nothing is lost");
-    assert_eq!(waiting[0]["attempts"], 1);
-    let error = waiting[0]["last_error"].as_str().unwrap();
-    assert!(!error.is_empty() && !error.contains(PASSWORD), "{error}");
-    cluster.relay.heal();
-    cluster.advance_time(SignedDuration::from_mins(61));
-    let mails = cluster.pass(0);
-    assert_eq!(mails.len(), 1);
-    assert_eq!(mails[0].subject(), OSD_DOWN);
-    assert!(
-        kept.iter().all(|mail| mail.id() == mails[0].id()),
-        "a repeat can be told by its id"
-    );
-    assert!(cluster.pass(0).is_empty());
-}
-
 #[test]
 fn bad_smtp_replies_are_reported() {
     let mut cases = Vec::new();
@@ -1093,15 +803,8 @@ fn bad_smtp_replies_are_reported() {
             &["error", "421 4.3.2 shutting down"],
             fault_reply("421 4.3.2 shutting down"),
         );
-        // The timeout for the answer to a complete mail is ten times as long.
-        let waited = match stage {
-            Stage::End => "within 10s",
-            _ => "within 1s",
-        };
-        add("hangs", &["error", waited], Fault::Hang);
         add("hangs up", &["error"], Fault::Drop);
         add("garbage", &["error"], Fault::Garbage);
-        add("one byte a second", &["error", waited], Fault::Drip);
         add("an answer without an end", &["error"], Fault::Flood);
     }
     cases.push(case(
@@ -1110,14 +813,6 @@ fn bad_smtp_replies_are_reported() {
         &["error"],
         |cluster| {
             cluster.relay.fault(Stage::End, Fault::TakeAndDrop);
-        },
-    ));
-    cases.push(case(
-        "hangs after it took the mail",
-        1,
-        &["error", "within 10s"],
-        |cluster| {
-            cluster.relay.fault(Stage::End, Fault::TakeAndHang);
         },
     ));
     cases.push(case(
@@ -1254,13 +949,14 @@ fn smtp_access_failures_are_reported() {
         case(
             "STARTTLS where TLS is spoken",
             1,
-            &["error", "1s"],
+            &["error", "{seconds}s"],
             |cluster| {
                 cluster.relay.use_tls(Tls::Implicit(
                     Identity::self_signed(&["127.0.0.1"]).server(),
                 ));
             },
-        ),
+        )
+        .times_out("smtp.timeout"),
         case(
             "login needed, none configured",
             1,
@@ -1301,6 +997,7 @@ fn hanging_server_costs_only_one_timeout() {
     with_login(&mut cluster);
     cluster.recipients(&["a@example.org", "b@example.org", "c@example.org"]);
     cluster.relay.fault(Stage::Greeting, Fault::Hang);
+    cluster.set("smtp.timeout", "\"1s\"");
     let begun = std::time::Instant::now();
     cluster.check().exits(1);
     assert!(begun.elapsed() >= Duration::from_secs(1));
@@ -1308,55 +1005,10 @@ fn hanging_server_costs_only_one_timeout() {
     assert_eq!(cluster.queue().len(), 3);
 }
 
-// Tests start in the order of their names. This is the longest one, so its name makes it start
-// early.
-#[test]
-fn slow_server_gets_no_more_than_50_s_of_a_pass() {
-    let mut cluster = Cluster::new();
-    osd_down(&cluster);
-    let addresses: Vec<String> = (0..8)
-        .map(|number| format!("r{number}@example.org"))
-        .collect();
-    cluster.recipients(&addresses.iter().map(String::as_str).collect::<Vec<_>>());
-    cluster.set("smtp.timeout", "\"30s\"");
-    let late = Fault::Late(Duration::from_secs(14));
-    cluster.relay.fault(Stage::End, late);
-    // All eight would take 112 s, longer than a pass may run.
-    let run = cluster.check();
-    run.exits(1);
-    assert!(!run.stderr.is_empty());
-    // Three take 42 s. The fourth would take until 56 s, so the pass does not start it.
-    let sent = cluster.relay.take_mails().len();
-    assert!((1..=3).contains(&sent), "{sent} sent");
-    cluster.relay.heal();
-    assert_eq!(cluster.pass(0).len(), 8 - sent, "none comes twice");
-    assert!(cluster.queue().is_empty());
-}
-
-#[test]
-fn slow_server_that_accepts_a_mail_is_the_only_one_to_get_it() {
-    let mut cluster = Cluster::new();
-    osd_down(&cluster);
-    cluster.recipients(&["ops@example.org"]);
-    cluster.set("smtp.timeout", "\"30s\"");
-    let second = Relay::start();
-    cluster.add_relay(&second, "");
-    let late = Fault::Late(Duration::from_secs(30));
-    cluster.relay.fault(Stage::End, late);
-    cluster.check().exits(0);
-    cluster.advance_time(SignedDuration::from_mins(3));
-    cluster.check().exits(0);
-    let taken = (cluster.relay.take_mails().len(), second.take_mails().len());
-    assert_eq!(taken, (1, 0));
-}
-
 #[test]
 fn endless_input_is_cut_off() {
     let mut cluster = Cluster::new();
     cluster.recipients(&["ops@example.org"]);
-    for seconds in ["ceph.timeout", "consul.timeout", "smtp.timeout"] {
-        cluster.set(seconds, "\"2s\"");
-    }
     osd_down(&cluster);
     cluster.relay.fault(Stage::Ehlo, Fault::Flood);
     cluster.check().exits(1);

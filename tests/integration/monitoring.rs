@@ -3,16 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::thread;
-use std::time::Duration;
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::SignedDuration;
 
 use crate::support::ceph::{Status, status_used, tree, tree_of};
 use crate::support::certificates::Authority;
 use crate::support::cluster::{Cluster, Run, chmod, make_fifo, mode};
 use crate::support::consul::{Consul, Fault, Member};
 use crate::support::relay::{self, Stage};
+use crate::support::short_timeout::with_short_timeout;
 use crate::support::socket::closed_port;
 use crate::support::usage_history::record_ten_days_of_usage;
 use crate::support::waiting::wait_for_next_second;
@@ -408,7 +407,7 @@ fn warns(cluster: &Cluster, switch: &Switch, told: &str) {
 fn failed_heartbeat_is_a_warning_without_the_url() {
     let switch = Switch::start();
     let mut cluster = with_heartbeat(&switch);
-    cluster.set("heartbeat.timeout", "\"300ms\"");
+    cluster.set("heartbeat.timeout", "\"30s\"");
     for (status, told) in [
         (
             301,
@@ -424,8 +423,17 @@ fn failed_heartbeat_is_a_warning_without_the_url() {
         warns(&cluster, &switch, told);
     }
     switch.0.fault_everywhere(&Fault::Hang);
-    let slow = "no answer within 0.3 s; if the service is that slow, raise heartbeat.timeout";
-    warns(&cluster, &switch, slow);
+    with_short_timeout([300, 4000], |milliseconds| {
+        let mut hasty = with_heartbeat(&switch);
+        hasty.set("heartbeat.timeout", &format!("\"{milliseconds}ms\""));
+        let seconds = f64::from(milliseconds) / 1000.0;
+        let advice = "if the service is that slow, raise heartbeat.timeout";
+        warns(
+            &hasty,
+            &switch,
+            &format!("no answer within {seconds} s; {advice}"),
+        );
+    });
     switch.0.fault_everywhere(&Fault::Close);
     warns(&cluster, &switch, "");
 

@@ -531,49 +531,51 @@ fn error_answer_is_explained_with_advice() {
 /// petanotify reports a missing leader only if Consul itself says so. A timeout is not enough.
 #[test]
 fn only_consul_says_that_it_has_no_leader() {
-    let knows = |leader| {
-        http(
-            "200 OK",
-            &format!("X-Consul-KnownLeader: {leader}\r\n"),
-            KV_NODES,
-        )
-    };
-    let silent = Reply::Hang(Vec::new());
-    let keys_of = |leader: Reply, any_server: Reply| {
-        let (address, received) = serve(move |path| {
-            if path.ends_with("stale") {
-                any_server.clone()
-            } else {
-                leader.clone()
+    with_short_timeout(HASTY, |timeout| {
+        let knows = |leader| {
+            http(
+                "200 OK",
+                &format!("X-Consul-KnownLeader: {leader}\r\n"),
+                KV_NODES,
+            )
+        };
+        let silent = Reply::Hang(Vec::new());
+        let keys_of = |leader: Reply, any_server: Reply| {
+            let (address, received) = serve(move |path| {
+                if path.ends_with("stale") {
+                    any_server.clone()
+                } else {
+                    leader.clone()
+                }
+            });
+            let agent = hasty_agent(&address, timeout);
+            let keys = agent.nodes(NODES, &log()).unwrap();
+            let asked = paths(&received);
+            assert_eq!(asked[0], "/v1/kv/PetaSAN/Nodes/?recurse");
+            assert_eq!(asked.last().unwrap(), "/v1/kv/PetaSAN/Nodes/?recurse&stale");
+            // The leader did not answer the first request. So petanotify must send the next request to
+            // any server (`stale`), without asking the leader again.
+            agent.get_value("PetaSAN/Config", &log()).unwrap();
+            assert_eq!(paths(&received), ["/v1/kv/PetaSAN/Config?stale"]);
+            (keys.entries.len(), keys.leaderless)
+        };
+        const NO_LEADER: &str = "rpc error making call: No cluster leader";
+        thread::scope(|all| {
+            for (leader, any_server, leaderless) in [
+                (failed("No cluster leader"), ok(KV_NODES), true),
+                (failed(NO_LEADER), knows(false), true),
+                (failed(NO_LEADER), knows(true), false),
+                (failed("rpc error making call: EOF"), ok(KV_NODES), false),
+                (failed("rpc error making call: EOF"), knows(false), true),
+                (failed("No known Consul servers"), ok(KV_NODES), false),
+                (failed(DEAD_SERVER), knows(true), false),
+                (silent.clone(), ok(KV_NODES), false),
+                (silent.clone(), knows(true), false),
+                (silent, knows(false), true),
+            ] {
+                all.spawn(move || assert_eq!(keys_of(leader, any_server), (5, leaderless)));
             }
         });
-        let agent = hasty_agent(&address, timeout);
-        let keys = agent.nodes(NODES, &log()).unwrap();
-        let asked = paths(&received);
-        assert_eq!(asked[0], "/v1/kv/PetaSAN/Nodes/?recurse");
-        assert_eq!(asked.last().unwrap(), "/v1/kv/PetaSAN/Nodes/?recurse&stale");
-        // The leader did not answer the first request. So petanotify must send the next request to
-        // any server (`stale`), without asking the leader again.
-        agent.get_value("PetaSAN/Config", &log()).unwrap();
-        assert_eq!(paths(&received), ["/v1/kv/PetaSAN/Config?stale"]);
-        (keys.entries.len(), keys.leaderless)
-    };
-    const NO_LEADER: &str = "rpc error making call: No cluster leader";
-    thread::scope(|all| {
-        for (leader, any_server, leaderless) in [
-            (failed("No cluster leader"), ok(KV_NODES), true),
-            (failed(NO_LEADER), knows(false), true),
-            (failed(NO_LEADER), knows(true), false),
-            (failed("rpc error making call: EOF"), ok(KV_NODES), false),
-            (failed("rpc error making call: EOF"), knows(false), true),
-            (failed("No known Consul servers"), ok(KV_NODES), false),
-            (failed(DEAD_SERVER), knows(true), false),
-            (silent.clone(), ok(KV_NODES), false),
-            (silent.clone(), knows(true), false),
-            (silent, knows(false), true),
-        ] {
-            all.spawn(move || assert_eq!(keys_of(leader, any_server), (5, leaderless)));
-        }
     });
 }
 

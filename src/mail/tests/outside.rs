@@ -413,7 +413,7 @@ fn mail_can_be_composed_from_any_state() {
         html: true,
         ..sender(Language::English)
     };
-    assert_is_sound(&play.notice(&due[0]), play.to(), &sender, &our_tags());
+    assert_is_sound(&play.notice(&due[0]), play.to(), &sender);
 }
 
 #[test]

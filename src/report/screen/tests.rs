@@ -3,6 +3,8 @@
 
 #![allow(clippy::unwrap_used)]
 
+use std::sync::LazyLock;
+
 use super::*;
 use crate::config::{CheckName, Language};
 use crate::facts::HealthSeverity::Error;

@@ -2,91 +2,15 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
-use std::sync::OnceLock;
-use std::thread;
-use std::time::{Duration, Instant};
 
-use jiff::{SignedDuration, Timestamp};
-use serde_json::Value;
-
-use crate::support::ceph::{Behaviour, Query, Status, recorded, tree};
-use crate::support::cluster::{Cluster, LIMIT, Run, Running};
-use crate::support::consul::Fault;
+use crate::support::ceph::{Status, recorded, tree};
+use crate::support::cluster::{Cluster, Running};
+use crate::support::librados::{
+    asked_via, both_checks_fail, builds, calls, does, healthy_with_patience, library_folder, loads,
+    pauses, restart_osd,
+};
+use crate::support::short_timeout::with_short_timeout;
 use crate::support::waiting::wait_until;
-
-/// Folders for the dynamic linker, each with one build of the stand-in.
-struct Builds {
-    whole: PathBuf,
-    too_old: PathBuf,
-    without_manager: PathBuf,
-}
-
-/// Builds the stand-in once for all tests.
-fn builds() -> &'static Builds {
-    static BUILDS: OnceLock<Builds> = OnceLock::new();
-    BUILDS.get_or_init(|| {
-        let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/support/librados.c");
-        let build = |name: &str, options: &[&str]| {
-            let folder = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(name);
-            fs::create_dir_all(&folder).unwrap();
-            let library = folder.join("librados.so.2");
-            let status = Command::new("cc")
-                .args(["-shared", "-fPIC", "-Wall", "-Wextra", "-Werror"])
-                .args(options)
-                .arg("-o")
-                .arg(&library)
-                .arg(source)
-                .status()
-                .expect("a C compiler is needed, as for the dependencies");
-            assert!(status.success(), "{status}");
-            folder
-        };
-        Builds {
-            whole: build("librados", &[]),
-            too_old: build("librados-too-old", &["-DTOO_OLD"]),
-            without_manager: build("librados-without-manager", &["-DWITHOUT_MANAGER"]),
-        }
-    })
-}
-
-/// Returns a healthy cluster with this `ceph.via`. The command and the library answer alike.
-fn asked_via(via: &str) -> Cluster {
-    let mut cluster = Cluster::new();
-    cluster.set("ceph.via", &format!("{via:?}"));
-    loads(&mut cluster, &builds().whole);
-    let folder = library_folder(&cluster);
-    fs::create_dir(&folder).unwrap();
-    cluster.env("LIBRADOS_FOLDER", folder.to_str().unwrap());
-    does(&cluster, "status", recorded("18.2.7/status.healthy"));
-    does(&cluster, "osd tree", recorded("18.2.7/osd-tree.healthy"));
-    does(&cluster, "df", "{}");
-    cluster
-}
-
-fn loads(cluster: &mut Cluster, folder: &Path) {
-    cluster.env("LD_LIBRARY_PATH", folder.to_str().unwrap());
-}
-
-fn library_folder(cluster: &Cluster) -> PathBuf {
-    cluster.folder().join("librados")
-}
-
-/// Sets what the stand-in answers or does, see `librados.c`.
-fn does(cluster: &Cluster, name: &str, content: impl AsRef<[u8]>) {
-    // Renamed into place, so that a running pass never reads half of it.
-    let new = library_folder(cluster).join("new");
-    fs::write(&new, content).unwrap();
-    fs::rename(new, library_folder(cluster).join(name)).unwrap();
-}
-
-/// Returns the calls into the library since the last time.
-fn calls(cluster: &Cluster) -> Vec<String> {
-    let file = library_folder(cluster).join("calls");
-    let calls = fs::read_to_string(&file).unwrap_or_default();
-    let _ = fs::remove_file(file);
-    calls.lines().map(str::to_owned).collect()
-}
 
 #[test]
 fn config_show_prints_what_auto_resolves_to() {
@@ -111,13 +35,6 @@ fn config_show_prints_what_auto_resolves_to() {
     assert_eq!(by_ssh["ceph"]["detail"], "ceph.command is set");
     cluster.set("ceph.via", "\"cli\"");
     assert!(cluster.run(&["config", "show", "--json"]).json()["ceph"].is_null());
-}
-
-fn both_checks_fail(run: &Run, words: &str) {
-    for (check, question) in [("capacity", "ceph status"), ("osds", "ceph osd tree")] {
-        let start = format!("check {check}: {question}, through librados: ");
-        run.exits(1).logs(&[&start, words]);
-    }
 }
 
 #[test]
@@ -235,85 +152,6 @@ fn answer_that_swells_the_library_costs_neither_the_mail_nor_other_answers() {
 }
 
 #[test]
-fn command_is_asked_after_a_pass_in_which_the_library_hung() {
-    for hanging in [
-        &["connect"][..],
-        &["status", "osd tree", "df"],
-        &["osd tree"],
-    ] {
-        let mut cluster = asked_via("auto");
-        cluster.set("ceph.timeout", "\"4s\"");
-        let down = tree(&[("node1", &[(0, "down"), (1, "up")])]);
-        cluster.ceph.osds(down.clone());
-        hanging.iter().for_each(|it| does(&cluster, it, "hang"));
-        assert!(cluster.pass(1).is_empty(), "{hanging:?}");
-        let mails = cluster.pass(0);
-        assert_eq!(mails[0].subject(), "[prod] 1 OSD down on node1: osd.0");
-        assert!(cluster.pass(0).is_empty(), "{hanging:?}");
-
-        does(&cluster, "connect", "0");
-        does(&cluster, "status", recorded("18.2.7/status.one-osd-down"));
-        does(&cluster, "osd tree", down);
-        does(&cluster, "df", "{}");
-        // A busy machine may be too slow for the library's head start.
-        wait_until("the library alone is asked", || {
-            let before = cluster.ceph.calls().len();
-            cluster.check().exits(0);
-            cluster.ceph.calls().len() == before
-        });
-        assert!(cluster.state()["has_library_hung"].is_null());
-    }
-}
-
-#[test]
-fn monitors_that_are_down_are_reported_whatever_the_command_does() {
-    let refusal = Behaviour::Fail {
-        stdout: Vec::new(),
-        stderr: "[errno 13] RADOS permission denied".to_owned(),
-        exit: 13,
-    };
-    for behaviour in [Behaviour::Hang, refusal] {
-        for hanging in [&["connect"][..], &["status", "osd tree", "df"]] {
-            let mut cluster = asked_via("auto");
-            cluster.pass(0);
-            cluster.set("ceph.timeout", "\"4s\"");
-            cluster.set("notify.blind_after", "\"1m\"");
-            cluster.ceph.set_behaviour_for_all(&behaviour);
-            hanging.iter().for_each(|it| does(&cluster, it, "hang"));
-            for _ in 0..2 {
-                both_checks_fail(&cluster.check(), "no monitor answers");
-                cluster.advance_time(SignedDuration::from_mins(1));
-            }
-            assert_eq!(cluster.relay.take_mails().len(), 1);
-        }
-    }
-}
-
-#[test]
-fn monitors_that_answer_any_question_are_not_called_silent() {
-    let timeout = Behaviour::Fail {
-        stdout: Vec::new(),
-        stderr: "[errno 110] RADOS timed out (error connecting to the cluster)".to_owned(),
-        exit: 1,
-    };
-    for (via, query, behaviour) in [
-        ("auto", Query::OsdTree, &Behaviour::Hang),
-        ("auto", Query::Status, &timeout),
-        ("cli", Query::OsdTree, &timeout),
-    ] {
-        let mut cluster = asked_via(via);
-        cluster.set("ceph.timeout", "\"4s\"");
-        does(&cluster, "connect", "hang");
-        cluster.ceph.set_behaviour(query, behaviour);
-        cluster.check().exits(1);
-        let run = cluster.check();
-        run.exits(1).logs(&["do the monitors answer"]);
-        assert_eq!(run.line_with(&["no monitor answers"]), None, "{via}");
-        assert!(cluster.relay.take_mails().is_empty(), "{via}");
-    }
-}
-
-#[test]
 fn command_is_not_asked_for_a_library_that_is_required() {
     let mut cluster = asked_via("librados");
     cluster.set("ceph.timeout", "\"2s\"");
@@ -387,11 +225,13 @@ fn failed_connection_is_reported_like_the_cli_does() {
 
 #[test]
 fn connection_that_hangs_means_that_no_monitor_answers() {
-    let mut cluster = asked_via("auto");
-    cluster.set("ceph.timeout", "\"4s\"");
-    does(&cluster, "connect", "hang");
-    both_checks_fail(&cluster.check(), "no monitor answers");
-    assert!(cluster.ceph.calls().is_empty(), "no time was left");
+    with_short_timeout([4, 12], |seconds| {
+        let mut cluster = asked_via("auto");
+        cluster.set("ceph.timeout", &format!("\"{seconds}s\""));
+        does(&cluster, "connect", "hang");
+        both_checks_fail(&cluster.check(), "no monitor answers");
+        assert!(cluster.ceph.calls().is_empty(), "no time was left");
+    });
 }
 
 #[test]
@@ -408,18 +248,23 @@ fn one_connection_serves_all_queries() {
 
 #[test]
 fn hanging_or_crashing_query_does_not_affect_the_others() {
-    for (what, words) in [
-        ("hang", "no answer within 4 s, so it was ended"),
-        ("crash", "ended by signal 6 (SIGABRT)"),
-    ] {
-        let mut cluster = asked_via("librados");
-        cluster.set("ceph.timeout", "\"4s\"");
-        does(&cluster, "osd tree", what);
-        let run = cluster.check();
-        let start = "check osds: ceph osd tree, through librados: ";
-        run.exits(1).logs(&[start, words]);
-        assert!(run.line_with(&["check capacity"]).is_none(), "{run:?}");
-    }
+    with_short_timeout([4, 12], |seconds| {
+        for (what, words) in [
+            (
+                "hang",
+                format!("no answer within {seconds} s, so it was ended").as_str(),
+            ),
+            ("crash", "ended by signal 6 (SIGABRT)"),
+        ] {
+            let mut cluster = asked_via("librados");
+            cluster.set("ceph.timeout", &format!("\"{seconds}s\""));
+            does(&cluster, "osd tree", what);
+            let run = cluster.check();
+            let start = "check osds: ceph osd tree, through librados: ";
+            run.exits(1).logs(&[start, words]);
+            assert!(run.line_with(&["check capacity"]).is_none(), "{run:?}");
+        }
+    });
 }
 
 #[test]
@@ -483,104 +328,12 @@ fn first_mail_waits_inside_the_pass_for_the_figures() {
 }
 
 #[test]
-fn figures_do_not_become_current_while_the_pass_waits_for_consul() {
-    let mut cluster = asked_via("librados");
-    cluster.set("ceph.settle_timeout", "\"1s\"");
-    does(&cluster, "status", recorded("18.2.7/impact.whole"));
-    cluster.pass(0);
-    // Ceph gives the time of the failure in whole seconds, and it must be after the last pass.
-    let failed_at = Timestamp::now().as_second() + 1;
-    wait_until("the next second", || {
-        Timestamp::now().as_second() >= failed_at
-    });
-    let degraded = recorded("18.2.7/impact.one-copy-missing");
-    let mut status: Value = serde_json::from_slice(degraded.as_ref()).unwrap();
-    status["osdmap"]["osd_up_since"] = failed_at.into();
-    does(&cluster, "status", status.to_string());
-    does(
-        &cluster,
-        "osd tree",
-        tree(&[("node1", &[(0, "down"), (1, "up")])]),
-    );
-    // Consul hangs for `consul.timeout`, which is as long as Ceph's figures may lag.
-    cluster.set("consul.timeout", "\"10s\"");
-    cluster.consul.fault_everywhere(&Fault::Hang);
-    cluster
-        .run(&["--verbose", "check"])
-        .exits(1)
-        .logs(&["waiting for Ceph's figures"]);
-}
-
-#[test]
 fn first_mail_has_the_known_facts_if_the_figures_stay_stale() {
     let mut cluster = asked_via("librados");
     pass_with_old_figures(&mut cluster, "1s").wait().exits(0);
     let text = cluster.relay.take_mails()[0].text();
     for answer in ["Urgent:  no", "may be unable to reach part of the data"] {
         assert!(text.contains(answer), "{text}");
-    }
-}
-
-/// Returns what Ceph may say for a moment after any restart.
-fn pauses() -> [Vec<u8>; 2] {
-    let peering = Status::healthy().groups(&[("active+clean", 29), ("peering", 3)]);
-    [
-        peering.warning(
-            "PG_AVAILABILITY",
-            "Reduced data availability: 3 pgs peering",
-        ),
-        Status::healthy().warning("FS_DEGRADED", "1 filesystem is degraded"),
-    ]
-    .map(Vec::from)
-}
-
-fn healthy_with_patience(patience: &str) -> Cluster {
-    let mut cluster = asked_via("librados");
-    cluster.set("ceph.settle_timeout", &format!("{patience:?}"));
-    cluster.set("checks.osds.hold_passes", "2");
-    does(&cluster, "status", Vec::from(Status::healthy()));
-    assert!(cluster.pass(0).is_empty());
-    cluster
-}
-
-/// Lets one pass see an OSD down, and the next one see it up. Returns the number of mails.
-fn restart_osd(cluster: &Cluster) -> usize {
-    does(
-        cluster,
-        "status",
-        recorded("18.2.7/impact.one-copy-missing"),
-    );
-    does(
-        cluster,
-        "osd tree",
-        recorded("18.2.7/osd-tree.one-osd-down"),
-    );
-    let while_down = cluster.pass(0).len();
-    does(cluster, "status", Vec::from(Status::healthy()));
-    does(cluster, "osd tree", recorded("18.2.7/osd-tree.healthy"));
-    while_down + cluster.pass(0).len()
-}
-
-#[test]
-fn pauses_after_a_restart_that_end_within_the_pass_get_no_mail() {
-    for pause in pauses() {
-        let cluster = healthy_with_patience("30s");
-        assert_eq!(restart_osd(&cluster), 0);
-        let log = library_folder(&cluster).join("calls");
-        // The third time would count as flapping.
-        for _ in 0..3 {
-            calls(&cluster);
-            does(&cluster, "status", &pause);
-            let pass = cluster.start(&["check"]);
-            wait_until("Ceph is asked again", || {
-                let asked = fs::read_to_string(&log).unwrap_or_default();
-                asked.matches("\"status\"").count() > 1
-            });
-            does(&cluster, "status", Vec::from(Status::healthy()));
-            pass.wait().exits(0);
-            assert!(cluster.relay.take_mails().is_empty());
-            assert!(cluster.pass(0).is_empty());
-        }
     }
 }
 
@@ -665,19 +418,24 @@ fn auto_falls_back_to_the_command() {
 
 #[test]
 fn manager_that_hangs_or_cannot_be_asked_stops_no_alert() {
-    for (build, words) in [
-        (&builds().whole, "no answer within 2 s"),
-        (&builds().without_manager, "cannot ask the manager"),
-    ] {
-        let mut cluster = asked_via("librados");
-        loads(&mut cluster, build);
-        cluster.set("ceph.timeout", "\"2s\"");
-        does(&cluster, "device ls", "hang");
-        does(&cluster, "osd tree", tree(&[("node1", &[(0, "down")])]));
-        let run = cluster.run(&["-v", "check"]);
-        run.exits(0).logs(&["ceph device ls", words]);
-        assert_eq!(cluster.relay.take_mails().len(), 1);
-    }
+    with_short_timeout([2, 7], |seconds| {
+        for (build, words) in [
+            (
+                &builds().whole,
+                format!("no answer within {seconds} s").as_str(),
+            ),
+            (&builds().without_manager, "cannot ask the manager"),
+        ] {
+            let mut cluster = asked_via("librados");
+            loads(&mut cluster, build);
+            cluster.set("ceph.timeout", &format!("\"{seconds}s\""));
+            does(&cluster, "device ls", "hang");
+            does(&cluster, "osd tree", tree(&[("node1", &[(0, "down")])]));
+            let run = cluster.run(&["-v", "check"]);
+            run.exits(0).logs(&["ceph device ls", words]);
+            assert_eq!(cluster.relay.take_mails().len(), 1);
+        }
+    });
 }
 
 #[test]

@@ -2,7 +2,6 @@
 //! nothing behind.
 
 use std::fs;
-use std::path::Path;
 
 use fs2::FileExt as _;
 use serde_json::{Value, json};
@@ -12,6 +11,7 @@ use crate::support::certificates::{Authority, Identity};
 use crate::support::cluster::{Cluster, Run, chmod, require_root};
 use crate::support::consul::{Consul, Fault as ConsulFault};
 use crate::support::relay::{Fault, Relay, Stage, Tls, fault_reply};
+use crate::support::short_timeout::with_short_timeout;
 use crate::support::socket::closed_port;
 
 const PASSWORD: &str = "correct-horse-battery";
@@ -677,25 +677,28 @@ fn unknown_healthchecks_url_is_detected_without_a_ping() {
 
 #[test]
 fn hanging_probe_does_not_block_the_others() {
-    let mut cluster = cluster();
-    for key in ["ceph.timeout", "consul.timeout", "smtp.timeout"] {
-        cluster.set(key, "\"1s\"");
-    }
-    cluster.ceph.set_behaviour_for_all(&Behaviour::Hang);
-    cluster.consul.fault_everywhere(&ConsulFault::Hang);
-    cluster.relay.fault(Stage::Rcpt, Fault::Hang);
-    Found::by(&cluster)
-        .exits(1)
-        .told("ceph", "cluster", "failed", "no answer within 1 s", &[])
-        .told("consul", "agent", "failed", "no answer within 1 s", &[])
-        .told(
-            "mail",
-            "server",
-            "failed",
-            "no answer within 1s at RCPT",
-            &[],
-        )
-        .told("state", "folder", "ok", " free", &[]);
+    with_short_timeout([1, 8], |seconds| {
+        let mut cluster = cluster();
+        for key in ["ceph.timeout", "consul.timeout", "smtp.timeout"] {
+            cluster.set(key, &format!("\"{seconds}s\""));
+        }
+        cluster.ceph.set_behaviour_for_all(&Behaviour::Hang);
+        cluster.consul.fault_everywhere(&ConsulFault::Hang);
+        cluster.relay.fault(Stage::Rcpt, Fault::Hang);
+        let silent = format!("no answer within {seconds} s");
+        Found::by(&cluster)
+            .exits(1)
+            .told("ceph", "cluster", "failed", &silent, &[])
+            .told("consul", "agent", "failed", &silent, &[])
+            .told(
+                "mail",
+                "server",
+                "failed",
+                &format!("no answer within {seconds}s at RCPT"),
+                &[],
+            )
+            .told("state", "folder", "ok", " free", &[]);
+    });
 }
 
 #[test]

@@ -226,7 +226,9 @@ fn commands_do_not_wait_for_consul() {
     cluster.pass(0);
     cluster.consul.fault_everywhere(&consul::Fault::Hang);
     let run = cluster.run(&["silence", "add", "--osd", "1", "--for", "1h"]);
-    println!("XXX {}", run.stderr);
+    let (_, waited) = run.stderr.split_once("no answer within ").unwrap();
+    let seconds: f64 = waited.split_once(" s").unwrap().0.parse().unwrap();
+    assert!(seconds <= 2.0, "{}", run.stderr);
     run.exits(0)
         .logs(&["nothing can be shared with other nodes"]);
     assert_eq!(silences(&cluster).len(), 1);

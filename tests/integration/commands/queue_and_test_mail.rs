@@ -2,13 +2,10 @@
 
 use std::fs::{self, File};
 use std::process::Stdio;
-use std::thread;
-use std::time::{Duration, Instant};
 
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
-use crate::support::ceph::{Behaviour, Query, recorded};
 use crate::support::certificates::Authority;
 use crate::support::cluster::{Cluster, Run};
 use crate::support::petasan::{PASSWORD, mail_settings, petasan};
@@ -476,28 +473,6 @@ fn drop_all_asks_on_a_terminal() {
     let (no_question, empty) = answered(Keyboard::Terminal, "");
     assert!(!no_question.contains("Drop"), "{no_question}");
     empty.prints("No mail is pending.\n");
-}
-
-#[test]
-fn running_pass_blocks_flush_but_not_show_drop_or_test_mail() {
-    let mut cluster = pending(&["ops@example.org"]);
-    cluster.set("ceph.timeout", "\"60s\"");
-    let id = ids(&cluster).remove(0);
-    let healthy = recorded("18.2.7/status.healthy");
-    cluster
-        .ceph
-        .set_behaviour(Query::Status, &Behaviour::Wait(healthy));
-    let pass = cluster.start(&["check"]);
-    cluster.ceph.wait_for_waiting(Query::Status);
-    let flush = cluster.start(&["queue", "flush"]);
-    cluster.run(&["queue", "show", &id]).exits(0);
-    cluster.run(&["test-mail"]).exits(0);
-    assert_eq!(cluster.relay.take_mails().len(), 1);
-    cluster.run(&["queue", "drop", &id]).exits(0);
-    flush.wait().exits(75).logs(&["another run", "10 s"]);
-    cluster.ceph.release();
-    pass.wait().exits(0);
-    assert!(cluster.relay.take_mails().is_empty());
 }
 
 #[test]

@@ -7,6 +7,7 @@ use jiff::{SignedDuration, Timestamp};
 use crate::support::certificates::Authority;
 use crate::support::cluster::Cluster;
 use crate::support::relay::{Mail, Relay, Stage, fault_reply};
+use crate::support::short_timeout::with_short_timeout;
 use crate::support::token_endpoint::{CLIENT, Fault, SCOPE, TokenEndpoint};
 
 const USER: &str = "storage@example.org";
@@ -20,7 +21,6 @@ fn cluster() -> (Cluster, TokenEndpoint) {
     cluster.relay.require_token(USER, &TokenEndpoint::token());
     cluster.set("smtp.username", &format!("{USER:?}"));
     cluster.set("smtp.allow_plain_login", "true");
-    cluster.set("smtp.timeout", "\"1s\"");
     for (key, value) in [
         ("token_url", tokens.url().as_str()),
         ("client_id", CLIENT),
@@ -168,32 +168,37 @@ fn token_refusal_is_quoted_and_not_retried_in_every_pass() {
 
 #[test]
 fn endpoint_that_is_down_or_busy_is_like_a_mail_server_that_is_down() {
-    for (fault, told) in [
-        (Fault::Status(429), "token: 429"),
-        (Fault::Status(503), "token: 503"),
-        (Fault::Hang, "token: no answer within 1 s"),
-    ] {
-        let (mut cluster, tokens) = cluster();
-        tokens.fault(Some(fault));
-        for _ in 0..2 {
-            let run = cluster.check();
-            run.exits(1)
-                .logs(&["no token from http://127.0.0.1:", told]);
-            for word in ["password", "smtp.username"] {
-                assert!(!run.stderr.contains(word), "{word}: {}", run.stderr);
+    with_short_timeout([1, 5], |seconds| {
+        for (fault, told) in [
+            (Fault::Status(429), "token: 429"),
+            (Fault::Status(503), "token: 503"),
+            (Fault::Hang, &format!("token: no answer within {seconds} s")),
+        ] {
+            let (mut cluster, tokens) = cluster();
+            if matches!(fault, Fault::Hang) {
+                cluster.set("smtp.timeout", &format!("\"{seconds}s\""));
             }
+            tokens.fault(Some(fault));
+            for _ in 0..2 {
+                let run = cluster.check();
+                run.exits(1)
+                    .logs(&["no token from http://127.0.0.1:", told]);
+                for word in ["password", "smtp.username"] {
+                    assert!(!run.stderr.contains(word), "{word}: {}", run.stderr);
+                }
+            }
+            assert_eq!(cluster.relay.connections().len(), 2, "each pass tries");
+            let second = Relay::start();
+            cluster.add_relay(&second, "");
+            cluster.check().exits(0);
+            assert_eq!(second.take_mails().len(), 1, "{told}");
         }
-        assert_eq!(cluster.relay.connections().len(), 2, "each pass tries");
-        let second = Relay::start();
-        cluster.add_relay(&second, "");
-        cluster.check().exits(0);
-        assert_eq!(second.take_mails().len(), 1, "{told}");
-    }
-    let (mut cluster, _) = cluster();
-    cluster.set("smtp.oauth2.token_url", "\"http://127.0.0.1:1/token\"");
-    cluster.check().exits(1).logs(&[
-        "no token from http://127.0.0.1:1/token: connection refused; this node must reach it",
-    ]);
+        let (mut cluster, _) = cluster();
+        cluster.set("smtp.oauth2.token_url", "\"http://127.0.0.1:1/token\"");
+        cluster.check().exits(1).logs(&[
+            "no token from http://127.0.0.1:1/token: connection refused; this node must reach it",
+        ]);
+    });
 }
 
 #[test]

@@ -495,8 +495,7 @@ fn mail_is_delivered_even_if_quit_gets_no_reply() {
         Fault::Hang,
         Fault::Garbage,
     ] {
-        let mut cluster = osd_down();
-        cluster.set("smtp.timeout", "\"1s\"");
+        let cluster = osd_down();
         cluster.relay.fault(Stage::Quit, fault);
         assert_eq!(cluster.pass(0).len(), 1);
         assert!(cluster.pass(0).is_empty());

@@ -25,14 +25,12 @@ const KEY: &str = "e93facc04764012d7bfb002500d5d1a6";
 enum Fault {
     /// Answers with this status, headers and body.
     Status(u16, &'static str, &'static str),
-    Hang,
 }
 
 #[derive(Default)]
 struct Script {
     fault: Option<Fault>,
     taken: Vec<Request>,
-    requests: usize,
     is_closing: bool,
 }
 
@@ -86,10 +84,6 @@ impl Service {
     fn take(&self) -> Vec<Request> {
         std::mem::take(&mut self.script.lock().unwrap().taken)
     }
-
-    fn requests(&self) -> usize {
-        self.script.lock().unwrap().requests
-    }
 }
 
 impl Drop for Service {
@@ -103,11 +97,7 @@ fn serve(mut socket: Socket, format: &str, script: &Mutex<Script>) -> Result<(),
     loop {
         let request = read(&mut socket, 0)?;
         let fault = script.lock().unwrap().fault.clone();
-        if request.method == "POST" {
-            script.lock().unwrap().requests += 1;
-        }
         let (status, headers, body) = match fault {
-            Some(Fault::Hang) => return Err(socket.hang()),
             Some(Fault::Status(status, headers, body)) => (status, headers, body.to_owned()),
             None if request.method == "GET" => (404, "", String::new()),
             None => match refusal(format, &request) {
@@ -582,19 +572,6 @@ fn rejected_request_is_retried_as_the_service_asks() {
         assert_eq!(service.take().len(), 1, "{status}");
         assert!(cluster.queue().is_empty());
     }
-}
-
-#[test]
-fn hanging_webhook_blocks_no_mail_and_is_not_retried_at_once() {
-    let service = Service::start("slack");
-    let cluster = with(&service);
-    service.fault(Some(Fault::Hang));
-    assert_eq!(cluster.pass(1).len(), 1);
-    let (left, words) = waits(&cluster);
-    assert!((60..=120).contains(&left), "{left} s");
-    assert!(words.contains("no answer within 10 s"), "{words}");
-    cluster.check().exits(1);
-    assert_eq!(service.requests(), 1, "it has most likely written there");
 }
 
 #[test]

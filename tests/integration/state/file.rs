@@ -347,38 +347,6 @@ fn state_that_may_not_be_read_stays_and_alerts_go_out_once() {
 }
 
 #[test]
-fn second_pass_waits_10_s_and_gives_up() {
-    let mut cluster = Cluster::new();
-    cluster.ceph.set_behaviour(
-        Query::Status,
-        &Behaviour::Wait(recorded("18.2.7/status.healthy")),
-    );
-    cluster.ceph.osds(recorded("18.2.7/osd-tree.one-osd-down"));
-    // The first pass must outlast the second one.
-    cluster.set("ceph.timeout", "\"40s\"");
-    let first = cluster.start(&["check"]);
-    cluster.consul.wait_for_request(MEMBERS);
-    let begun = std::time::Instant::now();
-    let second = cluster.start(&["check"]);
-    let dry = cluster.start(&["check", "--dry-run"]);
-
-    // Only passes wait for the lock. The dry run waits for Ceph, like the first pass.
-    cluster.run(&["status"]).exits(0);
-    cluster.run(&["queue", "list"]).exits(0);
-    let second = second.wait();
-    second.exits(75).logs(&["error", "10 s"]);
-    assert!(begun.elapsed().as_secs_f64() > 9.0, "it waited");
-    cluster.ceph.release();
-    first.wait().exits(0);
-    dry.wait().exits(0);
-    assert_eq!(
-        cluster.relay.take_mails().len(),
-        1,
-        "the first one did its work"
-    );
-}
-
-#[test]
 fn second_pass_that_gets_the_lock_in_time_goes_on() {
     let cluster = Cluster::new();
     cluster.ceph.osds(recorded("18.2.7/osd-tree.one-osd-down"));

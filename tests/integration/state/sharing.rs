@@ -6,6 +6,7 @@ use crate::support::ceph::{Status, tree_of};
 use crate::support::cluster::Cluster;
 use crate::support::consul::{Consul, Fault, Reads, Request};
 use crate::support::relay::{self, Mail, Stage};
+use crate::support::short_timeout::with_short_timeout;
 use crate::support::waiting::wait_for_next_second;
 
 const LEADER: &str = "PetaSAN/Services/ClusterLeader";
@@ -165,7 +166,7 @@ fn follower_sends_no_heartbeat() {
 #[test]
 fn another_node_leads_if_the_petasan_leader_makes_no_passes() {
     let refused = || Fault::Status(403, "Permission denied".to_owned());
-    type Trouble<'a> = &'a (dyn Fn(&Consul) + Sync);
+    type Trouble<'a> = &'a dyn Fn(&Consul);
     let troubles: [(&str, Trouble<'_>); 5] = [
         ("none", &|_| {}),
         ("no leader of Consul", &|consul| consul.lose_leader()),
@@ -180,24 +181,19 @@ fn another_node_leads_if_the_petasan_leader_makes_no_passes() {
             consul.fault("/v1/txn", refused());
         }),
     ];
-    std::thread::scope(|all| {
-        for (name, trouble) in troubles {
-            all.spawn(move || {
-                let [one, _two, mut three] = nodes();
-                three.set("consul.timeout", "\"1s\"");
-                one.consul.servers().give_lock(LEADER, "node2");
-                three.check();
-                trouble(&three.consul);
-                osd_fails([&three]);
-                let mails = (1..=12).any(|_| {
-                    three.check();
-                    let mails = three.relay.take_mails();
-                    mails.iter().any(|mail| mail.subject() == DOWN)
-                });
-                assert!(mails, "{name}");
-            });
-        }
-    });
+    for (name, trouble) in troubles {
+        let [one, _two, three] = nodes();
+        one.consul.servers().give_lock(LEADER, "node2");
+        three.check();
+        trouble(&three.consul);
+        osd_fails([&three]);
+        let mails = (1..=12).any(|_| {
+            three.check();
+            let mails = three.relay.take_mails();
+            mails.iter().any(|mail| mail.subject() == DOWN)
+        });
+        assert!(mails, "{name}");
+    }
 }
 
 #[test]
@@ -334,15 +330,19 @@ fn former_leader_ends_its_own_alerts_while_nothing_can_be_shared() {
 fn consul_that_accepts_no_writes_is_reported() {
     let full = Fault::Status(500, "raft apply failed: no space left on device".to_owned());
     for (path, fault) in [("/v1/kv/petanotify/state", Fault::Hang), ("/v1/txn", full)] {
-        let [mut node] = nodes();
-        node.set("consul.timeout", "\"1s\"");
-        node.check().exits(0);
-        node.consul.fault_for(path, Reads::Default, fault);
-        let mail = node.only_mail_within(7);
-        assert!(
-            mail.starts_with("[prod] Consul accepts no writes"),
-            "{mail}"
-        );
+        let (mut node, mail) = with_short_timeout([1, 8], |seconds| {
+            let [mut node] = nodes();
+            node.check().exits(0);
+            node.set("consul.timeout", &format!("\"{seconds}s\""));
+            node.consul.fault_for(path, Reads::Default, fault.clone());
+            let mail = node.only_mail_within(7);
+            assert!(
+                mail.starts_with("[prod] Consul accepts no writes"),
+                "{mail}"
+            );
+            (node, mail)
+        });
+        node.unset("consul.timeout");
         assert!(mail.contains("Check the disk of Consul's leader"), "{mail}");
         node.consul.heal();
         assert_eq!(node.run_minutes(6), ["[prod] Consul accepts writes again"]);
