@@ -82,13 +82,11 @@ mod tests {
     use super::*;
 
     #[test]
+    #[ignore = "needs root"]
     fn group_that_reads_the_file_does_not_lose_it() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("ceph.conf");
         fs::write(&file, "").unwrap();
-        if !rustix::process::geteuid().is_root() {
-            return;
-        }
         let word = file.display();
         for (group, mode, expected) in [
             (

@@ -261,7 +261,9 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join(CONFIG_NAME);
         let environment = Environment {
-            variables: [("CONFIGURATION_DIRECTORY".to_owned(), folder.path().into())].into(),
+            variables: ["CONFIGURATION_DIRECTORY", "STATE_DIRECTORY"]
+                .map(|name| (name.to_owned(), folder.path().into()))
+                .into(),
             ..Environment::default()
         };
 
