@@ -150,3 +150,22 @@ fn pauses_after_a_restart_that_end_within_the_pass_get_no_mail() {
         }
     }
 }
+
+/// The stand-in must fill 448 MiB within the 7 s for further questions. An overloaded machine is too
+/// slow for that.
+#[test]
+fn answer_that_swells_the_library_costs_neither_the_mail_nor_other_answers() {
+    let cluster = asked_via("auto");
+    does(&cluster, "osd tree", tree(&[("node1", &[(0, "down")])]));
+    does(&cluster, "crash ls-new", "swell");
+    let stop = r#"[{"message": "osd.0 marked itself down"}]"#;
+    does(&cluster, "log last", stop);
+    let run = cluster.run(&["-v", "check"]);
+    run.exits(0).logs(&["ceph crash ls-new", "too long"]);
+    assert!(!calls(&cluster).contains(&"swollen".to_owned()));
+    assert!(
+        cluster.relay.take_mails()[0]
+            .text()
+            .contains("shut down cleanly")
+    );
+}

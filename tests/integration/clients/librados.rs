@@ -135,23 +135,6 @@ fn positive_error_number_is_no_answer() {
 }
 
 #[test]
-fn answer_that_swells_the_library_costs_neither_the_mail_nor_other_answers() {
-    let cluster = asked_via("auto");
-    does(&cluster, "osd tree", tree(&[("node1", &[(0, "down")])]));
-    does(&cluster, "crash ls-new", "swell");
-    let stop = r#"[{"message": "osd.0 marked itself down"}]"#;
-    does(&cluster, "log last", stop);
-    let run = cluster.run(&["-v", "check"]);
-    run.exits(0).logs(&["ceph crash ls-new", "too long"]);
-    assert!(!calls(&cluster).contains(&"swollen".to_owned()));
-    assert!(
-        cluster.relay.take_mails()[0]
-            .text()
-            .contains("shut down cleanly")
-    );
-}
-
-#[test]
 fn command_is_not_asked_for_a_library_that_is_required() {
     let mut cluster = asked_via("librados");
     cluster.set("ceph.timeout", "\"2s\"");
