@@ -24,6 +24,7 @@ use tempfile::TempDir;
 use crate::support::ceph::Ceph;
 use crate::support::consul::Consul;
 use crate::support::in_process::{InProcess, is_end_to_end};
+use crate::support::isolation::isolate;
 use crate::support::relay::{Mail, Relay};
 
 /// How long a run may take. A pass has 50 s for mail, and the checks have timeouts of their own.
@@ -249,6 +250,7 @@ impl Cluster {
             in_process: None,
             history: Mutex::new(String::new()),
         };
+        isolate(&mut cluster);
         cluster.set("cluster.name", "\"prod\"");
         cluster.set("ceph.timeout", "\"10s\"");
         cluster.set("ceph.settle_timeout", "\"off\"");

@@ -183,7 +183,6 @@ mod tests {
                 warn_percent: threshold.into(),
                 critical_percent: 100.0,
                 clear_margin_percent: 0.0,
-                ..LIMITS
             };
             let level = |used| next_level(used_percent(used, 1_000_000_000), Fine, &limits);
             let exactly = u64::from(threshold) * 10_000_000;

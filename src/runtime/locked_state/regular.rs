@@ -93,6 +93,8 @@ impl Context {
             || (self.environment.first_folder("STATE_DIRECTORY").is_some()
                 && !is_inaccessible(Path::new(SERVICE)));
         is_services
+            // A simulated machine has no other state.
+ || self.simulation.is_some()
             || match self.state_origin() {
                 Origin::Default => false,
                 Origin::File { .. } if self.environment.is_root => true,

@@ -2,11 +2,12 @@
 
 use std::fs;
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::SignedDuration;
 use serde_json::{Value, json};
 
 use crate::support::ceph::Status;
 use crate::support::cluster::{Cluster, mode};
+use crate::support::in_process::end_to_end;
 use crate::support::relay::{Fault, Mail, Stage};
 use crate::support::terminal::Terminal;
 use crate::support::usage_history::record_ten_days_of_usage;
@@ -44,12 +45,12 @@ fn incidents(cluster: &Cluster, options: &[&str]) -> Vec<Value> {
 
 /// Makes the report due three days from now.
 fn schedule_report(cluster: &mut Cluster) {
-    let due = Timestamp::now() + SignedDuration::from_hours(3 * 24);
+    let due = cluster.now() + SignedDuration::from_hours(3 * 24);
     cluster.set("mail.time_zone", "\"UTC\"");
     cluster.set("notify.report", &due.strftime("\"%a %H:%M\"").to_string());
 }
 
-/// The state grows older while the clock stays, so each call passes the time of a report.
+/// Each call passes the time of a report.
 fn week_passes(cluster: &Cluster) {
     cluster.advance_time(SignedDuration::from_hours(7 * 24));
 }
@@ -61,7 +62,7 @@ fn reports(mails: Vec<Mail>) -> Vec<Mail> {
 
 #[test]
 fn timeline_has_each_mail_with_its_fate_and_each_step_of_an_administrator() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     cluster.recipients(&["ann@example.org", "gone@example.org"]);
     cluster.relay.refuse("gone@example.org", "550 no such user");
     osd_fails(&cluster);
@@ -110,8 +111,13 @@ fn timeline_has_each_mail_with_its_fate_and_each_step_of_an_administrator() {
 }
 
 #[test]
+fn timeline_has_each_mail_with_its_fate_and_each_step_of_an_administrator_end_to_end() {
+    end_to_end(timeline_has_each_mail_with_its_fate_and_each_step_of_an_administrator);
+}
+
+#[test]
 fn silenced_outage_leaves_a_trace_and_becomes_an_incident_if_it_lasts() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     for is_back_in_time in [true, false] {
         cluster
             .run(&["silence", "add", "--osd", "1", "--for", "10m"])
@@ -145,7 +151,7 @@ fn silenced_outage_leaves_a_trace_and_becomes_an_incident_if_it_lasts() {
 
 #[test]
 fn report_sums_up_a_week_with_three_incidents() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     let pool = json!([{"name": "vms", "stats": {"percent_used": 0.57}}]);
     cluster.ceph.space(json!({}), pool.clone());
     record_ten_days_of_usage(&cluster, |day| 40.0 + day);
@@ -207,7 +213,7 @@ fn report_sums_up_a_week_with_three_incidents() {
 
 #[test]
 fn report_is_sent_once_a_week_and_to_no_pager() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     cluster.recipients(&["ann@example.org", "bob@example.org"]);
     cluster.recipient_with("sms@example.org", "severity = \"critical\"");
     cluster.check().exits(0);
@@ -231,7 +237,7 @@ fn report_is_sent_once_a_week_and_to_no_pager() {
 
 #[test]
 fn report_that_fails_is_tried_again_only_for_those_who_lack_it() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     cluster.recipients(&["ann@example.org", "bob@example.org"]);
     schedule_report(&mut cluster);
     cluster.check().exits(0);
@@ -248,7 +254,7 @@ fn report_that_fails_is_tried_again_only_for_those_who_lack_it() {
 
 #[test]
 fn full_mailbox_holds_up_neither_the_report_nor_the_daily_test() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     cluster.recipients(&["ann@example.org", "full@example.org"]);
     cluster.recipient_with("gone@example.org", "severity = \"critical\"");
     schedule_report(&mut cluster);
@@ -373,7 +379,7 @@ fn screens_fit_into_80_columns() {
 
 #[test]
 fn rows_of_the_status_agree_with_themselves() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     let status = || cluster.run(&["status"]).stdout;
     osd_fails(&cluster);
     cluster.check().exits(0);

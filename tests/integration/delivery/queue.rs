@@ -6,12 +6,13 @@ use serde_json::Value;
 use crate::support::ceph::{status_used, tree};
 use crate::support::certificates::{Authority, Identity};
 use crate::support::cluster::Cluster;
+use crate::support::in_process::end_to_end;
 use crate::support::relay::{Fault, Mail, Relay, Stage, Tls, fault_reply};
 
 const SUBJECT: &str = "[prod] 1 OSD down on node2: osd.1";
 
 fn osd_down() -> Cluster {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     cluster.ceph.situation("18.2.7", "one-osd-down");
     cluster
 }
@@ -39,7 +40,7 @@ fn mails_are_saved_before_the_first_is_sent() {
         (Stage::End, Fault::Hang),
         (Stage::End, Fault::TakeAndHang),
     ] {
-        let mut cluster = osd_down();
+        let mut cluster = end_to_end(osd_down);
         cluster.recipients(&["ops@example.org", "night@example.org"]);
         cluster.relay.fault(stage, fault.clone());
         let pass = cluster.start(&["check"]);
@@ -77,7 +78,7 @@ fn mails_are_saved_before_the_first_is_sent() {
 
 #[test]
 fn kill_between_two_mails_repeats_at_most_one() {
-    let mut cluster = osd_down();
+    let mut cluster = end_to_end(osd_down);
     cluster.recipients(&["a@example.org", "b@example.org", "c@example.org"]);
     cluster.relay.fault_after(1, Stage::Rcpt, Fault::Hang);
     let pass = cluster.start(&["check"]);
@@ -306,7 +307,7 @@ fn login_works_by_either_mechanism_and_over_either_tls() {
 
 #[test]
 fn authority_in_the_systems_store_needs_no_ca_file() {
-    let mut cluster = osd_down();
+    let mut cluster = end_to_end(osd_down);
     with_login(&mut cluster, "correct horse");
     cluster.unset("smtp.ca_file");
     cluster.check().exits(1).logs(&["certificate"]);
@@ -403,7 +404,7 @@ fn refused_recipient_blocks_no_other_and_is_retried_hourly() {
         .unwrap()
         .parse()
         .unwrap();
-    let wait = next.as_second() - jiff::Timestamp::now().as_second();
+    let wait = next.as_second() - cluster.now().as_second();
     assert!((3500..=3600).contains(&wait), "{wait} s");
 
     assert!(cluster.pass(1).is_empty());
@@ -645,7 +646,7 @@ fn alerts_wait_for_the_first_recipient() {
 
 #[test]
 fn healthy_pass_is_complete_without_recipients() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     cluster.recipients(&[]);
     cluster.unset_section("smtp");
     let run = cluster.check();
@@ -728,7 +729,7 @@ fn late_mail_is_marked_as_late() {
 
 #[test]
 fn server_that_keeps_disconnecting_is_tried_twice_per_pass() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     let addresses: Vec<String> = (0..5).map(|n| format!("admin{n}@example.org")).collect();
     let addresses: Vec<&str> = addresses.iter().map(String::as_str).collect();
     cluster.recipients(&addresses);
@@ -781,7 +782,7 @@ fn down_on_node1(cluster: &Cluster, down: u32) {
 
 #[test]
 fn late_mail_lists_the_current_problems() {
-    let mut cluster = Cluster::new();
+    let mut cluster = Cluster::for_story();
     cluster.recipients(&["a@example.org", "b@example.org"]);
     cluster.relay.fault(Stage::Greeting, Fault::Drop);
     down_on_node1(&cluster, 6);
@@ -817,7 +818,7 @@ fn late_mail_lists_the_current_problems() {
 
 #[test]
 fn unconfirmed_mail_gets_a_new_id_when_its_content_changes() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     down_on_node1(&cluster, 4);
     cluster.relay.fault(Stage::End, Fault::TakeAndDrop);
     let first = cluster.pass(1);
@@ -840,7 +841,7 @@ fn unconfirmed_mail_gets_a_new_id_when_its_content_changes() {
 
 #[test]
 fn piped_queue_list_has_each_error_on_one_line() {
-    let cluster = Cluster::new();
+    let cluster = Cluster::for_story();
     let answer = format!("451 4.3.0 {}later", "much ".repeat(25));
     cluster.relay.refuse("ops@example.org", &answer);
     cluster
