@@ -17,6 +17,7 @@ import zlib
 from collections import Counter
 
 from tests.bench import measure
+from tests.bench.cluster import Cluster
 from tests.system.parts.consul import Consul
 from tests.system.parts.outage import Cause
 from tests.system.parts.petanotify import Petanotify, binary
@@ -28,11 +29,10 @@ from tests.system.parts.processes import (
     private_folder,
     wait_until,
 )
-from tests.system.parts.standins import ExplainingCluster
 
 RUNS = int(os.environ.get("RUNS", "20"))
-SMALL = {"hosts": 3, "osds_per_host": 4, "nodes": 5}
-BIG = {"hosts": 500, "osds_per_host": 20, "nodes": 1000}
+SMALL = {"hosts": 3, "osds_per_host": 4, "nodes": 5, "causes": tuple(Cause)}
+BIG = {"hosts": 500, "osds_per_host": 20, "nodes": 1000, "causes": tuple(Cause)}
 DOWN = {"osds_down": 3000, "nodes_down": 150}
 
 LIMIT_S, RISKS_LIMIT_S, LIMIT_MIB = 10, 5, 300
@@ -48,7 +48,7 @@ class Scenario:
         self.name = name
         self.expect = expect
         folder.mkdir()
-        self.cluster = ExplainingCluster(folder / "cluster")
+        self.cluster = Cluster(folder / "cluster")
         self.petanotify = Petanotify(folder / "petanotify", self.cluster.settings(relay_port))
         for earlier in [first or size, *then]:
             self.cluster.become(**earlier)
@@ -58,14 +58,13 @@ class Scenario:
         self.saved = folder / "saved"
         shutil.copytree(self.state, self.saved)
         # Which questions a pass asks depends on its state.
-        self.cluster.take_answers()
+        self.cluster.ceph.note_questions()
         self.petanotify.run("check")
-        self.documents = self.cluster.take_answers()
-        self.asked = Counter(path.relative_to(self.cluster.folder).parts[0] for path in self.documents)
-        for path, answer in self.cluster.answers.items():
-            if path.startswith("/"):
-                self.documents.append(folder / f"{len(self.documents)}.json")
-                self.documents[-1].write_bytes(answer)
+        self.documents = self.cluster.ceph.answered()
+        self.asked = Counter(path.name.rstrip("0123456789 ") for path in self.documents)
+        for answer in self.cluster.answers.values():
+            self.documents.append(folder / f"{len(self.documents)}.json")
+            self.documents[-1].write_bytes(answer)
         self.bytes = sum(path.stat().st_size for path in self.documents)
 
     def restore(self):

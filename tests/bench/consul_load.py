@@ -14,6 +14,7 @@ import socket
 import sys
 import threading
 
+from tests.bench.cluster import Cluster
 from tests.bench.measure import machine
 from tests.system.parts.consul import Consul
 from tests.system.parts.petanotify import Petanotify
@@ -25,7 +26,6 @@ from tests.system.parts.processes import (
     private_folder,
     wait_until,
 )
-from tests.system.parts.standins import Cluster
 
 NODES = [int(number) for number in os.environ.get("NODES", "5 100").split()]
 MAILS = 50

@@ -9,9 +9,9 @@ import os
 import sys
 
 from tests.bench import measure
+from tests.bench.cluster import Cluster
 from tests.system.parts.petanotify import Petanotify, binary
 from tests.system.parts.processes import Daemon, answers, end_orderly_on_signals, free_ports, private_folder, wait_until
-from tests.system.parts.standins import Cluster
 
 RUNS = int(os.environ.get("RUNS", "200"))
 SIZE = {"hosts": 3, "osds_per_host": 4, "nodes": 5}

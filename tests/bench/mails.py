@@ -14,6 +14,7 @@ import statistics
 import sys
 
 from tests.bench import measure
+from tests.bench.cluster import Cluster
 from tests.system.parts.petanotify import Petanotify
 from tests.system.parts.processes import (
     Daemon,
@@ -23,7 +24,6 @@ from tests.system.parts.processes import (
     private_folder,
     wait_until,
 )
-from tests.system.parts.standins import Cluster
 
 RUNS = int(os.environ.get("RUNS", "5"))
 MAILS = [int(number) for number in os.environ.get("MAILS", "100 1000").split()]

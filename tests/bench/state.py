@@ -8,9 +8,9 @@ import statistics
 import sys
 
 from tests.bench import measure
+from tests.bench.cluster import Cluster
 from tests.system.parts.petanotify import Petanotify
 from tests.system.parts.processes import end_orderly_on_signals, free_ports, private_folder
-from tests.system.parts.standins import Cluster
 
 SIZES = [int(size) for size in os.environ.get("SIZES", "100 1000 10000").split()]
 RUNS = int(os.environ.get("RUNS", "5"))

@@ -53,3 +53,17 @@ class PlainResult(unittest.TestResult):
         # What fails before the first test of a class has no report.
         if hasattr(test, "report"):
             print(test.report(), flush=True)
+
+
+def tests_of(cases, names):
+    loader = unittest.TestLoader()
+    loader.testNamePatterns = [f"*{name}*" for name in names] or None
+    return unittest.TestSuite(map(loader.loadTestsFromTestCase, cases))
+
+
+def run_cases(cases, names):
+    """Runs the tests of these classes, or those whose name contains one of `names`. Returns an exit status."""
+    result = PlainResult()
+    tests_of(cases, names).run(result)
+    print(f"{result.passed} passed, {len(result.failed)} failed")
+    return 1 if result.failed or not result.passed else 0

@@ -9,8 +9,8 @@ them, and what `petanotify status` says then. Needs root and the release build.
 import signal
 import sys
 
-from tests.system.cluster.common import END, MINUTE
-from tests.system.cluster.whole_mails import ALL_COPIES, NOT_BLOCKED, WholeMails, run_tests, tests_of
+from tests.system.cluster.common import END, MINUTE, tests_of
+from tests.system.cluster.whole_mails import ALL_COPIES, NOT_BLOCKED, WholeMails, run_tests
 from tests.system.parts import processes
 from tests.system.parts.ceph import BLUESTORE_BYTES, MIB
 from tests.system.parts.machines import into_private_network

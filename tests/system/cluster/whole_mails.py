@@ -8,7 +8,7 @@ import re
 import sys
 import unittest
 
-from tests.system.cluster.common import MINUTE, PlainResult
+from tests.system.cluster.common import MINUTE, PlainResult, tests_of
 from tests.system.parts.ceph import Ceph
 from tests.system.parts.petanotify import NO_RISKS, MailedToFiles, binary
 from tests.system.parts.processes import private_folder, wait_until
@@ -113,12 +113,6 @@ def create_pool(ceph, name, groups, percent):
     objects = ceph.write(name, percent)
     wait_until(lambda: ceph.pool_usage(name)["objects"] == len(objects), "the objects to be counted")
     return objects
-
-
-def tests_of(cases, names):
-    loader = unittest.TestLoader()
-    loader.testNamePatterns = [f"*{name}*" for name in names] or None
-    return unittest.TestSuite(map(loader.loadTestsFromTestCase, cases))
 
 
 def run_tests(cases, names, **kind_of_ceph):

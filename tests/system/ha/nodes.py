@@ -2,6 +2,7 @@
 
 import base64
 import contextlib
+import functools
 import json
 import re
 import time
@@ -11,11 +12,12 @@ from pathlib import Path
 
 from tests.system.ha.ledger import Ledger
 from tests.system.ha.relay import Relay
+from tests.system.parts import processes
 from tests.system.parts.consul import Consul
 from tests.system.parts.namespaces import Namespaces
 from tests.system.parts.petanotify import Petanotify
 from tests.system.parts.processes import wait_until
-from tests.system.parts.standins import osd_tree, status
+from tests.system.parts.ceph_standin import CephStandIn, basic_answers
 
 # Of Ceph's stand-in. One that is down must not be all that its host has.
 HOSTS, OSDS_PER_HOST = 4, 100
@@ -43,39 +45,29 @@ ENDS_WELL = (0, 1)
 OUT_OF_TIME = re.compile("left to the next run|its time in this run (ended|is over)")
 
 
-class Node(Petanotify):
-    """One machine: its petanotify, and its way to ask Ceph."""
+@functools.cache
+def knows_settle_timeout(program):
+    version = re.search(r"(\d+)\.(\d+)", processes.run([program, "--version"]))
+    return (int(version[1]), int(version[2])) >= (1, 3)
 
-    def __init__(self, folder, name, settings, environment=None):
-        super().__init__(folder, settings, environment=environment)
+
+class Node(Petanotify):
+    """The petanotify of one machine."""
+
+    def __init__(self, folder, name, settings):
+        super().__init__(folder, settings, environment={"NODE": name})
         self.name = name
         # The timer is running.
         self.wakes = True
-        script = self.folder / "ceph"
-        script.write_text(
-            f'#!/bin/sh\n[ ! -e {folder}/blind ] || {{ echo "no monitor answers" >&2; exit 1; }}\n'
-            f'case "$*" in *"osd tree"*) exec /bin/cat {folder.parent}/tree ;; esac\n'
-            f"exec /bin/cat {folder.parent}/status\n"
-        )
-        script.chmod(0o755)
         # By how much its clock is ahead of the others'.
         self.ahead_s = 0
         self.minute = 0
-        settings["ceph"] = {"command": [str(script)]}
 
     def _setting(self):
-        # The figures of the stand-in never change, so there is nothing to wait for. Releases lack the key.
-        self.settings["ceph"].pop("settle_timeout", None)
-        if not self.program:
-            self.settings["ceph"]["settle_timeout"] = "off"
+        self.settings["ceph"]["settle_timeout"] = "off"
+        if self.program and not knows_settle_timeout(self.program):
+            del self.settings["ceph"]["settle_timeout"]
         return super()._setting()
-
-    def blind(self, is_blind=True):
-        """Lets Ceph not answer on this node."""
-        if is_blind:
-            (self.folder / "blind").touch()
-        else:
-            (self.folder / "blind").unlink()
 
     def set_clock(self, minute):
         """Lets its clock show that minute of the scenario, which goes by faster than those of the machine."""
@@ -116,6 +108,7 @@ class Cluster:
         # Whatever else must not be.
         self.wrong = []
         self._down = set()
+        self._blind = ()
         self._next_osd = 0
         self._logged = 0
         self._petasan_session = None
@@ -123,6 +116,7 @@ class Cluster:
 
     def __enter__(self):
         self.folder.mkdir()
+        self.ceph = CephStandIn(self.folder / "ceph")
         with self._stack as stack:
             stack.enter_context(self.relay)
             stack.enter_context(self.consul)
@@ -146,7 +140,7 @@ class Cluster:
         """The tables of the configuration file of a node."""
         return {
             "cluster": {"name": "prod"},
-            "ceph": {},
+            "ceph": self.ceph.settings(),
             # No shorter timeout: without a leader, the stale read gets an eighth of it, which a busy machine would miss.
             "consul": {"address": self.consul.url(name)},
             "smtp": {
@@ -196,16 +190,14 @@ class Cluster:
         else:
             self.osd_fails()
 
+    def are_blind(self, *names):
+        """Ceph answers on all nodes but these."""
+        self._blind = names
+        self._show()
+
     def _show(self):
-        tree = json.loads(osd_tree(HOSTS, OSDS_PER_HOST, 0))
-        for entry in tree["nodes"]:
-            if entry["type"] == "osd" and entry["id"] in self._down:
-                entry["status"] = "down"
-        answers = {"tree": json.dumps(tree), "status": status(HOSTS * OSDS_PER_HOST, len(self._down))}
-        for name, answer in answers.items():
-            new = self.folder / f"{name}.new"
-            new.write_text(answer)
-            new.rename(self.folder / name)
+        errors = dict.fromkeys(self._blind, "no monitor answers")
+        self.ceph.answer(basic_answers(HOSTS, OSDS_PER_HOST, self._down), errors_on=errors)
 
     def machine_dies(self, name):
         """The node's timer and its Consul agent are no more. What it costs when that one led Consul is the matter of

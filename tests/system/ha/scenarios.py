@@ -701,14 +701,14 @@ def own_node_is_blind(folder, mode, seed):
     with Cluster(folder, mode=mode, recipients=4, seed=seed) as cluster:
         cluster.begins()
         speaker = cluster.holder()
-        cluster.nodes[speaker].blind()
+        cluster.are_blind(speaker)
         cluster.quiet_rounds(2)
         cluster.osd_fails()
         latencies = [cluster.rounds_until_told(LATEST_WITHOUT_SIGHT)]
         if mode == "consul" and cluster.holder() == speaker:
             cluster.wrong.append(f"{speaker} is blind and holds the lock")
         cluster.quiet_rounds(2)
-        cluster.nodes[speaker].blind(False)
+        cluster.are_blind()
         cluster.all_osds_are_up()
         latencies.append(cluster.rounds_until_told(2))
         cluster.quiet_rounds(2)

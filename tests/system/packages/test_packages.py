@@ -33,6 +33,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from tests.system.parts import REPOSITORY, last_release
+from tests.system.parts.ceph_standin import CephStandIn, command_script, recorded_answers
 from tests.system.parts.cluster import Cluster
 from tests.system.parts.machines import BUILD, UBUNTU, Machine, into_private_network, make_root
 from tests.system.parts.petanotify import to_toml
@@ -345,10 +346,9 @@ class OnMachine(unittest.TestCase):
         self.machine.run("systemctl", "daemon-reload")
 
     def put_ceph(self, situation):
-        answers = REPOSITORY / "tests/fixtures/ceph/16.2.15"
-        self.machine.write("/usr/bin/ceph", CEPH_STANDIN, mode=0o755)
-        for question in ("status", "osd-tree"):
-            self.machine.write(f"/srv/{question}.json", (answers / f"{question}.{situation}.json").read_text())
+        """Installs the stand-in. Debian's own Ceph would make the clean machine a big one."""
+        CephStandIn(self.machine.path("/srv/ceph")).answer(recorded_answers("16.2.15", situation))
+        self.machine.write("/usr/bin/ceph", command_script("/srv/ceph"), mode=0o755)
 
     def start_petasan(self):
         """Starts a stand-in for PetaSAN's notification service, as PetaSAN does on its leader."""
@@ -406,16 +406,6 @@ class OnMachine(unittest.TestCase):
     def owners(self, path):
         """Who owns what lies below that folder."""
         return set(self.machine.run("find", path, "-printf", "%u:%g\n").stdout.split())
-
-
-# Answers as a monitor gave them. Debian's own Ceph would make the clean machine a big one.
-CEPH_STANDIN = """\
-#!/bin/sh
-case "$*" in
-    *"osd tree"*) cat /srv/osd-tree.json ;;
-    *) cat /srv/status.json ;;
-esac
-"""
 
 
 PARSE_PERFORMANCE = (

@@ -3,3 +3,4 @@
 from pathlib import Path
 
 REPOSITORY = Path(__file__).resolve().parents[3]
+FIXTURES = REPOSITORY / "tests/fixtures"

@@ -13,6 +13,9 @@ from pathlib import Path
 from . import REPOSITORY
 from .processes import Daemon, PartFailed, run, wait_until
 
+# serf.MemberStatus
+ALIVE, FAILED = 1, 4
+
 SERVERS = 3
 # Of the agent: DNS, HTTP, gossip in the LAN and the WAN, RPC.
 PORTS = (8600, 8500, 8301, 8302, 8300)

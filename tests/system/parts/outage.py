@@ -47,6 +47,18 @@ def addresses(*endpoints):
     return {"addrvec": [{"type": kind, "addr": at, "nonce": 1_234_567} for kind, at in zip(("v2", "v1"), endpoints)]}
 
 
+def daemon_answers(osds_by_host):
+    """Returns the answers about where daemons run. The first three hosts have the monitors and managers."""
+    hosts = list(osds_by_host)[:3]
+    named = {host: [host] for host in hosts}
+    return {
+        "node ls": {"mon": named, "mgr": named, "osd": osds_by_host},
+        "quorum_status": {"monmap": {"mons": [{"name": host} for host in hosts]}},
+        "mgr dump": {"active_name": hosts[0], "standbys": [{"name": host} for host in hosts[1:]]},
+        "fs dump": {"standbys": [], "filesystems": []},
+    }
+
+
 class Outage:
     """The cluster of an answer to `ceph osd tree`. Its OSDs that are down have just failed, with `causes` in turn."""
 
@@ -97,6 +109,31 @@ class Outage:
         there = sum(osd != HOLE and osd not in self.causes for group in self.groups for osd in group["acting"])
         return (wanted - there) * OBJECTS_PER_GROUP, wanted * OBJECTS_PER_GROUP
 
+    def of_monitors(self, status, log_lines=LOG_LINES):
+        """Returns the answers that need no manager. `status` is changed to agree with them."""
+        return {
+            "status": self.status(status),
+            "health detail": self.health(),
+            "df": self.df(),
+            "df detail": self.df(),
+            "osd dump": self.osd_dump(),
+            "osd crush dump": self.crush_dump(),
+            "log last 10000 info cluster": self.log(log_lines),
+            **{f"osd metadata {osd}": self.metadata(osd) for osd in self.causes},
+        }
+
+    def of_manager(self):
+        return {
+            "pg dump pgs_brief": {"pg_ready": True, "pg_stats": self.groups},
+            "crash ls-new": self.crashes(),
+            "device ls": self.devices(),
+            "device query-daemon-health-metrics": {},
+        }
+
+    def survey(self):
+        """Returns the further answers that `risks` needs."""
+        return {"osd df": self.osd_df(), **daemon_answers({host["name"]: host["children"] for host in self._hosts})}
+
     def status(self, answer):
         """Makes an answer to `ceph status` agree with the others."""
         health = self.health()
@@ -129,11 +166,6 @@ class Outage:
         figures = {"kb": size, "kb_used": size // 2, "kb_used_data": size // 2, "kb_avail": size // 2}
         common = {"type": "osd", "device_class": "hdd", "reweight": 1, "utilization": 50.0, "pgs": GROUPS_PER_OSD}
         return {"nodes": [{"id": osd, "name": f"osd.{osd}", **common, **figures} for osd in self._host_of], "stray": []}
-
-    def node_ls(self):
-        """`ceph node ls`. The first hosts have the monitors and managers."""
-        named = {host["name"]: [host["name"]] for host in self._hosts[:3]}
-        return {"mon": named, "mgr": named, "osd": {host["name"]: host["children"] for host in self._hosts}}
 
     def health(self):
         """`ceph health detail`"""

@@ -9,11 +9,12 @@ import re
 import sys
 from collections import Counter
 
+from tests.system.parts.ceph_standin import CephStandIn
 from tests.system.parts.petanotify import Petanotify, binary
 from tests.system.parts.processes import end_orderly_on_signals, private_folder
+from tests.system.placement.answers import fill_answers, layout_answers
 from tests.system.placement.crush import Placement
 from tests.system.placement.maps import SHAPES, Map
-from tests.system.placement.standin import StandIn
 
 BACKFILL_FULL_PERCENT = 90
 
@@ -42,9 +43,10 @@ class Trial:
         self.dice = random.Random(seed)
         self.map = Map(seed, self.dice)
         self.placement = Placement(self.map, folder)
-        self.ceph = StandIn(self.placement, folder)
+        self.ceph = CephStandIn(folder / "ceph")
+        self.layout = layout_answers(self.placement)
         settings = {
-            "ceph": {"command": str(self.ceph.command)},
+            "ceph": self.ceph.settings(),
             "checks.nodes": {"enabled": False},
             "ha": {"mode": "off"},
         }
@@ -73,7 +75,7 @@ class Trial:
     def verdicts(self):
         """Yields a verdict and its reason for each fill and each kind of loss."""
         for copy_sizes in [self.draw_fill(kind, aim) for kind in self.losses for aim in AIMS]:
-            self.ceph.fill(copy_sizes)
+            self.ceph.answer(self.layout | fill_answers(self.placement, copy_sizes))
             answer = self.petanotify.run("risks", "--json")
             assert answer.status == 0, answer
             doubts = [it["why"] for it in answer.json["unjudged"] if it["part"] == "room"]

@@ -4,7 +4,7 @@ import csv
 import re
 from dataclasses import dataclass
 
-from tests.system.parts.standins import FIXTURES
+from tests.system.parts import FIXTURES
 
 from .world import MONITORS, NODES, OSDS, osds_of
 

@@ -2,7 +2,6 @@
 
 import json
 import os
-import shlex
 import shutil
 import subprocess
 import time
@@ -10,10 +9,8 @@ from dataclasses import dataclass, field
 from datetime import timedelta
 from pathlib import Path
 
-from tests.system.parts import REPOSITORY
 from tests.system.parts.petanotify import RUN_LIMIT_S, Run, to_toml
-from tests.system.parts.processes import run
-from tests.system.parts.standins import compact
+from tests.system.parts.ceph_standin import CephStandIn, compact
 
 from .recipients import EVERYBODY, KEY_FILE
 from .servers import HEARTBEAT, Servers
@@ -24,26 +21,6 @@ FAKE_TIME = next(Path("/usr/lib").glob("*/faketime/libfaketime.so.1"), None)
 # petanotify notices a jump of the clock by the uptime, which libfaketime cannot change for it.
 TIME_NAMESPACE = ["unshare", *(["--map-root-user"] if os.geteuid() else []), "--time"]
 UPTIME_S = 1_000_000
-
-# Each answer is a line of shell, which saves the process for `cat`.
-CEPH = """#!/bin/sh
-while :; do
-    case $1 in
-    --version) echo "ceph version 20.2.4"; exit ;;
-    --*) shift 2 ;;
-    *) break ;;
-    esac
-done
-question="$*"
-question=${question% --format json}
-case $question in "device query-"*) question=${question% *} ;; esac
-cd "${0%/*}/answers"
-[ -e error ] && . ./error
-[ -e "error on $NODE" ] && . "./error on $NODE"
-[ -e "$question" ] && . "./$question" && exit
-echo "no valid command found" >&2
-exit 22
-"""
 
 
 @dataclass
@@ -56,19 +33,14 @@ class Record:
     metrics: list = field(default_factory=list)
 
 
-def build_library(folder):
-    """Compiles the stand-in for librados into the folder."""
-    source = REPOSITORY / "tests/support/librados.c"
-    run(["cc", "-shared", "-fPIC", "-o", folder / "librados.so.2", source])
-
-
 class Stage:
-    """The folder and the servers in which both programs play, one after the other."""
+    """The folder and the servers in which both programs play one story, one after the other."""
 
     def __init__(self, folder, library_folder):
         self._folder, self._library_folder = folder, library_folder
         self._servers = Servers()
-        self._written = {}
+        # By minute. The second program gets the same ones.
+        self._answers = {}
         self._clear()
 
     def __enter__(self):
@@ -78,14 +50,13 @@ class Stage:
         self._servers.close()
         shutil.rmtree(self._folder)
 
-    def _clear(self):
+    def _clear(self, has_library=False):
         shutil.rmtree(self._folder, ignore_errors=True)
-        for name in ("answers", "library", *NODES):
+        for name in NODES:
             (self._folder / name).mkdir(parents=True)
-        for name, text, mode in [("ceph", CEPH, 0o755), (KEY_FILE, "k" * 32, 0o600)]:
-            (self._folder / name).touch(mode)
-            (self._folder / name).write_text(text)
-        self._written = {}
+        (self._folder / KEY_FILE).touch(0o600)
+        (self._folder / KEY_FILE).write_text("k" * 32)
+        self._ceph = CephStandIn(self._folder / "ceph", has_library=has_library)
         self._servers.reset()
 
     def accepts(self, program, settings, recipients):
@@ -98,7 +69,7 @@ class Stage:
         return self._run(program, world, NODES[0], 0, ("config", "show"))
 
     def play(self, program, story):
-        self._clear()
+        self._clear(story.has_library)
         record = Record()
         common = self._connections() | {"checks.nodes.enabled": story.has_consul}
         common["ha.mode"] = "consul" if len(story.nodes) > 1 else "off"
@@ -112,7 +83,7 @@ class Stage:
         for minute in sorted(story.minutes):
             world = self._servers.world = story.world(minute)
             self._configure(world, common)
-            self._answer(world, story.has_library)
+            self._answer(world)
             for second, (node, arguments) in enumerate(_commands(story, world)):
                 result = self._run(program, world, node, second, arguments)
                 record.runs[minute, node, " ".join(arguments)] = result
@@ -123,7 +94,7 @@ class Stage:
 
     def _connections(self):
         return {
-            "ceph.command": [str(self._folder / "ceph")],
+            "ceph.command": [str(self._ceph.command)],
             "consul.address": self._servers.consul_url,
             "smtp.host": "127.0.0.1",
             "smtp.port": self._servers.mail_port,
@@ -141,42 +112,28 @@ class Stage:
         tables["recipient"] = [it.table(self._servers.receiver_url) for it in world.recipients]
         (self._folder / world.config_file).write_text(to_toml(tables))
 
-    def _answer(self, world, has_library):
-        answers = {question: compact(document) for question, document in ceph_answers(world).items()}
-        files = {f"answers/{question}": f"printf '%s\\n' {shlex.quote(text)}\n" for question, text in answers.items()}
-        if world.ceph_error:
-            files["answers/error"] = f"echo {shlex.quote(world.ceph_error)} >&2; exit 1\n"
-        for node in world.cut_off:
-            files[f"answers/error on {node}"] = f"echo {shlex.quote(NO_MONITOR)} >&2; exit 1\n"
-        if has_library:
-            # The library knows a question by its prefix alone, so it refuses those with arguments that matter.
-            prefixes = {
-                "health detail": "health",
-                "pg dump pgs_brief": "pg dump",
-                "log last 10000 info cluster": "log last",
-            }
-            for question, text in answers.items():
-                files[f"library/{prefixes.get(question, question)}"] = "hang" if world.library_hangs else text
-            if world.ceph_error:
-                files["library/connect"] = "13"
-        for name in self._written.keys() - files.keys():
-            (self._folder / name).unlink()
-        for name, text in files.items() - self._written.items():
-            (self._folder / name).write_text(text)
-        self._written = files
+    def _answer(self, world):
+        if world.minute not in self._answers:
+            self._answers[world.minute] = {question: compact(it) for question, it in ceph_answers(world).items()}
+        self._ceph.answer(
+            self._answers[world.minute],
+            error=world.ceph_error,
+            errors_on=dict.fromkeys(world.cut_off, NO_MONITOR),
+            library_hangs=world.library_hangs,
+        )
 
     def _run(self, program, world, node, second, arguments):
         self._servers.node = node
         now = time_of(world.minute) + timedelta(seconds=second)
         environment = {
-            "PATH": f"{self._folder}:{os.defpath}",
+            "PATH": f"{self._ceph.folder}:{os.defpath}",
             "HOME": self._folder,
             "TZ": "UTC",
             "NODE": node,
             "STATE_DIRECTORY": self._folder / node,
             "RUNTIME_DIRECTORY": self._folder / node,
             "LD_LIBRARY_PATH": self._library_folder,
-            "LIBRADOS_FOLDER": self._folder / "library",
+            "LIBRADOS_FOLDER": self._ceph.library_folder,
             "LD_PRELOAD": FAKE_TIME,
             # The clock stands still, so that a busy machine cannot move a check across a delay.
             "FAKETIME": f"{now:%Y-%m-%d %H:%M:%S}",

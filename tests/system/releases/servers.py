@@ -10,7 +10,7 @@ import threading
 import urllib.parse
 from dataclasses import dataclass
 
-from tests.system.parts import standins
+from tests.system.parts.consul import ALIVE, FAILED
 
 from .world import ISCSI_DISKS, NODES
 
@@ -198,7 +198,7 @@ def _members(world):
             "Name": node,
             "Addr": "127.0.0.1",
             "Port": 8301,
-            "Status": standins.FAILED if node in world.nodes_down | world.agents_down else standins.ALIVE,
+            "Status": FAILED if node in world.nodes_down | world.agents_down else ALIVE,
             "Tags": {"dc": "petasan", "role": "consul" if node in NODES[:3] else "node"},
         }
         for node in NODES

@@ -18,6 +18,7 @@ import traceback
 from collections import Counter
 from pathlib import Path
 
+from tests.system.parts.ceph_standin import build_library
 from tests.system.parts.last_release import LAST_RELEASE, built
 from tests.system.parts.petanotify import binary
 from tests.system.parts.processes import PartFailed, end_orderly_on_signals, private_folder, run
@@ -26,7 +27,7 @@ from . import messages
 from .compare import differences
 from .intended import reason_for
 from .nights import Night
-from .play import FAKE_TIME, TIME_NAMESPACE, Stage, build_library
+from .play import FAKE_TIME, TIME_NAMESPACE, Stage
 from .promises import broken_promises
 from .stories import NIGHTS, ROUND, Story
 

@@ -1,17 +1,16 @@
-"""What is so in one minute of a story, and what Ceph answers then."""
+"""What is so in one minute of a story, and how that changes the answers of the stand-in for Ceph."""
 
-import json
 from collections import Counter
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 
-from tests.system.parts import standins
+from tests.system.parts.ceph_standin import basic_answers, node_name
 from tests.system.parts.outage import Cause, Outage
 
 # A Monday.
 START = datetime(2026, 9, 21, 14, 0, tzinfo=UTC)
 
-NODES = [standins.node_name(number) for number in range(5)]
+NODES = [node_name(number) for number in range(5)]
 OSDS_PER_NODE = 3
 OSDS = range(len(NODES) * OSDS_PER_NODE)
 # Few, because each disk costs a process in most checks.
@@ -99,28 +98,19 @@ def ceph_answers(world):
     if world.is_other_cluster:
         # The faults of the story are not those of that cluster.
         world = World(world.minute, {}, [], fsid=world.fsid)
-    tree, outage = _outage(world)
-    health = _health(world, outage)
-    listed = [[f"osd.{osd}"] for osd in OSDS_WITH_SMART]
-    devices = [device for device in outage.devices() if device["daemons"] in listed]
-    answers = {
-        "status": _status(world, outage, health),
-        "health detail": health,
-        "osd tree": tree,
-        "df detail": _df(world),
-        "osd dump": outage.osd_dump(),
-        "osd crush dump": outage.crush_dump(),
-        "log last 10000 info cluster": outage.log(LOG_LINES),
-    }
-    answers["df"] = answers["df detail"]
+    answers, outage = _outage(world)
+    answers |= outage.of_monitors(answers["status"], LOG_LINES)
+    health = answers["health detail"] = _health(world, answers["health detail"])
+    answers["status"] = _status(world, answers["status"], health)
+    answers["df"] = answers["df detail"] = _df(world)
     answers |= {f"osd metadata {osd}": outage.metadata(osd) for osd in OSDS}
     answers |= {f"osd pool get-quota {pool}": _quota(world, pool) for pool in POOLS}
     if world.has_manager:
-        answers["pg dump pgs_brief"] = {"pg_ready": True, "pg_stats": outage.groups}
-        answers["crash ls-new"] = outage.crashes() + [_crash(*crash) for crash in world.crashes.items()]
-        answers["device ls"] = devices
-        # One answer for all OSDs, because the stand-in for librados cannot tell them apart.
-        answers["device query-daemon-health-metrics"] = _smart(world, devices)
+        answers |= outage.of_manager()
+        answers["crash ls-new"] += [_crash(*crash) for crash in world.crashes.items()]
+        listed = [[f"osd.{osd}"] for osd in OSDS_WITH_SMART]
+        answers["device ls"] = [device for device in answers["device ls"] if device["daemons"] in listed]
+        answers["device query-daemon-health-metrics"] = _smart(world, answers["device ls"])
     return answers
 
 
@@ -129,17 +119,12 @@ def has_inactive_groups(world):
 
 
 def _outage(world):
-    tree = json.loads(standins.osd_tree(len(NODES), OSDS_PER_NODE, 0))
-    for entry in tree["nodes"]:
-        if entry["id"] in world.osds_down:
-            entry["status"] = "down"
-        if entry["id"] in world.osds_out:
-            entry["reweight"] = 0
-    return tree, Outage(tree, [world.cause], time_of(max(world.osds_down.values(), default=0)))
+    answers = basic_answers(len(NODES), OSDS_PER_NODE, world.osds_down, world.osds_out)
+    return answers, Outage(answers["osd tree"], [world.cause], time_of(max(world.osds_down.values(), default=0)))
 
 
-def _health(world, outage):
-    checks = outage.health()["checks"] | world.health
+def _health(world, of_osds):
+    checks = of_osds["checks"] | world.health
     checks = {code: it | {"muted": code in world.muted_codes} for code, it in checks.items()}
     severities = {it["severity"] for it in checks.values() if not it["muted"]}
     worst = next((it for it in ("HEALTH_ERR", "HEALTH_WARN") if it in severities), "HEALTH_OK")
@@ -147,8 +132,7 @@ def _health(world, outage):
     return {"status": worst, "checks": checks, "mutes": mutes}
 
 
-def _status(world, outage, health):
-    answer = outage.status(json.loads(standins.status(len(OSDS), len(world.osds_down))))
+def _status(world, answer, health):
     brief = {code: {key: it[key] for key in it if key != "detail"} for code, it in health["checks"].items()}
     answer.update(
         fsid=world.fsid,
@@ -157,7 +141,6 @@ def _status(world, outage, health):
     )
     answer["monmap"]["num_mons"] = len(MONITORS)
     answer["mgrmap"]["available"] = world.has_manager
-    answer["osdmap"]["num_in_osds"] -= len(world.osds_out)
     answer["osdmap"]["osd_up_since"] = int(time_of(max(world.osds_down.values(), default=0) - 1).timestamp())
     gateways = {
         str(4100 + number): {"metadata": {"id": f"s3.{node}", "hostname": node}}

@@ -9,8 +9,7 @@ import signal
 import sys
 import unittest
 
-from tests.system.cluster.common import PlainResult
-from tests.system.cluster.whole_mails import tests_of
+from tests.system.cluster.common import run_cases
 from tests.system.parts.petanotify import Petanotify, binary
 from tests.system.parts.processes import end_orderly_on_signals, private_folder, processes_below, wait_until
 from tests.system.risks.recipe import Recipe
@@ -159,11 +158,8 @@ class RebootInTurn(unittest.TestCase):
 def main(names):
     if not binary().exists():
         sys.exit(f"there is no {binary()}: run cargo build --release")
-    result = PlainResult()
     with private_folder("petanotify-recipe") as RebootInTurn.folder:
-        tests_of([RebootInTurn], names).run(result)
-    print(f"{result.passed} passed, {len(result.failed)} failed")
-    return 1 if result.failed or not result.passed else 0
+        return run_cases([RebootInTurn], names)
 
 
 if __name__ == "__main__":

@@ -14,8 +14,8 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 
-from tests.system.cluster.common import PlainResult
-from tests.system.cluster.whole_mails import SHOW_MAILS, WholeMails, create_pool, tests_of
+from tests.system.cluster.common import PlainResult, tests_of
+from tests.system.cluster.whole_mails import SHOW_MAILS, WholeMails, create_pool
 from tests.system.parts.ceph import Administrator, Ceph
 from tests.system.parts.machines import into_private_network
 from tests.system.parts.petanotify import MailedToFiles, binary

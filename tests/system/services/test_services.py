@@ -10,12 +10,12 @@ import sys
 import unittest
 from datetime import timedelta
 
-from tests.system.cluster.common import END, MINUTE, PlainResult
+from tests.system.cluster.common import END, MINUTE, run_cases
+from tests.system.parts.ceph_standin import CephStandIn, basic_answers, spread
 from tests.system.parts.machines import into_private_network
 from tests.system.parts.petanotify import Petanotify
 from tests.system.parts.processes import end_orderly_on_signals, private_folder
 from tests.system.parts.services import Ntfy, Squid, Synapse
-from tests.system.parts.standins import osd_tree, status
 
 HOSTS, OSDS_PER_HOST = 10, 100
 
@@ -29,9 +29,10 @@ class Services(unittest.TestCase):
     def watch(self, webhook, *, key=None, **recipient):
         """Lets petanotify watch a healthy cluster for this webhook."""
         folder = self.folder / self.id()
+        self.ceph = CephStandIn(self.folder / f"{self.id()}-ceph")
         settings = {
             "cluster": {"name": NAME},
-            "ceph": {"command": [str(folder / "ceph")], "settle_timeout": "off"},
+            "ceph": self.ceph.settings(),
             "checks.nodes": {"enabled": False},
             "ha": {"mode": "off"},
             "recipient": [{"webhook": webhook, **recipient}],
@@ -40,9 +41,6 @@ class Services(unittest.TestCase):
         self.petanotify.let_pass(timedelta())
         if key:
             settings["recipient"][0]["key_file"] = self.petanotify.write_secret("key", key)
-        script = 'case "$*" in *"osd tree"*) cat tree ;; *status* | *df*) cat status ;; *) exit 22 ;; esac'
-        (folder / "ceph").write_text(f"#!/bin/sh\ncd {folder}\n{script}\n")
-        (folder / "ceph").chmod(0o755)
         self.addCleanup(lambda: self.assertEqual(self.petanotify.leaks(), []))
 
     def report(self):
@@ -51,8 +49,7 @@ class Services(unittest.TestCase):
 
     def check(self, down, *, passes=1, expected=0):
         """Passes while so many OSDs are down. Returns the log of the last."""
-        (self.petanotify.folder / "tree").write_text(osd_tree(HOSTS, OSDS_PER_HOST, down))
-        (self.petanotify.folder / "status").write_text(status(HOSTS * OSDS_PER_HOST, down))
+        self.ceph.answer(basic_answers(HOSTS, OSDS_PER_HOST, spread(HOSTS, OSDS_PER_HOST, down)))
         for _ in range(passes):
             self.petanotify.let_pass(MINUTE)
             done = self.petanotify.run("check")
@@ -140,17 +137,12 @@ class Services(unittest.TestCase):
 
 def main(names):
     into_private_network()
-    loader = unittest.TestLoader()
-    loader.testNamePatterns = [f"*{name}*" for name in names] or None
-    result = PlainResult()
     with (
         private_folder("petanotify-services") as Services.folder,
         Ntfy(Services.folder / "ntfy") as Services.ntfy,
         Synapse(Services.folder / "synapse") as Services.synapse,
     ):
-        loader.loadTestsFromTestCase(Services).run(result)
-    print(f"{result.passed} passed, {len(result.failed)} failed")
-    return 1 if result.failed or not result.passed else 0
+        return run_cases([Services], names)
 
 
 if __name__ == "__main__":

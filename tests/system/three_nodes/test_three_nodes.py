@@ -8,8 +8,7 @@ import contextlib
 import sys
 import unittest
 
-from tests.system.cluster.common import PlainResult
-from tests.system.cluster.whole_mails import tests_of
+from tests.system.cluster.common import run_cases
 from tests.system.parts.machines import into_private_network
 from tests.system.parts.petanotify import MailedToFiles, binary
 from tests.system.parts.processes import PartFailed, end_orderly_on_signals, private_folder, wait_until
@@ -147,13 +146,10 @@ def main(names):
     if not binary().exists():
         sys.exit(f"there is no {binary()}: run cargo build --release")
     into_private_network()
-    result = PlainResult()
     with private_folder("petanotify-three") as folder, contextlib.closing(Nodes(folder / "nodes")) as nodes:
         nodes.create()
         Predictions.folder, Predictions.nodes = folder, nodes
-        tests_of([Predictions], names).run(result)
-    print(f"{result.passed} passed, {len(result.failed)} failed")
-    return 1 if result.failed or not result.passed else 0
+        return run_cases([Predictions], names)
 
 
 if __name__ == "__main__":

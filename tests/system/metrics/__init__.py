@@ -1,0 +1,1 @@
+"""The metrics and the alerting rules, as Prometheus reads them."""
