@@ -13,8 +13,8 @@ from pathlib import Path
 from . import REPOSITORY
 from .processes import PartFailed, run
 
-# Release 1.4. After a release, name its commit here, and empty the table in releases/intended.py.
-LAST_RELEASE = "86ef457"
+# Release 1.5. After a release, name its commit here, and empty the table in releases/intended.py.
+LAST_RELEASE = "c85e152"
 
 BUILD = Path(os.environ.get("CARGO_TARGET_DIR", REPOSITORY / "target")).resolve()
 BUILD_LIMIT_S = 3600

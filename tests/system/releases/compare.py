@@ -15,9 +15,6 @@ NAGIOS_UNKNOWN = 3
 # For so many minutes after its end, a message that names nothing may still be about a fault.
 AFTERMATH = 65
 
-# The new program may word the same thing twice without that being a flood.
-SPARE_REPEATS = 1
-
 
 def differences(story, old, new):
     """Returns the lines for the Records of the old and the new program."""
@@ -25,7 +22,7 @@ def differences(story, old, new):
     old_messages, new_messages = messages.read(old.deliveries), messages.read(new.deliveries)
     for name in sorted(old_messages.keys() | new_messages.keys()):
         before, after = old_messages[name], new_messages[name]
-        for rule in (_news, _all_clears, _floods, _extras, _documents):
+        for rule in (_news, _all_clears, _floods, _counterparts, _documents):
             found += [(minute, f"{kind}: {name} {what}") for minute, kind, what in rule(story, before, after)]
     return [f"{line} [{_circumstances(story, minute)}]" for minute, line in found]
 
@@ -51,7 +48,7 @@ def _news(story, old, new):
         heard = [it for it in new if since <= it.minute < fault.end and not it.is_all_clear]
         things = [thing for thing in fault.things if told[0].names(thing)]
         first = next((it for it in heard if not things or any(map(it.names, things))), None)
-        what = f"«{fault.label}»{' again' if _earlier(story, fault) else ''}{_spread(story, fault)}"
+        what = f"«{fault.label}»{' again' if _earlier(story, fault) else ''}"
         if not first:
             yield told[0].minute, "untold", f"never hears of {what}"
         elif first.minute > told[0].minute:
@@ -73,13 +70,6 @@ def _is_surely_about(story, fault, message):
 
 def _earlier(story, fault):
     return [it for it in story.faults if it.label == fault.label and it.end <= fault.begin]
-
-
-def _spread(story, fault):
-    """Says how long ago the same health code was about another daemon, if it was."""
-    same = [it for it in story.faults if it.hints and it.hints[:1] == fault.hints[:1] and it.label != fault.label]
-    ends = [it.end for it in same if it.end <= fault.begin]
-    return f", {fault.begin - max(ends)} min after the same code" if ends else ""
 
 
 def _known_since(story, fault, received):
@@ -133,7 +123,7 @@ def _key(message):
 def _floods(story, old, new):
     """The new program repeats no more than the old one, and sends not many more messages."""
     repeats = _repeats(new)
-    if len(repeats) > len(_repeats(old)) + SPARE_REPEATS:
+    if len(repeats) > len(_repeats(old)):
         yield repeats[-1].minute, "flood", f"gets {len(repeats)} repeats, such as «{repeats[-1].title}»"
     # Each fault that only the new program reports may add an alert and an all-clear.
     elif len(new) > 2 * (len(old) + len(story.faults)):
@@ -149,33 +139,30 @@ def _repeats(received):
     return [later for earlier, later in itertools.pairwise(received) if content(earlier) == content(later)]
 
 
-def _extras(story, old, new):
-    """Each message of the new program has a counterpart, which the old one may have sent earlier or later."""
-    unused = [it for it in new if _closes_number_of_takeover(it, new)]
-    for message in unused:
-        yield message.minute, "extra", f"gets the end of {_key(message)}, whose number a takeover has used"
-    left, unmatched = list(old), [it for it in new if it not in unused]
+def _counterparts(story, old, new):
+    """Each message of one program has a counterpart of the other. The new one is no later, and no less urgent."""
+    lacking, extra = dict(enumerate(old)), dict(enumerate(new))
+    candidates = [
+        (abs(before.minute - after.minute), before.title != after.title, first, second)
+        for first, before in lacking.items()
+        for second, after in extra.items()
+        if _may_correspond(story, before, after)
+    ]
     # The nearest pairs first, so that an additional message cannot take the counterpart of another.
-    pairs = [(before, after) for before in old for after in new if _may_correspond(story, before, after)]
-    for before, after in sorted(pairs, key=lambda it: (abs(it[0].minute - it[1].minute), it[0].title != it[1].title)):
-        if before in left and after in unmatched:
-            left.remove(before)
-            unmatched.remove(after)
-    keys = {_key(it) for it in unmatched if not it.is_all_clear and not it.is_takeover} - {None}
-    for message in unmatched:
-        # An additional page needs its own end.
-        if not (message.is_all_clear and _key(message) in keys):
-            what = f"gets {_nature(message)} «{message.title}» after {_events(story, new, message)}"
-            yield message.minute, "extra", what
-
-
-def _closes_number_of_takeover(message, received):
-    """Whether this ends a page that was never opened, in an incident that somebody has taken over."""
-    key = _key(message)
-    if not (key and message.is_all_clear) or any(_key(it) == key and not it.is_all_clear for it in received):
-        return False
-    incident = key.rpartition("/")[0]
-    return any(it.is_takeover and (_key(it) or "").startswith(f"{incident}/") for it in received)
+    for *_, first, second in sorted(candidates):
+        if first in lacking and second in extra:
+            before, after = lacking.pop(first), extra.pop(second)
+            if (delay := after.minute - before.minute) > 0:
+                yield before.minute, "late", f"gets {_nature(after)} «{after.title}» {delay} min later"
+            if before.answer and (not after.answer or URGENCIES.index(after.answer) < URGENCIES.index(before.answer)):
+                yield (
+                    after.minute,
+                    "calmer",
+                    f"reads the urgency {after.answer}, not {before.answer}, in «{after.title}»",
+                )
+    for kind, verb, received, unmatched in [("missing", "no longer gets", old, lacking), ("extra", "gets", new, extra)]:
+        for it in unmatched.values():
+            yield it.minute, kind, f"{verb} {_nature(it)} «{it.title}» after {_events(story, received, it)}"
 
 
 def _may_correspond(story, before, after):

@@ -1,5 +1,6 @@
 """Reads what a delivery means, from its headers, its fields and the names in it."""
 
+import functools
 import re
 import urllib.parse
 from collections import defaultdict
@@ -8,6 +9,9 @@ from dataclasses import dataclass
 from .play import document
 from .recipients import WITNESSES
 from .servers import Delivery
+
+# tampering.py lets the judges read the same story many times.
+CACHED_TEXTS = 4096
 
 
 @dataclass
@@ -27,6 +31,12 @@ class Message:
     @property
     def is_takeover(self):
         return self.fields.get("event_action") == "acknowledge" or "has taken over" in self.text
+
+    @property
+    def answer(self):
+        """What an English mail says after "Urgent:": no, today or now. None for other messages."""
+        found = re.search(r"(?m)^Urgent: +([^.]*)", self.delivery.body)
+        return found and ("now" if found[1].startswith("yes") else "today" if "today" in found[1] else "no")
 
     def names(self, word):
         return re.search(rf"(?<![A-Za-z0-9]){re.escape(word)}(?![A-Za-z0-9])", self.text) is not None
@@ -68,10 +78,12 @@ def _texts(value):
     return [text for it in values for text in _texts(it)]
 
 
+@functools.lru_cache(CACHED_TEXTS)
 def _letters(text):
     return re.sub(r"&\w+;|[\W_]", "", text)
 
 
+@functools.lru_cache(CACHED_TEXTS)
 def plain(text):
     """Drops the signature, which names the sending node, and writes out ranges such as osd.3-5."""
 

@@ -9,8 +9,8 @@ from dataclasses import dataclass, field
 from datetime import timedelta
 from pathlib import Path
 
-from tests.system.parts.petanotify import RUN_LIMIT_S, Run, to_toml
 from tests.system.parts.ceph_standin import CephStandIn, compact
+from tests.system.parts.petanotify import RUN_LIMIT_S, Run, to_toml
 
 from .recipients import EVERYBODY, KEY_FILE
 from .servers import HEARTBEAT, Servers
@@ -134,13 +134,14 @@ class Stage:
             "RUNTIME_DIRECTORY": self._folder / node,
             "LD_LIBRARY_PATH": self._library_folder,
             "LIBRADOS_FOLDER": self._ceph.library_folder,
-            "LD_PRELOAD": FAKE_TIME,
             # The clock stands still, so that a busy machine cannot move a check across a delay.
             "FAKETIME": f"{now:%Y-%m-%d %H:%M:%S}",
             "FAKETIME_DONT_FAKE_MONOTONIC": "1",
         }
         uptime = UPTIME_S + 60 * world.minute - int(time.clock_gettime(time.CLOCK_BOOTTIME))
-        command = [*TIME_NAMESPACE, f"--boottime={uptime}", program, "--config", self._folder / world.config_file]
+        # Not for `unshare`: libfaketime leaves two files in /dev/shm if its first process becomes another program.
+        command = [*TIME_NAMESPACE, f"--boottime={uptime}", "env", f"LD_PRELOAD={FAKE_TIME}"]
+        command += [program, "--config", self._folder / world.config_file]
         result = subprocess.run(
             [*command, *arguments],
             check=False,

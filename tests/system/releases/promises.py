@@ -68,17 +68,18 @@ class Mail:
 
     def __init__(self, message):
         self.minute, self.is_all_clear, self.checks = message.minute, message.is_all_clear, message.checks
-        self.subject, _, self._body = message.delivery.body.partition("\n")
+        self.subject, _, self.body = message.delivery.body.partition("\n")
         self.is_urgent = self.part("Urgent").startswith("yes")
+        self.is_marked, self.is_takeover = message.is_urgent, message.is_takeover
         # An all-clear may end only one check, or only what a recipient of critical alerts cares about.
         self.ends_all = self.is_all_clear and not re.search("problems? left|still:|no longer critical", self.subject)
         headers = message.delivery.headers
         self.thread = headers.get("references", headers["message-id"]).split()[0]
-        self.is_about_storage = "incident capacity-" in self._body
+        self.is_about_storage = "incident capacity-" in self.body
 
     def part(self, labels):
         """Returns the text below these labels, with ranges such as osd.3-5 written out."""
-        return messages.plain(" ".join(re.findall(rf"(?m)^(?:{labels}):(.*(?:\n .*)*)", self._body)))
+        return messages.plain(" ".join(re.findall(rf"(?m)^(?:{labels}):(.*(?:\n .*)*)", self.body)))
 
     def alarms(self, harm):
         said = f"{self.subject} {self.part('Urgent|Cause|Also|Clients|Still wrong')}"
@@ -95,23 +96,23 @@ class Mail:
         return found | ({MONITOR} if re.search(r"mon(itor)?s down", said) else set())
 
 
-def broken_promises(story, record):
-    """Returns one line for each time that the program has broken a promise."""
-    judge, received = Judge(story), messages.read(record.deliveries)
-    found = [(minute, number, f"pager {what}") for minute, number, what in judge.pages(received["pager"])]
-    for_all = [judge.harm_is_urgent, judge.no_false_comfort, judge.woken_hear_the_end, judge.no_false_alarm]
-    for name, rules in [("ops", [*for_all, judge.down_is_mailed, judge.one_thread]), ("boss", for_all)]:
-        mails = [Mail(it) for it in received[name]]
-        found += [(minute, number, f"{name} {what}") for rule in rules for minute, number, what in rule(mails)]
-    return [f"promise {number}: {what} [{judge.circumstances(minute)}]" for minute, number, what in sorted(found)]
-
-
 class Judge:
     """Each rule yields the minute, the number of the promise, and how it was broken."""
 
     def __init__(self, story):
         self._story = story
         self._truth = {minute: Truth.of(story.world(minute)) for minute in sorted(story.minutes)}
+
+    def broken_promises(self, record):
+        """Returns one line for each time that the program has broken a promise."""
+        received = messages.read(record.deliveries)
+        found = [(minute, number, f"pager {what}") for minute, number, what in self.pages(received["pager"])]
+        for_all = [self.harm_is_urgent, self.no_false_comfort, self.woken_hear_the_end, self.no_false_alarm]
+        for_all += [self.alarm_is_marked, self.topics_end, self.no_duplicate]
+        for name, rules in [("ops", [*for_all, self.down_is_mailed, self.one_thread]), ("boss", for_all)]:
+            mails = [Mail(it) for it in received[name]]
+            found += [(minute, number, f"{name} {what}") for rule in rules for minute, number, what in rule(mails)]
+        return [f"promise {number}: {what} [{self.circumstances(minute)}]" for minute, number, what in sorted(found)]
 
     def circumstances(self, minute):
         labels = [it.label for it in self._story.faults if it.lasts(minute)]
@@ -134,6 +135,12 @@ class Judge:
         for harm, begin, due in self._harms():
             if not any(it.alarms(harm) for it in _current(mails, begin, due)):
                 yield due, 1, f"has no urgent mail that {harm} by the third check"
+
+    def alarm_is_marked(self, mails):
+        """Mail programs and their filters go by the headers."""
+        for mail in mails:
+            if mail.is_urgent and not (mail.is_marked or mail.is_all_clear or mail.is_takeover):
+                yield mail.minute, 1, f"gets the urgent mail «{mail.subject}» without the header Importance"
 
     def no_false_alarm(self, mails):
         for mail in mails:
@@ -215,6 +222,19 @@ class Judge:
                     f"was woken by «{last[0].subject}», and has heard nothing {due - calm[0]} min after the end",
                 )
 
+    def topics_end(self, mails):
+        """After an hour without a fault, no topic has stopped at an alarm, or at something that is down."""
+        for minute in calm_minutes(self._story):
+            for last in {it.is_about_storage: it for it in mails if it.minute <= minute}.values():
+                if not last.is_all_clear and (last.is_urgent or last.down):
+                    yield minute, 4, f"has no all-clear for «{last.subject}» of minute {last.minute}"
+
+    def no_duplicate(self, mails):
+        """The text has the time of its check, so two mails never have the same."""
+        for first, second in itertools.combinations(mails, 2):
+            if first.body == second.body:
+                yield second.minute, 5, f"gets the mail «{first.subject}» of minute {first.minute} again"
+
     def one_thread(self, mails):
         outage = [it for it in mails if not it.is_about_storage]
         for number, mail in enumerate(outage):
@@ -248,6 +268,11 @@ class Judge:
         for page in last.values():
             if page.is_urgent and not page.is_all_clear:
                 yield max(self._truth), 4, f"is left with the open page «{page.title}»"
+
+
+def calm_minutes(story):
+    """Returns the minutes of the checks before which all has been well for more than an hour."""
+    return [at for at in sorted(story.minutes) if not any(it.begin <= at <= it.end + LONG_REST for it in story.faults)]
 
 
 def _current(mails, begin, due):

@@ -2,20 +2,19 @@
 
 Whoever the old program notified of a fault, the new one must notify too, no later and no less
 urgently. compare.py has all rules, and intended.py the exceptions. Where faults overlap, the new
-program must also keep the promises in promises.py. Needs the repository's history, libfaketime, cc,
-and root or user namespaces.
+program must also keep the promises in promises.py. tampering.py then tests these two judges.
+Needs the repository's history, libfaketime, cc, and root or user namespaces.
 """
 
 import argparse
 import functools
 import multiprocessing
-import re
 import shlex
 import signal
 import subprocess
 import sys
 import traceback
-from collections import Counter
+from collections import Counter, defaultdict
 from pathlib import Path
 
 from tests.system.parts.ceph_standin import build_library
@@ -23,12 +22,12 @@ from tests.system.parts.last_release import LAST_RELEASE, built
 from tests.system.parts.petanotify import binary
 from tests.system.parts.processes import PartFailed, end_orderly_on_signals, private_folder, run
 
-from . import messages
+from . import messages, tampering
 from .compare import differences
-from .intended import reason_for
+from .intended import INTENDED, Tally
 from .nights import Night
 from .play import FAKE_TIME, TIME_NAMESPACE, Stage
-from .promises import broken_promises
+from .promises import Judge
 from .stories import NIGHTS, ROUND, Story
 
 # So many differences of one rule are shown for a story, unless it is replayed.
@@ -41,6 +40,13 @@ def parse_arguments():
     parser.add_argument("--new", default=str(binary()), help="a commit or a path (default: the release build)")
     parser.add_argument("--seed", type=int, default=0, help="the seed of the first story (default: %(default)s)")
     parser.add_argument("--stories", type=int, default=ROUND, help="how many (default: %(default)s, one round)")
+    parser.add_argument(
+        "--tamper",
+        type=int,
+        default=tampering.SAMPLES,
+        metavar="N",
+        help="test each judge with N mails of each story of the first round, for each kind of tampering (default: %(default)s)",
+    )
     parser.add_argument("--verbose", action="store_true", help="print all differences, messages and errors")
     return parser.parse_args()
 
@@ -54,20 +60,22 @@ def program(name):
     return Path(name).resolve()
 
 
-def play(folder, old, new, seed):
-    """Returns the story as text, its differences, its broken promises, and what each program did."""
+def play(folder, old, new, samples, seed):
+    """Returns the story as text, its differences, its broken promises, what each program did, and the tamperings."""
     with Stage(folder / str(seed), folder) as stage:
         is_night = seed % ROUND in NIGHTS
         story = (Night if is_night else Story)(seed, functools.partial(stage.accepts, old))
         try:
             records = [stage.play(it, story) for it in (old, new)]
             found = differences(story, *records)
-            broken = broken_promises(story, records[1]) if is_night else []
+            broken = Judge(story).broken_promises(records[1]) if is_night else []
         except (subprocess.TimeoutExpired, OSError, ValueError, KeyError):
-            return str(story), [f"error: {traceback.format_exc()}"], [], ["", ""]
+            return str(story), [f"error: {traceback.format_exc()}"], [], ["", ""], []
     if not records[0].deliveries:
         found.append("stand-ins: the old program notified nobody, so nothing was compared")
-    return str(story), found, broken, [transcript(it) for it in records]
+    # A story that breaks a promise anyway shows nothing about the judges. Later rounds would only cost time.
+    tamperings = [] if broken or seed >= ROUND else list(tampering.try_judges(story, records[1], samples))
+    return str(story), found, broken, [transcript(it) for it in records], tamperings
 
 
 def end_at_once_on_signals():
@@ -111,41 +119,57 @@ def report(options, seed, story, failures, transcripts):
     show("replay", f"python3 -m {__spec__.name} {shlex.join(replay)}")
 
 
+def report_judges(options, tried):
+    """Returns for each test of a judge whether it has passed. The first round must have mails for each test."""
+    results = []
+    is_whole = options.seed == 0 and options.stories >= ROUND
+    for test in tampering.TESTS if is_whole and options.tamper else list(tried):
+        misses = [it for it in tried[test] if it]
+        results.append(bool(tried[test]) and not misses)
+        if not results[-1]:
+            print(f"FAILED: {test[0]} misses `{test[1]}` for {len(misses)} of {len(tried[test])} mails")
+            show("missed", "\n".join(misses))
+    outcomes = [it for some in tried.values() for it in some]
+    print(f"judges: {outcomes.count(None)} of {len(outcomes)} tampered mails were noticed")
+    return results
+
+
 def compare_releases(options):
-    """Returns the number of stories that failed."""
+    """Returns for each story, each row of intended.py and each test of a judge whether it has passed."""
     if not FAKE_TIME:
         raise PartFailed("there is no libfaketime: run tests/system/install")
     run([*TIME_NAMESPACE, "true"])
     old, new = program(options.old), program(options.new)
-    version = re.search(r"\d+\.\d+", run([old, "--version"]))[0]
     seeds = range(options.seed, options.seed + options.stories)
-    failed, intended = 0, Counter()
+    results, tally, tried = [], Tally(INTENDED), defaultdict(list)
     with private_folder("petanotify-releases") as folder:
         build_library(folder)
         with multiprocessing.Pool(initializer=end_at_once_on_signals) as pool:
-            results = pool.imap(functools.partial(play, folder, old, new), seeds)
-            for seed, (story, found, broken, transcripts) in zip(seeds, results):
-                reasons = [reason_for(version, line) for line in found]
-                intended.update(set(reasons) - {None})
-                failures = broken + [line for line, reason in zip(found, reasons) if not reason]
-                failed += bool(failures)
+            played = pool.imap(functools.partial(play, folder, old, new, options.tamper), seeds)
+            for seed, (story, found, broken, transcripts, tamperings) in zip(seeds, played):
+                failures = broken + tally.unintended(seed, found)
+                results.append(not failures)
                 if failures or options.verbose:
                     report(options, seed, story, failures, transcripts)
-    for reason, count in intended.most_common():
-        print(f"intended, in {count} stories: {reason}")
-    return failed
+                for test, miss in tamperings:
+                    tried[test].append(miss)
+    miscounts = tally.miscounts()
+    for line in [*tally.summary(), *(f"FAILED: intended.py: {it}" for it in miscounts)]:
+        print(line)
+    results += [False] * len(miscounts) + [True] * (len(INTENDED) - len(miscounts))
+    return results + report_judges(options, tried)
 
 
 def main():
     end_orderly_on_signals()
     options = parse_arguments()
     try:
-        failed = compare_releases(options)
+        results = compare_releases(options)
     except PartFailed as failure:
         print(f"FAILED: {failure}\n0 passed, 1 failed")
         return 1
-    print(f"{options.stories - failed} passed, {failed} failed")
-    return 1 if failed else 0
+    print(f"{sum(results)} passed, {results.count(False)} failed")
+    return 0 if results and all(results) else 1
 
 
 if __name__ == "__main__":

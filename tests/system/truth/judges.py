@@ -83,6 +83,9 @@ def judge_mail(mail, passes):
     yield from judge_durations(one_line(mail.text), passes)
     claim = f"{mail.urgency} in the mail, {document['urgency']} in status --json"
     yield Verdict("agreement", true_if(mail.urgency == document["urgency"], WRONG), claim)
+    # The text has the time of its pass, so two mails never have the same.
+    copies = sum(other.text == mail.text for each in passes for other in each.mails)
+    yield Verdict("repeat", true_if(copies == 1, WRONG), f"{copies} times: {mail.subject}")
     if mail.urgency != "no":
         # "Urgent" does not repeat a reason that the subject or the cause gives.
         answers = f"{mail.subject} {mail.urgent} {mail.cause} {mail.clients} {mail.data}"
@@ -224,6 +227,8 @@ def judge_silence(passes):
     """Judges whether the mails have left that are due by now."""
     if all(each.truth.blocked for each in passes[-ALERT_PASS:]):
         yield Verdict("alert", true_if(is_told_urgent(passes), MISSING), "an urgent mail, since clients are blocked")
+    if all(each.truth.awaited for each in passes[-ALERT_PASS:]):
+        yield Verdict("alert", true_if(newest_mails(passes), MISSING), "any mail, since an OSD is down")
     # Without a manager, nothing shows that clients work.
     is_over = all(each.truth.has_manager and not each.truth.blocked for each in passes[-RELIEF_PASS:])
     if is_over and is_told_urgent(passes[:-RELIEF_PASS]) and not is_flapping(passes):

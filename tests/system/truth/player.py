@@ -38,7 +38,7 @@ class Player:
                 self.stage.happen(each)
             truth = oracle.measure(self.stage)
             first = len(self.watcher.passes)
-            found = self._watch(event.split()[0], truth)
+            found = self.watch(event.split()[0], truth)
             if event == "follow":
                 found += [(0, "last mail", verdict) for verdict in reader.judge_steps(happened, truth)]
             self.outcomes.update(verdict.outcome for _, _, verdict in found)
@@ -48,7 +48,7 @@ class Player:
                 oracle.confirm(self.stage, truth)
                 self.complaints.append(self._complaint(untrue, truth))
 
-    def _watch(self, verb, truth):
+    def watch(self, verb, truth):
         """Makes the passes of a round. Returns each Verdict with the number of its pass and its place."""
         passes, found = self.watcher.passes, []
         first = len(passes)

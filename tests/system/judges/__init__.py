@@ -1,0 +1,1 @@
+"""Tests that the judges of other suites can fail."""
