@@ -14,6 +14,7 @@ from tests.system.cluster.whole_mails import ALL_COPIES, NOT_BLOCKED, WholeMails
 from tests.system.parts import processes
 from tests.system.parts.ceph import BLUESTORE_BYTES, MIB
 from tests.system.parts.machines import into_private_network
+from tests.system.parts.petanotify import COMMAND_TIMEOUT
 from tests.system.parts.processes import end_orderly_on_signals, wait_until
 
 # Whatever stops clients is mailed as urgent by then.
@@ -194,7 +195,7 @@ class SparseObjects(WholeMails):
         wait_until(lambda: self.ceph.pool_usage("images")["objects"] == 9, "the objects to be counted")
         self.assertLess(self.ceph.pool_usage("images")["stored"], 2 * MIB)
         for via in ("librados", "cli"):
-            self.petanotify.settings["ceph"]["via"] = via
+            self.petanotify.settings["ceph"] |= {"via": via, "timeout": COMMAND_TIMEOUT}
             self.petanotify.state_file = self.petanotify.folder / via / "state.json"
             self.expect(self.next_mail(within=2), "36.0 MiB … 40.0 MiB", subject=["images", "90 %", "quota"])
 

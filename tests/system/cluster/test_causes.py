@@ -15,7 +15,7 @@ from datetime import timedelta
 from tests.system.cluster.common import MINUTE
 from tests.system.cluster.whole_mails import NOT_BLOCKED, WholeMails, has, parts_of, run_tests
 from tests.system.parts.machines import into_private_network
-from tests.system.parts.petanotify import NO_RISKS, MailedToFiles
+from tests.system.parts.petanotify import COMMAND_TIMEOUT, NO_RISKS, MailedToFiles
 from tests.system.parts.processes import end_orderly_on_signals, run
 from tests.system.parts.releases import run_on_suites
 
@@ -113,7 +113,7 @@ class WithManager(Failures):
 
     def test_clean_stop_by_command(self):
         """an OSD is stopped, and petanotify asks with the ceph command"""
-        self.petanotify.settings["ceph"]["via"] = "cli"
+        self.petanotify.settings["ceph"] |= {"via": "cli", "timeout": COMMAND_TIMEOUT}
         self.ceph.end_osd(IN_MEMORY, signal.SIGTERM)
         self.first_mail()
         # On a busy machine, so many processes may need more than the time of one pass.

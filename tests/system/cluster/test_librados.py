@@ -6,7 +6,6 @@ bullseye has Ceph 14, trixie 18 and forky 20. Without one, they use this machine
     python3 -m tests.system.cluster.test_librados [SUITE…]
 """
 
-import json
 import os
 import shutil
 import signal
@@ -16,7 +15,8 @@ import time
 import unittest
 
 from tests.system.parts.ceph import Ceph
-from tests.system.parts.petanotify import NO_RISKS, MailedToFiles
+from tests.system.parts.machines import into_private_network
+from tests.system.parts.petanotify import COMMAND_TIMEOUT, NO_RISKS, MailedToFiles
 from tests.system.parts.processes import end_orderly_on_signals, private_folder, run, wait_until
 from tests.system.parts.releases import run_on_suites
 
@@ -27,6 +27,7 @@ ceph = None
 class Librados(unittest.TestCase):
     def setUp(self):
         self.petanotify = MailedToFiles(folder / self._testMethodName, ceph, notify=NO_RISKS)
+        self.petanotify.settings["ceph"]["timeout"] = COMMAND_TIMEOUT
         self.addCleanup(ceph.heal)
 
     def check(self, status=0):
@@ -132,7 +133,10 @@ class Librados(unittest.TestCase):
         (hidden / "ceph").write_text('#!/bin/sh\nunset LD_LIBRARY_PATH\nexec /usr/bin/ceph "$@"\n')
         (hidden / "ceph").chmod(0o755)
         self.petanotify.environment = {"LD_LIBRARY_PATH": str(hidden), "PATH": f"{hidden}:{os.environ['PATH']}"}
+        # The first pass waits for the library until its timeout.
+        self.petanotify.settings["ceph"]["timeout"] = "5s"
         self.check(status=1)
+        self.petanotify.settings["ceph"]["timeout"] = COMMAND_TIMEOUT
         self.addCleanup(self.mend)
         ceph.end_osd(1, signal.SIGKILL)
         self.check()
@@ -150,12 +154,10 @@ class Librados(unittest.TestCase):
             self.skipTest("Debian's Ceph 18 takes no crash reports")
         self.addCleanup(ceph.forget_crashes)
         now = time.strftime("%Y-%m-%dT%H:%M:%S.000000Z", time.gmtime())
-        file = self.petanotify.folder / "report"
         # The monitors store at most 64 kB for each.
         report = {"timestamp": now, "entity_name": "osd.1", "utsname_hostname": "node2", "more": [{"": 0}] * 6000}
         for number in range(50):
-            file.write_text(json.dumps(report | {"crash_id": f"{now}_{number}"}))
-            run(["ceph", "--conf", ceph.conf, "crash", "post", "-i", file])
+            ceph.post_crash(report | {"crash_id": f"{now}_{number}"})
         wait_until(lambda: "RECENT_CRASH" in ceph.health_codes(), "the monitors to hear of the crashes")
         self.addCleanup(self.mend)
         ceph.end_osd(1, signal.SIGKILL)
@@ -192,6 +194,7 @@ class Librados(unittest.TestCase):
 
 def main():
     global folder, ceph
+    into_private_network()
     print(run(["ceph", "--version"]).split(" (")[0], flush=True)
     with private_folder("petanotify-librados") as folder, Ceph(folder / "ceph", osds=4, hosts=4) as ceph:
         ceph.create_pool("vms", 16)

@@ -13,11 +13,11 @@ from pathlib import Path
 from tests.system.ha.ledger import Ledger
 from tests.system.ha.relay import Relay
 from tests.system.parts import processes
+from tests.system.parts.ceph_standin import CephStandIn, basic_answers
 from tests.system.parts.consul import Consul
 from tests.system.parts.namespaces import Namespaces
 from tests.system.parts.petanotify import Petanotify
 from tests.system.parts.processes import wait_until
-from tests.system.parts.ceph_standin import CephStandIn, basic_answers
 
 # Of Ceph's stand-in. One that is down must not be all that its host has.
 HOSTS, OSDS_PER_HOST = 4, 100
@@ -148,7 +148,6 @@ class Cluster:
                 "port": self.relay.port,
                 "security": "none",
                 "from": "PetaSAN <storage@example.org>",
-                "timeout": "3s",
             },
             "ha": dict(self.ha),
             # What goes up and down within seconds is to be mailed each time.
@@ -252,7 +251,7 @@ class Cluster:
             first, *others = [last_calls(node.name) for node in self.awake()]
             if len(first) >= len(self.awake()) and all(other == first for other in others):
                 break
-            time.sleep(0.05)
+            time.sleep(0.2)
 
     # Who leads.
 

@@ -34,8 +34,6 @@ class Relay:
         self.port = None
         # Which share of the dialogues fails.
         self.sickness = 0.0
-        # Reads a mail and never answers.
-        self.hangs = False
         # What it takes its time for, so that a mail can be caught in flight.
         self.delay_s = 0.0
         self._chance = random.Random(seed)
@@ -126,9 +124,6 @@ class Dialogue:
             return await self._answer("DATA", "")
         await self._say("354 go ahead")
         raw = await self.reader.readuntil(b"\r\n.\r\n")
-        if self.relay.hangs:
-            await self.reader.read()
-            return False
         if self.relay.delay_s:
             await asyncio.sleep(self.relay.delay_s)
         if self.fails_at == "end":

@@ -8,6 +8,7 @@ import random
 import re
 import signal
 import time
+import zlib
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 
@@ -797,7 +798,7 @@ def upgraded_from_1_0(folder, mode, seed):
 
 
 def released(commit):
-    """A release before the last one, if the environment names its program. tests/soak does so for 1.2 and 1.3."""
+    """A release before the last one, if the environment names its program. tests/soak does so for 1.2 to 1.4."""
     return os.environ.get(f"PETANOTIFY_{commit}")
 
 
@@ -814,6 +815,11 @@ def upgraded_from_651488f(folder, mode, seed):
 def upgraded_from_107f675(folder, mode, seed):
     """The same from 1.3. Then one node goes back to it."""
     return upgraded_node_by_node(folder, mode, seed, released("107f675"), goes_back=True)
+
+
+def upgraded_from_86ef457(folder, mode, seed):
+    """The same from 1.4. Then one node goes back to it."""
+    return upgraded_node_by_node(folder, mode, seed, released("86ef457"), goes_back=True)
 
 
 def upgraded_from_the_last_release(folder, mode, seed):
@@ -888,7 +894,7 @@ def upgraded_node_by_node(folder, mode, seed, before, *, settings=None, pause_s=
             mails, owed = len(cluster.relay.taken), len(latencies) * len(cluster.recipients)
             if mails != owed:
                 cluster.wrong.append(f"{mails} mails about {len(latencies)} events, and not {owed}")
-            # That release drops the history from the shared state.
+            # An earlier release may drop the history from the shared state.
             for other, node in cluster.nodes.items():
                 if other != name and not node.state().get("history", {}).get("entries"):
                     cluster.wrong.append(f"{other} has lost the history")
@@ -946,12 +952,19 @@ def upgraded_from_what_0_1_left(folder, mode, seed):
     def today(found):
         return (datetime.fromisoformat(found[0]) + passed).isoformat().replace("+00:00", "Z")
 
-    state = re.sub(r"\d{4}-\d\d-\d\dT[\d:.]+Z", today, state)
+    def moved_to_today(text):
+        return re.sub(r"\d{4}-\d\d-\d\dT[\d:.]+Z", today, text)
+
+    # petanotify ignores what 0.1 wrote more than two weeks ago.
+    state = moved_to_today(state)
+    keys = json.loads((left / "consul.json").read_text())
+    head = json.loads(moved_to_today(base64.b64decode(keys["petanotify/lab/memory"]).decode()))
+    packed = zlib.compress(moved_to_today(zlib.decompress(base64.b64decode(head["content"])).decode()).encode())
+    head |= {"content": base64.b64encode(packed).decode(), "length": len(packed), "checksum": zlib.crc32(packed)}
     with Cluster(folder, mode=mode, recipients=["ops@example.org"], seed=seed) as cluster:
         cluster.ledger.ends_elsewhere = True
         cluster.osds_are_down(4)
-        for key, value in json.loads((left / "consul.json").read_text()).items():
-            cluster.consul.request(f"/v1/kv/{key}", method="PUT", body=base64.b64decode(value))
+        cluster.consul.put("petanotify/lab/memory", head)
         sign = f"node1 {datetime.now(UTC).isoformat()}".replace("+00:00", "Z")
         cluster.consul.request("/v1/kv/petanotify/lab/awake", method="PUT", body=sign.encode())
         for node in cluster.nodes.values():
@@ -980,6 +993,7 @@ SCENARIOS = [
         (upgraded_from_8b840a0, ["consul", "petasan"] if released("8b840a0") else []),
         (upgraded_from_651488f, ["consul", "petasan"] if released("651488f") else []),
         (upgraded_from_107f675, ["consul", "petasan"] if released("107f675") else []),
+        (upgraded_from_86ef457, ["consul", "petasan"] if released("86ef457") else []),
         (upgraded_from_the_last_release, ["consul", "petasan"]),
         (upgraded_within_one_outage, ["consul", "petasan"]),
         (beside_a_later_release, ["consul", "petasan"]),

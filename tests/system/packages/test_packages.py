@@ -36,7 +36,7 @@ from tests.system.parts import REPOSITORY, last_release
 from tests.system.parts.ceph_standin import CephStandIn, command_script, recorded_answers
 from tests.system.parts.cluster import Cluster
 from tests.system.parts.machines import BUILD, UBUNTU, Machine, into_private_network, make_root
-from tests.system.parts.petanotify import to_toml
+from tests.system.parts.petanotify import COMMAND_TIMEOUT, to_toml
 from tests.system.parts.processes import (
     PartFailed,
     end_orderly_on_signals,
@@ -242,7 +242,7 @@ class Contents(unittest.TestCase):
         (work / "password").write_text(cluster().password)
         settings = cluster().settings("ops")
         # The librados of this machine needs its own C library.
-        settings["ceph"]["via"] = "cli"
+        settings["ceph"] |= {"via": "cli", "timeout": COMMAND_TIMEOUT}
         settings["smtp"]["password_file"] = "password"
         (work / "petanotify.toml").write_text(to_toml(settings))
         self.addCleanup(cluster().ceph.heal)
@@ -679,7 +679,7 @@ class Service(OnMachine):
         self.configure(self.settings())
         # Whatever the filter refuses ends the process.
         self.drop_in("SystemCallErrorNumber=\n")
-        self.configure(self.settings(ceph={"via": "cli"}))
+        self.configure(self.settings(ceph={"via": "cli", "timeout": COMMAND_TIMEOUT}))
         self.assertEqual(self.start(), "", "a pass in which all is well, by the command")
         # The command would make up for a library that fails in the sandbox, so it is hidden.
         self.drop_in("SystemCallErrorNumber=\nInaccessiblePaths=/usr/bin/ceph\n")

@@ -22,7 +22,7 @@ COMPLAINTS = (ceph_argparse.ArgumentError, rados.Error, OSError, RuntimeError, V
 
 
 class Administrator:
-    """What can be asked of it: its methods `command`, `write` and `remove`."""
+    """What can be asked of it: its methods `command`, `send`, `write` and `remove`."""
 
     def __init__(self, conf):
         limits = {name: str(LIMIT_S) for name in ("rados_mon_op_timeout", "rados_osd_op_timeout")}
@@ -50,8 +50,9 @@ class Administrator:
             raise ValueError("there is no such command")
         return meant
 
-    def send(self, meant):
-        status, answer, said = ceph_argparse.json_command(self.cluster, argdict=meant)
+    def send(self, meant, text=""):
+        """`text` is what the `ceph` command would read from the file after `-i`."""
+        status, answer, said = ceph_argparse.json_command(self.cluster, argdict=meant, inbuf=text.encode())
         if status != 0:
             raise OSError(-status, said)
         return answer.decode()

@@ -29,6 +29,13 @@ BLUESTORE_BYTES = 1024 * MIB
 # With these a frozen OSD is down in seconds. They hold only meanwhile, since a busy machine freezes any OSD at times.
 IMPATIENCE = {"osd_heartbeat_grace": 5, "osd_heartbeat_interval": 1, "osd_mon_report_interval": 1}
 
+# A manager spends up to a second on each module at its start, even on those that are off.
+OPTIONAL_MODULES = (
+    *("alerts", "influx", "insights", "iostat", "localpool", "mds_autoscaler", "mirroring", "nfs", "osd_perf_query"),
+    *("osd_support", "prometheus", "restful", "rgw", "selftest", "snap_schedule", "stats", "telegraf"),
+    *("test_orchestrator", "zabbix"),
+)
+
 CONFIGURATION = """\
 [global]
 fsid = {fsid}
@@ -44,6 +51,10 @@ mon data = {folder}/$name
 mgr data = {folder}/$name
 osd data = {folder}/$name
 mgr initial modules =
+mgr disabled modules = {modules}
+# A busy machine must cause no failure and no warning. The second value is a day in milliseconds.
+mon mgr beacon grace = 120
+mon warn on slow ping time = 86400000
 # Since Ceph 17 the manager would make a pool of its own, with one copy, and fail to use it.
 mgr pool = false
 # What one command changes need not wait for others, nor what Ceph finds wrong with itself for its next look.
@@ -123,6 +134,7 @@ class Ceph:
             CONFIGURATION.format(
                 fsid=uuid.uuid4(),
                 port=self._port,
+                modules=" ".join(OPTIONAL_MODULES),
                 folder=self.folder,
                 osd_bytes=self.osd_bytes,
                 bluestore_bytes=BLUESTORE_BYTES,
@@ -350,13 +362,15 @@ class Ceph:
         self.wait_until_osd(osd, "down")
         self._daemons.pop(f"osd.{osd}").kill()
 
+    def post_crash(self, report):
+        self._administrator.does("send", {"prefix": "crash post"}, json.dumps(report))
+
     def post_crashes(self):
         """Does what ceph-crash does every ten minutes, and returns the reports that it has posted."""
         reports = []
         for done in sorted(self.folder.glob("*Z_*/done")):
-            report = done.with_name("meta")
-            run(["ceph", "--conf", self.conf, "crash", "post", "-i", report])
-            reports.append(json.loads(report.read_text()))
+            reports.append(json.loads(done.with_name("meta").read_text()))
+            self.post_crash(reports[-1])
             shutil.rmtree(done.parent)
         if not reports:
             raise PartFailed("no daemon has written a crash report")

@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from . import REPOSITORY
-from .processes import Daemon, PartFailed, run, wait_until
+from .processes import Daemon, PartFailed, is_free, run, wait_until
 
 # serf.MemberStatus
 ALIVE, FAILED = 1, 4
@@ -327,15 +327,3 @@ class Network:
     def release(self):
         """Lets others have it."""
         self._reservation.close()
-
-
-def is_free(address, port):
-    """Whether a daemon could listen there."""
-    with socket.socket() as listener:
-        # What a former run left in TIME_WAIT is no hindrance to a daemon either.
-        listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        try:
-            listener.bind((address, port))
-        except OSError:
-            return False
-    return True

@@ -3,6 +3,7 @@
 python3 -m tests.system.parts.machines SUITE…     makes the roots of clean machines of these suites
 """
 
+import fcntl
 import os
 import shlex
 import shutil
@@ -49,11 +50,18 @@ def make_root(suite, *packages):
     installing needs no network.
     """
     root = ROOTS / "-".join([suite, *packages])
-    if root.exists():
-        return root
+    ROOTS.mkdir(parents=True, exist_ok=True)
+    # Two suites may need the same root at the same time.
+    with open(root.with_suffix(".lock"), "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not root.exists():
+            _bootstrap(root, suite, packages)
+    return root
+
+
+def _bootstrap(root, suite, packages):
     new = root.with_suffix(".new")
     shutil.rmtree(new, ignore_errors=True)
-    ROOTS.mkdir(parents=True, exist_ok=True)
     run(["debootstrap", "--variant=minbase", "--include=systemd,systemd-sysv", *_source(suite, new)], limit=900)
     for name in ("resolv.conf", "hosts"):
         shutil.copy(Path("/etc") / name, new / "etc" / name)
@@ -74,7 +82,6 @@ def make_root(suite, *packages):
     run([*apt, "install", "--download-only", "adduser", "ca-certificates"], environment=environment, limit=300)
     policy.unlink()
     new.rename(root)
-    return root
 
 
 class Machine:

@@ -16,6 +16,10 @@ from . import REPOSITORY
 # A pass ends itself long before; this only keeps a hanging one from hanging the tests.
 RUN_LIMIT_S = 300
 
+# A `ceph.timeout` for tests with the real `ceph` command. A pass starts three at once, which can take longer than the
+# default on a busy machine.
+COMMAND_TIMEOUT = "45s"
+
 # For tests about failures. The one monitor of their cluster is a risk, and would get a mail of its own.
 NO_RISKS = {"risks": False}
 

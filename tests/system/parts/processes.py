@@ -2,7 +2,9 @@
 
 import atexit
 import contextlib
+import itertools
 import os
+import random
 import shutil
 import signal
 import socket
@@ -13,6 +15,14 @@ import time
 from pathlib import Path
 
 LOG_TAIL_LINES = 30
+
+# Polling takes about a tenth of the time: a condition that needs 20 ms is tried again after 180 ms.
+PAUSE_FACTOR, SHORTEST_PAUSE_S, LONGEST_PAUSE_S = 9, 0.05, 0.5
+
+# Above the ports of Ceph and Consul. Linux gives those from 32768 on to any process that needs some port, so another
+# test could take one before the daemon listens, or while it is stopped.
+PORTS = range(20000, 32768)
+_unused_ports = iter(random.SystemRandom().sample(PORTS, 1000))
 
 
 class PartFailed(Exception):
@@ -56,7 +66,7 @@ def wait_until(condition, what, *, limit=300, log=None):
     """
     deadline = time.monotonic() + limit
     while True:
-        complaint = None
+        complaint, begun = None, time.monotonic()
         try:
             answer = condition()
             if answer:
@@ -69,7 +79,7 @@ def wait_until(condition, what, *, limit=300, log=None):
                 + (f"\nlast complaint: {complaint}" if complaint else "")
                 + (tail(log) if log else "")
             ) from complaint
-        time.sleep(0.05)
+        time.sleep(min(max(PAUSE_FACTOR * (time.monotonic() - begun), SHORTEST_PAUSE_S), LONGEST_PAUSE_S))
 
 
 def tail(log):
@@ -82,14 +92,20 @@ def tail(log):
 
 
 def free_ports(count, address="127.0.0.1"):
-    """Ports of `address` that nothing listens on, all different."""
-    with contextlib.ExitStack() as open_sockets:
-        ports = []
-        for _ in range(count):
-            listener = open_sockets.enter_context(socket.socket())
-            listener.bind((address, 0))
-            ports.append(listener.getsockname()[1])
-        return ports
+    """Ports of `address` that nothing listens on. No port is returned twice."""
+    return list(itertools.islice((port for port in _unused_ports if is_free(address, port)), count))
+
+
+def is_free(address, port):
+    """Whether a daemon could listen there."""
+    with socket.socket() as listener:
+        # What a former run left in TIME_WAIT is no hindrance to a daemon either.
+        listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        try:
+            listener.bind((address, port))
+        except OSError:
+            return False
+    return True
 
 
 def answers(address, port):
@@ -129,7 +145,7 @@ class Daemon:
 
     def kill(self):
         """Ends it at once, as a power cut would."""
-        self._end(signal.SIGKILL, limit=10)
+        self._end(signal.SIGKILL, limit=60)
 
     def stop(self, limit=10):
         """Asks it to end, and ends it after `limit` seconds at the latest."""

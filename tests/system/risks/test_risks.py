@@ -24,7 +24,7 @@ from tests.system.parts.releases import run_on_suites
 from tests.system.risks.layouts import LayoutStage, name_of, random_layouts
 from tests.system.risks.recipe import Recipe
 from tests.system.truth import oracle
-from tests.system.truth.cluster import OPTIONAL_MODULES, POOLS
+from tests.system.truth.cluster import POOLS
 from tests.system.truth.player import LONG_STEP
 from tests.system.truth.watcher import NOISE
 
@@ -48,7 +48,7 @@ BLOCKED_S = 30
 SHUTDOWN_S, STARTUP_S = 2, 3
 
 # With short logs Ceph backfills, as in a cluster at work. Only a backfill stops at `backfillfull_ratio`.
-HALF_FULL_CONFIGURATION = f"""\
+HALF_FULL_CONFIGURATION = """\
 [global]
 osd min pg log entries = 1
 osd max pg log entries = 2
@@ -58,7 +58,6 @@ osd op queue = wpq
 osd recovery sleep = 0.1
 osd heartbeat interval = 1
 osd mon report interval = 1
-mgr disabled modules = {" ".join(OPTIONAL_MODULES)}
 """
 
 

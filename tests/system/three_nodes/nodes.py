@@ -9,11 +9,10 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from tests.system.parts.ceph import Administrator
+from tests.system.parts.ceph import OPTIONAL_MODULES, Administrator
 from tests.system.parts.consul import Consul
 from tests.system.parts.processes import Daemon, answers, run, wait_until
 from tests.system.three_nodes.client import ACCESS_KEY, S3_PORT, SECRET
-from tests.system.truth.cluster import OPTIONAL_MODULES
 
 GATEWAY, OTHER_GATEWAY = "client.rgw.main", "client.rgw.other"
 
@@ -67,6 +66,7 @@ osd pool default pg autoscale mode = off
 osd recovery sleep hdd = 0
 # A dozen daemons share two processors.
 bdev aio max queue depth = 64
+mon warn on slow ping time = 86400000
 osd op num shards = 1
 ms async op threads = 1
 rgw thread pool size = 8

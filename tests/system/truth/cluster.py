@@ -46,12 +46,6 @@ POOLS = {
 EMPTY_POOLS = (OWN_POOL, "empty")
 DATA_CHUNKS = 2
 
-OPTIONAL_MODULES = (
-    *("alerts", "influx", "insights", "iostat", "localpool", "mds_autoscaler", "mirroring", "nfs", "osd_perf_query"),
-    *("osd_support", "prometheus", "restful", "rgw", "selftest", "snap_schedule", "stats", "telegraf"),
-    *("test_orchestrator", "zabbix"),
-)
-
 CONFIGURATION = f"""\
 [global]
 # OSDs in memory would forget everything when they are killed.
@@ -81,16 +75,12 @@ osd pg log trim min = 2
 # A busy machine must cause no failure and no warning.
 osd heartbeat grace = 120
 osd pool default read lease ratio = 0.25
-mon mgr beacon grace = 120
 osd op complaint time = {A_DAY_S}
 mon op complaint time = {A_DAY_S}
-mon warn on slow ping time = {A_DAY_S * 1000}
 osd max markdown count = 1000
 osd scrub min interval = {A_DAY_S}
 osd scrub load threshold = 0
 mon warn on insecure global id reclaim allowed = false
-# A manager spends up to a second on each module at its start, even on those that are off.
-mgr disabled modules = {" ".join(OPTIONAL_MODULES)}
 """
 
 
