@@ -154,6 +154,9 @@ def _counterparts(story, old, new):
             before, after = lacking.pop(first), extra.pop(second)
             if (delay := after.minute - before.minute) > 0:
                 yield before.minute, "late", f"gets {_nature(after)} «{after.title}» {delay} min later"
+            # The all-clear of one check is urgent while another problem stops clients.
+            if before.is_urgent and not after.is_urgent:
+                yield after.minute, "calmer", f"gets {_nature(after)} «{after.title}» without the mark of urgency"
             if before.answer and (not after.answer or URGENCIES.index(after.answer) < URGENCIES.index(before.answer)):
                 yield (
                     after.minute,
