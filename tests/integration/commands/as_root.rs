@@ -299,8 +299,7 @@ fn only_the_file_that_the_service_really_uses_is_tried_as_the_service() {
 #[test]
 #[ignore = "needs root"]
 fn installed_service_is_hidden_from_other_tests() {
-    require_root();
-    let mut cluster = Cluster::new();
+    let mut cluster = cluster();
     let installed = format!("{INSTALL}; : >>/var/lib/petanotify/state.json");
     let hidden = format!("{installed}; export LD_PRELOAD=$PWD/bin/isolation.so");
     let machines = [(installed, true), (hidden, false)];
