@@ -11,6 +11,7 @@ use crate::support::cluster::Cluster;
 use crate::support::consul::{Fault, Member, NODES, Reads};
 use crate::support::in_process::end_to_end;
 use crate::support::relay::Mail;
+use crate::support::short_timeout::with_short_timeout;
 
 /// Lets these nodes fail for Consul and these OSDs for Ceph. The first host has OSDs 0 and 1, the
 /// second 2 and 3, and so on.
@@ -200,32 +201,30 @@ fn consul_without_a_leader_is_reported() {
 fn leader_that_does_not_answer_is_not_missing() {
     let failed = |words: &str| Fault::Status(500, words.to_owned());
     let dead = "rpc error getting client: failed to get conn: dial tcp 10.0.0.2:8300: connect: connection refused";
-    std::thread::scope(|all| {
-        for fault in [
-            Fault::Hang,
-            Fault::Close,
-            failed(dead),
-            failed("rpc error making call: EOF"),
-            failed("No known Consul servers"),
-        ] {
-            all.spawn(move || {
-                let mut cluster = Cluster::for_story();
-                cluster.set("consul.timeout", "\"2s\"");
-                cluster
-                    .consul
-                    .fault_for(NODES, Reads::Default, fault.clone());
-                let unknown = failed("rpc error making call: EOF");
-                cluster.consul.fault("/v1/status/leader", unknown);
-                let mut told = cluster.run(&["check"]).stderr;
-                cluster.advance_time(SignedDuration::from_mins(6));
-                told += &cluster.run(&["check"]).stderr;
-                for mail in cluster.relay.take_mails() {
-                    told += &mail.subject();
-                }
-                assert!(!told.contains("leader"), "{fault:?}: {told}");
-            });
-        }
-    });
+    for fault in [
+        Fault::Hang,
+        Fault::Close,
+        failed(dead),
+        failed("rpc error making call: EOF"),
+        failed("No known Consul servers"),
+    ] {
+        with_short_timeout([2, 8], |seconds| {
+            let mut cluster = Cluster::for_story();
+            cluster.set("consul.timeout", &format!("\"{seconds}s\""));
+            cluster
+                .consul
+                .fault_for(NODES, Reads::Default, fault.clone());
+            let unknown = failed("rpc error making call: EOF");
+            cluster.consul.fault("/v1/status/leader", unknown);
+            let mut told = cluster.run(&["check"]).stderr;
+            cluster.advance_time(SignedDuration::from_mins(6));
+            told += &cluster.run(&["check"]).stderr;
+            for mail in cluster.relay.take_mails() {
+                told += &mail.subject();
+            }
+            assert!(!told.contains("leader"), "{fault:?}: {told}");
+        });
+    }
 }
 
 #[test]
