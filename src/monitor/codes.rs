@@ -236,6 +236,13 @@ impl Form {
 }
 
 fn matches(pattern: &str, code: &str) -> bool {
+    // Each lookup tries all patterns of the table, and the first letter rules out most of them.
+    if let ([expected, ..], [first, ..]) = (pattern.as_bytes(), code.as_bytes())
+        && expected != first
+        && *expected != b'*'
+    {
+        return false;
+    }
     let Some((start, rest)) = pattern.split_once('*') else {
         return pattern == code;
     };
