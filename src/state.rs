@@ -505,7 +505,6 @@ mod tests {
     use crate::monitor::problems::silence::{Silence, SilenceScope};
     use crate::notify::diff::Subscription;
     use crate::notify::log::LastNotified;
-    use crate::notify::outcome::FailedAttempt;
     use crate::notify::queue::MailKind;
     use crate::text::fnv1a;
 

@@ -2,7 +2,6 @@
 //! answer.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 use std::sync::Arc;
 use std::thread::{self, JoinHandle, ScopedJoinHandle};
 use std::time::{Duration, Instant};
@@ -272,7 +271,7 @@ pub(crate) fn survey_now(
         // PetaSAN's clients need Consul even if petanotify's checks do not.
         let has_consul = settings.checks.nodes.is_some()
             || settings.ha.mode == HaMode::Consul
-            || Path::new(petasan::FOLDER).exists();
+            || context.is_on_petasan();
         let of_consul = has_consul.then(|| scope.spawn(ask));
         let mut survey = ceph::survey::ask(session, limit)?;
         match of_consul.map(join_or_panic) {

@@ -242,7 +242,7 @@ pub(crate) fn mail_sender(context: &Context, from: Mailbox) -> SenderSettings {
         node: context.node_name(),
         html: context.settings.mail.html,
         is_misconfigured: !context.settings.errors.is_empty(),
-        is_on_petasan: Path::new(petasan::FOLDER).is_dir(),
+        is_on_petasan: context.is_on_petasan(),
         catalog: Arc::clone(&context.catalog),
     }
 }

@@ -156,6 +156,10 @@ impl Context {
         }
     }
 
+    pub(crate) fn is_on_petasan(&self) -> bool {
+        self.simulation.is_none() && Path::new(petasan::FOLDER).is_dir()
+    }
+
     pub(crate) fn node_name(&self) -> String {
         match &self.simulation {
             Some(simulation) => simulation.node.clone(),
@@ -210,7 +214,7 @@ impl Context {
         let is_unset = |key| self.settings.origin(key) == Origin::Default;
         is_unset(key!("consul.address"))
             && (is_unset(key!("checks.nodes.enabled")) || self.settings.checks.nodes.is_none())
-            && !Path::new(petasan::FOLDER).exists()
+            && !self.is_on_petasan()
             && TcpStream::connect_timeout(&CONSUL.into(), CONNECT_TIMEOUT).is_err()
             && (self.store.read(self.clock))
                 .is_ok_and(|LoadedState { state, .. }| !has_reached_consul(&state))

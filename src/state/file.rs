@@ -529,7 +529,7 @@ mod tests {
             begin.elapsed()
         });
         // A busy disk may delay any single save.
-        assert!(saves.min().unwrap() < CHANGE_LOCK_TIMEOUT);
+        assert!(saves.filter(|it| *it >= CHANGE_LOCK_TIMEOUT).count() <= 1);
     }
 
     /// petanotify 0.1 kept lists of sent mails beside its state files. A mail in any of these lists

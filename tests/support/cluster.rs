@@ -495,6 +495,11 @@ impl Cluster {
             if let Some(uptime) = value.get_mut("uptime_ms") {
                 *uptime = (uptime.as_i64().unwrap() - passed).into();
             }
+            // A node learns the seconds between its passes. Without this, it would depend on the
+            // speed of the machine whether the node takes the pause for missed passes.
+            if let Some(pace) = value.get_mut("pace").filter(|it| it.as_u64() < Some(60)) {
+                *pace = 0.into();
+            }
         });
     }
 
@@ -640,6 +645,10 @@ impl Cluster {
 
     #[track_caller]
     pub(crate) fn run(&self, arguments: &[&str]) -> Run {
+        // It examines the machine.
+        if arguments.windows(2).any(|it| it == ["config", "check"]) {
+            self.require_built_program();
+        }
         let run = match &self.in_process {
             Some(in_process) => in_process.run(self.arguments(arguments), self.variables()),
             None => self.start(arguments).wait(),
@@ -725,7 +734,7 @@ impl Cluster {
 
     /// Stops a story that sets up something which has no effect in-process.
     #[track_caller]
-    fn require_built_program(&self) {
+    pub(crate) fn require_built_program(&self) {
         assert!(self.in_process.is_none(), "{NEEDS_BUILT_PROGRAM}");
     }
 

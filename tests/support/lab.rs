@@ -52,6 +52,7 @@ pub(crate) fn recorded(name: &str) -> PathBuf {
 
 /// Installs the recorded state of an earlier release, as if its last pass was a minute ago.
 pub(crate) fn install_recorded_state(cluster: &Cluster, name: &str) {
+    cluster.require_built_program();
     for entry in fs::read_dir(recorded(name)).unwrap() {
         let file = entry.unwrap();
         fs::copy(file.path(), cluster.state_folder().join(file.file_name())).unwrap();

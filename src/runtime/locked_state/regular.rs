@@ -92,9 +92,9 @@ impl Context {
         let is_services = file.is_ok_and(|file| file.starts_with(SERVICE))
             || (self.environment.first_folder("STATE_DIRECTORY").is_some()
                 && !is_inaccessible(Path::new(SERVICE)));
+        // A simulated machine has no other state.
         is_services
-            // A simulated machine has no other state.
- || self.simulation.is_some()
+            || self.simulation.is_some()
             || match self.state_origin() {
                 Origin::Default => false,
                 Origin::File { .. } if self.environment.is_root => true,

@@ -43,7 +43,7 @@ fn mails_are_in_the_language_that_is_set_end_to_end() {
 
 #[test]
 fn custom_wording_is_used_and_its_mistakes_are_reported() {
-    let mut cluster = Cluster::for_story();
+    let mut cluster = Cluster::new();
     let folder = cluster.folder().join("templates");
     fs::create_dir(&folder).unwrap();
     cluster.set("mail.template_dir", &format!("{folder:?}"));
@@ -143,7 +143,7 @@ fn broken_wording_never_blocks_an_alert() {
         ("too long", "#".repeat(2_000_000)),
         ("a folder", String::new()),
     ] {
-        let mut cluster = Cluster::for_story();
+        let mut cluster = Cluster::new();
         let folder = cluster.folder().join("templates");
         fs::create_dir(&folder).unwrap();
         cluster.set("mail.template_dir", &format!("{folder:?}"));

@@ -179,10 +179,12 @@ fn each_recipient_has_a_language_and_a_time_zone() {
 
 #[test]
 fn config_check_says_schedules_back_and_misses_a_first_person() {
-    let cluster = team(&[(
-        "second",
-        "after = \"20m\"\nquiet_hours = \"Sat-Sun\"\ntime_zone = \"Asia/Kolkata\"",
-    )]);
+    let cluster = end_to_end(|| {
+        team(&[(
+            "second",
+            "after = \"20m\"\nquiet_hours = \"Sat-Sun\"\ntime_zone = \"Asia/Kolkata\"",
+        )])
+    });
     let said = cluster.run(&["config", "check"]).stdout;
     let said = said.split_whitespace().collect::<Vec<_>>().join(" ");
     for part in [

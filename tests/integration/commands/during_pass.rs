@@ -205,6 +205,7 @@ fn concurrent_commands_lose_no_change() {
     let add = ["silence", "add", "--osd", "3", "--for", "1h"];
     let running: Vec<Running> = (0..20).map(|_| cluster.start(&add)).collect();
     let runs: Vec<Run> = running.into_iter().map(Running::wait).collect();
+    assert!(runs.iter().filter(|run| run.code == Some(0)).count() >= 3);
     for run in runs.iter().filter(|run| run.code != Some(0)) {
         // On a busy machine, the others may keep the lock for longer than a command waits.
         run.exits(75).logs(&["change.lock for more than 5 s"]);
@@ -225,9 +226,12 @@ fn commands_do_not_wait_for_consul() {
     let cluster = patient_cluster();
     cluster.pass(0);
     cluster.consul.fault_everywhere(&consul::Fault::Hang);
+    let before = cluster.consul.requests().len();
     let run = cluster.run(&["silence", "add", "--osd", "1", "--for", "1h"]);
     let (_, waited) = run.stderr.split_once("no answer within ").unwrap();
     let seconds: f64 = waited.split_once(" s").unwrap().0.parse().unwrap();
+    // At most one request each for the leader, any server and the agent.
+    assert!(cluster.consul.requests().len() <= before + 3);
     assert!(seconds <= 2.0, "{}", run.stderr);
     run.exits(0)
         .logs(&["nothing can be shared with other nodes"]);

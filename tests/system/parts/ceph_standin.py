@@ -63,7 +63,7 @@ class CephStandIn:
         self._has_library = has_library
         self._written = {}
         for each in (folder, folder / "answers", self.library_folder):
-            each.mkdir(parents=True)
+            each.mkdir(parents=True, exist_ok=True)
             each.chmod(0o755)
         self._write("ceph", command_script(folder), 0o755)
 
