@@ -19,9 +19,10 @@ mod support;
 #[path = "../simulation"]
 mod simulation {
     mod answer_histories;
-    mod histories;
     mod model;
     mod seeds;
+    mod sender;
+    mod tampering;
 }
 
 /// How many of its seeds each simulation plays.

@@ -7,13 +7,14 @@
 
 mod answer_histories;
 mod filling;
-mod histories;
 mod model;
 mod month;
 mod seeds;
+mod sender;
 #[allow(dead_code, reason = "the integration tests use more of it")]
 #[path = "../support/mod.rs"]
 mod support;
+mod tampering;
 
 /// How many of its seeds each simulation plays.
 const PERCENT_OF_SEEDS: u64 = 100;

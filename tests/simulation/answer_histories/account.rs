@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use super::record::Pass;
 use super::story::{Minute, clock};
+use super::texts::Mail;
 
 #[derive(Debug, Clone)]
 pub(super) struct Fault {
@@ -42,12 +44,36 @@ pub(super) struct Account {
 }
 
 impl Account {
-    pub(super) fn tell(&mut self, minute: Minute, text: &str) {
+    fn tell(&mut self, minute: Minute, text: &str) {
         self.log.push(format!("{} {text}", clock(minute)));
     }
 
-    pub(super) fn note(&mut self, minute: Minute, source: &str, verdict: Result<(), Fault>) {
-        if let Err(Fault { kind, quote }) = verdict {
+    pub(super) fn tell_pass(&mut self, pass: &Pass) {
+        let now = pass.world.now;
+        for (minute, event) in &pass.events {
+            self.tell(*minute, &event.to_string());
+        }
+        if pass.last_change == now {
+            self.tell(now, &format!("  truth: {}", pass.truth));
+        }
+        if let Some(to) = &pass.interrupted {
+            self.tell(now, &format!("  killed during the mail to {to}"));
+        }
+    }
+
+    pub(super) fn tell_mail(&mut self, mail: &Mail) {
+        let answers = mail.text.answers.as_ref().map_or("", |it| &it.text);
+        let summary = format!("  to {}: {}\n{:12}{answers}", mail.to, mail.subject, "");
+        self.tell(mail.at, &summary);
+    }
+
+    pub(super) fn note(
+        &mut self,
+        minute: Minute,
+        source: &str,
+        verdicts: impl IntoIterator<Item = Result<(), Fault>>,
+    ) {
+        for Fault { kind, quote } in verdicts.into_iter().filter_map(Result::err) {
             self.findings.entry(kind).or_insert_with_key(|key| {
                 let mut log = self.log.clone();
                 log.push(format!(

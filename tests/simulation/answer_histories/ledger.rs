@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use petanotify::facts::Flag;
 
-use super::story::{Ailment, Minute};
+use super::story::{Ailment, CODES, Level, Minute};
 use super::truth::{PoolTruth, Sight, Truth};
 use super::world::{NEARFULL_PERCENT, World};
 
@@ -16,6 +16,10 @@ pub(super) enum Thing {
     /// With the number in its name.
     Node(usize),
     Osd(usize),
+    /// A made-up health check.
+    Code(usize),
+    /// The same, while it says that requests are blocked.
+    BlockingCode(usize),
     OneMonitor,
     AllMonitors,
     /// The manager's figures, which also lack without the monitors.
@@ -41,12 +45,20 @@ pub(super) enum Thing {
     Clients,
 }
 
+impl Thing {
+    /// Returns whether a [`Listing`](super::listing::Listing) can have it.
+    pub(super) fn is_listable(self) -> bool {
+        matches!(self, Thing::Node(_) | Thing::Osd(_) | Thing::Code(_))
+    }
+}
+
 /// A time in which a thing was wrong, by the passes that could see it.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Spell {
     pub first_wrong: Minute,
     pub last_wrong: Minute,
     pub first_well: Option<Minute>,
+    pub passes: u32,
 }
 
 #[derive(Debug, Default)]
@@ -62,6 +74,11 @@ impl Ledger {
         seen.extend(nodes.map(|(node, is_dead)| (Thing::Node(node), *is_dead)));
         if truth.sight != Sight::NoMonitor {
             seen.extend((0..world.osds.len()).map(|id| (Thing::Osd(id), !world.is_up(id))));
+            for code in CODES {
+                let level = world.codes.get(&code);
+                seen.push((Thing::Code(code), level.is_some()));
+                seen.push((Thing::BlockingCode(code), level == Some(&Level::Blocking)));
+            }
             seen.extend([
                 (Thing::OneMonitor, world.dead_monitor().is_some()),
                 (Thing::Pause, truth.is_paused),
@@ -116,12 +133,13 @@ impl Ledger {
     fn see(&mut self, thing: Thing, is_wrong: bool, now: Minute) {
         let spells = self.0.entry(thing).or_default();
         match spells.last_mut().filter(|it| it.first_well.is_none()) {
-            Some(open) if is_wrong => open.last_wrong = now,
+            Some(open) if is_wrong => (open.last_wrong, open.passes) = (now, open.passes + 1),
             Some(open) => open.first_well = Some(now),
             None if is_wrong => spells.push(Spell {
                 first_wrong: now,
                 last_wrong: now,
                 first_well: None,
+                passes: 1,
             }),
             None => {}
         }
@@ -131,18 +149,37 @@ impl Ledger {
         self.0.get(&thing).map_or(&[], Vec::as_slice)
     }
 
-    /// Returns what is wrong, or has been since this minute.
-    pub(super) fn wrong_since(&self, minute: Minute) -> impl Iterator<Item = Thing> {
-        let is_recent = move |it: &Spell| it.first_well.is_none_or(|well| well >= minute);
-        let things = self
-            .0
-            .iter()
-            .filter(move |(_, spells)| spells.last().is_some_and(is_recent));
-        things.map(|(thing, _)| *thing)
+    /// Returns the nodes, OSDs and made-up health checks that have ever failed.
+    pub(super) fn listable(&self) -> impl Iterator<Item = Thing> {
+        let failed = self.0.iter().filter(|(_, spells)| !spells.is_empty());
+        failed
+            .map(|(thing, _)| *thing)
+            .filter(|it| it.is_listable())
+    }
+
+    /// Returns whether a health check blocked requests when it was last seen. Mails then describe
+    /// it without its code.
+    pub(super) fn was_blocking_at_last(&self, thing: Thing) -> bool {
+        let last_seen = |it| Some(self.spells(it).last()?.last_wrong);
+        matches!(thing, Thing::Code(code) if last_seen(Thing::BlockingCode(code)) == last_seen(thing))
     }
 
     pub(super) fn is_anything_wrong(&self) -> bool {
         self.0.values().flatten().any(|it| it.first_well.is_none())
+    }
+
+    /// Returns whether the all-clear may wait for an hour: something has come back, or an outage
+    /// may have begun three times.
+    pub(super) fn may_anything_return(&self) -> bool {
+        let spells = || self.0.values().flatten();
+        let follows = |it: &Spell, earlier: &Spell| {
+            earlier.first_well.is_some_and(|end| end <= it.first_wrong)
+        };
+        let is_between = |it: &Spell| {
+            spells().any(|other| follows(it, other)) && spells().any(|other| follows(other, it))
+        };
+        let mut things = self.0.iter().filter(|(thing, _)| **thing != Thing::Clients);
+        things.any(|(_, all)| all.len() > 1) || spells().any(is_between)
     }
 
     /// Returns when anything was last found to be well again.

@@ -13,7 +13,7 @@ use petanotify::monitor::evaluation::Observations;
 use petanotify::playback::PlayedPass;
 use petanotify::state::State;
 
-use super::story::{Ailment, MONITORS, at};
+use super::story::{Ailment, Level, MONITORS, at};
 use super::world::{
     BACKFILLFULL_PERCENT, FULL_PERCENT, Fate, Group, Manager, NEARFULL_PERCENT, World,
 };
@@ -85,7 +85,7 @@ impl Observer {
             let lags = failed_for.is_some_and(|it| it + waited < LAG) && !earlier.groups.is_empty();
             let figures = if lags { &earlier } else { &self.figures };
             let health = Health {
-                osds_changed: failed_for.map(|it| at(world.now) - it),
+                osds_changed: failed_for.map(|it| at(world.clock()) - it),
                 ..figures.health(world, &tree, waited)
             };
             Observations {
@@ -123,6 +123,17 @@ impl Observer {
             ..observed
         }
     }
+}
+
+fn made_up_checks(world: &World) -> impl Iterator<Item = (String, HealthCheck)> {
+    world.codes.iter().map(|(code, level)| {
+        let summary = match level {
+            Level::Warning => format!("CODE_{code} is wrong"),
+            Level::Blocking => format!("CODE_{code}: requests are blocked for 300 sec"),
+        };
+        let severity = HealthSeverity::Warning;
+        (format!("CODE_{code}"), HealthCheck { severity, summary })
+    })
 }
 
 fn mutes(world: &World) -> BTreeSet<String> {
@@ -193,7 +204,7 @@ impl Figures {
             (code.to_owned(), HealthCheck { severity, summary })
         });
         Health {
-            checks: checks.collect(),
+            checks: checks.chain(made_up_checks(world)).collect(),
             muted,
             quorum: quorum(world).collect(),
             pg_states,

@@ -2,9 +2,8 @@
 
 use petanotify::facts::Flag;
 
-use super::story::{Event, Minute, Story};
-use super::world::World;
-use super::{Play, recipients};
+use super::record::play;
+use super::story::{Event, Minute, Scope, Story};
 
 /// Returns the first minute in which a mail is urgent, counted from the begin of the story.
 fn first_alarm(
@@ -17,17 +16,12 @@ fn first_alarm(
         .map(|(minute, event)| (begin + minute, event))
         .collect();
     story.events.sort_by_key(|(minute, _)| *minute);
-    let recipients = recipients(0);
-    let (mut play, mut world) = (Play::new(&recipients), World::new(&story));
-    let (last, _) = *story.events.last()?;
-    let alarm = (begin..=last).find(|now| {
-        play.advance(&mut world, *now, &story.events_in(*now));
-        let mails = play.run_pass(&world);
-        mails
-            .into_iter()
-            .any(|mail| mail.text.answers.unwrap().is_urgent())
-    });
-    alarm.map(|minute| minute - begin)
+    story.aftermath = 1;
+    let alarm = play(&story)
+        .mails
+        .into_iter()
+        .find(|it| it.text.answers.as_ref().unwrap().is_urgent());
+    alarm.map(|mail| mail.at - begin)
 }
 
 /// Restarts one OSD after the other, each with a takeover that the pass meets.
@@ -59,7 +53,7 @@ fn pauses_of_a_silenced_rolling_reboot_wake_nobody() {
     let reboots = (0..6).zip(0..).flat_map(|(node, turn)| {
         let minute = 1 + 4 * turn;
         [
-            (minute, Event::Silence(node, 30)),
+            (minute, Event::Silence(Scope::Node(node), 30)),
             (minute, Event::NodeDies(node)),
             (minute, Event::Takeover),
             (minute + 2, Event::NodeReturns(node)),
@@ -72,7 +66,7 @@ fn pauses_of_a_silenced_rolling_reboot_wake_nobody() {
 #[test]
 fn old_outage_beside_an_osd_that_is_out_excuses_no_pause() {
     let story = Story {
-        has_drained_osd: true,
+        drained_osds: 1,
         ..Story::uneventful()
     };
     let outage = [(0, Event::Set(&[Flag::Noout])), (1, Event::OsdDies(4))];

@@ -4,21 +4,24 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use petanotify::config::{Recipient, Severity};
+use petanotify::notify::queue::MailKind;
 
 use super::account::{Fault, ensure};
 use super::answers::Answers;
 use super::claims::Claim;
-use super::exceptions::{HOUR, USUAL_PASSES};
+use super::exceptions::{HOUR, REST, USUAL_PASSES};
 use super::ledger::{Ledger, Thing};
-use super::reader::is_asleep;
+use super::moment::Moment;
+use super::recipients::is_asleep;
 use super::story::Minute;
-use super::texts::Mail;
+use super::texts::{Mail, OUTAGE};
 use super::times::named_as_wrong;
 use super::truth::{Sight, Stop, Truth};
 use super::world::World;
 
 /// Promise 1 is due in this pass, counted from the first that shows the stop.
 const URGENT_BY: Minute = 3;
+const URGENT_WITHOUT_HOLD_BY: Minute = 2;
 
 /// Promise 2 is due when so many minutes have passed.
 const NAMED_WITHIN: Minute = 15;
@@ -27,19 +30,6 @@ const NAMED_WITHIN: Minute = 15;
 const THREAD_CONTINUES: Minute = 2 * HOUR;
 
 const MOST_MAILS_IN_AN_HOUR: usize = 12;
-
-/// The topic of everything but full storage.
-const OUTAGE: &str = "outage";
-
-/// What is so in one pass.
-#[derive(Clone, Copy)]
-pub(super) struct Moment<'a> {
-    pub world: &'a World,
-    pub truth: &'a Truth,
-    pub ledger: &'a Ledger,
-    /// When an event has last happened, or the truth has changed.
-    pub last_change: Minute,
-}
 
 /// What a recipient keeps of a mail.
 #[derive(Debug)]
@@ -56,12 +46,14 @@ struct Letter {
     causes: BTreeSet<Thing>,
     /// Set if it has the heading "Solved".
     has_solved: bool,
-    /// Set if the recipient has asked for it by `repeat`.
-    is_call: bool,
+    /// Set if the recipient has asked for it by `repeat` or `remind_every`.
+    is_requested: bool,
+    is_unconfirmed: bool,
 }
 
 impl Letter {
-    fn of(mail: &Mail, world: &World) -> Self {
+    fn of(mail: &Mail, moment: Moment<'_>) -> Self {
+        let world = moment.world;
         let wrong = named_as_wrong(&mail.text.details);
         let is_cause = |thing: &Thing| match *thing {
             Thing::Availability | Thing::Copies => false,
@@ -75,10 +67,10 @@ impl Letter {
             _ if mail.topic() != OUTAGE => false,
             // A mail about something else quotes even a gap that is too short for an alert.
             Thing::Figures => mail.subject.contains("manager"),
-            Thing::Node(number) => !world.is_silenced(number - 1),
+            Thing::Node(_) | Thing::Code(_) => !moment.is_silenced(*thing),
             Thing::Osd(id) => {
                 let node = world.osds[id].node;
-                !world.is_silenced(node) && !wrong.contains(&Thing::Node(node + 1))
+                !moment.is_silenced(*thing) && !wrong.contains(&Thing::Node(node + 1))
             }
             _ => true,
         };
@@ -88,12 +80,14 @@ impl Letter {
             topic: mail.topic().to_owned(),
             thread: mail.thread.clone(),
             subject: mail.subject.clone(),
-            is_all_clear: mail.is_all_clear,
+            is_all_clear: mail.is_all_clear(),
             is_urgent: answers.is_some_and(Answers::is_urgent),
             claims: answers.map(|it| it.claims.clone()).unwrap_or_default(),
             causes: wrong.iter().copied().filter(is_cause).collect(),
             wrong,
-            is_call: mail.is_call,
+            is_requested: mail.is_call
+                || (mail.kind == MailKind::Reminder && moment.settings.remind_every.is_some()),
+            is_unconfirmed: mail.is_unconfirmed,
             has_solved: mail.text.details.iter().any(|it| it == "Solved:"),
         }
     }
@@ -132,7 +126,6 @@ impl Letter {
         (&self.subject, &self.wrong, self.is_urgent)
             == (&earlier.subject, &earlier.wrong, earlier.is_urgent)
             && claims(self) == claims(earlier)
-            && !self.has_solved
             && self.is_all_clear == earlier.is_all_clear
     }
 }
@@ -153,12 +146,12 @@ pub(super) struct Mailbox<'a> {
     letters: Vec<Letter>,
     stops: BTreeMap<Stop, Run>,
     down: BTreeMap<Thing, Run>,
-    /// What was wrong or resting at an acknowledgement since the last all-clear.
-    acknowledged: BTreeSet<Thing>,
-    /// The passes in a row in which nothing was wrong.
-    calm_passes: Minute,
-    last_ack: Option<Minute>,
+    /// For how many minutes the passes have found nothing wrong.
+    calm_for: Minute,
     last_takeover: Option<Minute>,
+    has_seen_ack: bool,
+    /// Set if a pass was killed during a mail since the last one arrived.
+    pub may_miss_mail: bool,
 }
 
 impl<'a> Mailbox<'a> {
@@ -168,16 +161,18 @@ impl<'a> Mailbox<'a> {
             letters: Vec::new(),
             stops: BTreeMap::new(),
             down: BTreeMap::new(),
-            acknowledged: BTreeSet::new(),
-            calm_passes: 0,
-            last_ack: None,
+            calm_for: 0,
             last_takeover: None,
+            has_seen_ack: false,
+            may_miss_mail: false,
         }
     }
 
-    pub(super) fn acknowledge(&mut self, ledger: &Ledger, now: Minute) {
-        self.last_ack = Some(now);
-        self.acknowledged.extend(ledger.wrong_since(now - HOUR));
+    /// petanotify counts its pauses from the last attempt to send a mail.
+    pub(super) fn note_copy(&mut self, mail: &Mail) {
+        if let Some(last) = self.letters.iter_mut().rfind(|it| it.topic == mail.topic()) {
+            last.at = mail.at;
+        }
     }
 
     fn last_about(&self, topic: &str) -> Option<&Letter> {
@@ -186,27 +181,30 @@ impl<'a> Mailbox<'a> {
 
     /// Judges a mail when it arrives.
     pub(super) fn receive(&mut self, mail: &Mail, moment: Moment<'_>) -> [Result<(), Fault>; 4] {
-        let letter = Letter::of(mail, moment.world);
+        let letter = Letter::of(mail, moment);
         let verdicts = [
             self.judge_comfort(&letter, moment.truth),
             self.judge_thread(&letter, moment),
-            self.judge_acknowledgement(mail, moment.truth),
-            self.judge_waking(mail, &letter),
+            self.judge_acknowledgement(mail, moment),
+            self.judge_waking(mail, &letter, moment.world.last_ack),
         ];
         self.last_takeover = self
             .last_takeover
-            .max(mail.is_takeover.then_some(letter.at));
-        if letter.is_all_clear && letter.topic == OUTAGE {
-            self.acknowledged.clear();
-        }
+            .max((mail.is_takeover && !mail.is_unconfirmed).then_some(letter.at));
+        self.may_miss_mail = false;
         self.letters.push(letter);
         verdicts
     }
 
     /// Only what is urgent is repeated or wakes a second person, and each takeover is told once.
-    fn judge_waking(&self, mail: &Mail, letter: &Letter) -> Result<(), Fault> {
+    fn judge_waking(
+        &self,
+        mail: &Mail,
+        letter: &Letter,
+        last_ack: Option<Minute>,
+    ) -> Result<(), Fault> {
         let last = self.last_about(&letter.topic);
-        let is_first = last.is_none_or(|it| it.is_all_clear);
+        let is_first = last.is_none_or(|it| it.is_all_clear) && !self.may_miss_mail;
         let needs_urgency =
             mail.is_call || mail.is_takeover || (is_first && self.recipient.after.is_some());
         ensure(
@@ -214,7 +212,7 @@ impl<'a> Mailbox<'a> {
             "on call: woken for what can wait",
             &mail.subject,
         )?;
-        let is_told = self.last_takeover >= self.last_ack && self.last_takeover != Some(letter.at);
+        let is_told = self.last_takeover >= last_ack && self.last_takeover != Some(letter.at);
         ensure(
             !(mail.is_takeover && is_told),
             "on call: a takeover is told twice",
@@ -223,12 +221,13 @@ impl<'a> Mailbox<'a> {
     }
 
     /// A stop that began after the last acknowledgement is repeated, and wakes the second person.
-    fn judge_call(&self, now: Minute) -> Result<(), Fault> {
+    fn judge_call(&self, world: &World) -> Result<(), Fault> {
+        let World { now, last_ack, .. } = *world;
         let minutes = |it: Duration| Minute::try_from(it.as_secs() / 60).unwrap();
         // Other kinds may be implied by a harm that was acknowledged, and so may a quick return.
-        let is_new = |since: Minute| self.last_ack.is_none_or(|it| since > it + NAMED_WITHIN);
+        let is_new = |since: Minute| last_ack.is_none_or(|it| since > it + NAMED_WITHIN);
         let mut unanswered = self.stops.iter().filter(|(stop, (since, _))| {
-            is_new(*since) && (self.last_ack.is_none() || **stop == Stop::Paused)
+            is_new(*since) && (last_ack.is_none() || **stop == Stop::Paused)
         });
         let last = self.letters.iter().rfind(|it| it.is_urgent).map(|it| it.at);
         let is_late = |(since, passes): Run| match (self.recipient.after, self.recipient.repeat) {
@@ -287,8 +286,10 @@ impl<'a> Mailbox<'a> {
             "promise 5: what is back begins another thread",
             subject,
         )?;
-        let is_repetition =
-            moment.last_change <= last.at && letter.repeats(last) && !letter.is_call;
+        let is_repetition = !last.is_unconfirmed
+            && moment.last_change <= last.at
+            && letter.repeats(last)
+            && (letter.at == last.at || !(letter.is_requested || letter.has_solved));
         ensure(
             !is_repetition,
             "promise 5: a mail repeats the last",
@@ -297,7 +298,7 @@ impl<'a> Mailbox<'a> {
         let recent = self
             .letters
             .iter()
-            .filter(|it| letter.at - it.at < HOUR && !it.is_call);
+            .filter(|it| letter.at - it.at < HOUR && !it.is_requested);
         ensure(
             recent.count() < MOST_MAILS_IN_AN_HOUR,
             "promise 5: a flood",
@@ -320,13 +321,14 @@ impl<'a> Mailbox<'a> {
     }
 
     /// An acknowledgement must not seem to cover an OSD that has failed since.
-    fn judge_acknowledgement(&self, mail: &Mail, truth: &Truth) -> Result<(), Fault> {
+    fn judge_acknowledgement(&self, mail: &Mail, moment: Moment<'_>) -> Result<(), Fault> {
         let Some(text) = &mail.acknowledged else {
             return Ok(());
         };
-        let is_acknowledged = |id: &usize| self.acknowledged.contains(&Thing::Osd(*id));
-        let down = || truth.osds_down.iter();
-        let is_partial = down().any(is_acknowledged) && !down().all(is_acknowledged);
+        let is_acknowledged = |id: &usize| moment.may_be_acknowledged(Thing::Osd(*id));
+        let down = || moment.truth.osds_down.iter();
+        let is_partial = down().any(|id| moment.is_acknowledged(Thing::Osd(*id)))
+            && !down().all(is_acknowledged);
         let is_bare = !["osd.", "node"].iter().any(|it| text.contains(it));
         let quote = format!("{}: {text}", mail.subject);
         ensure(
@@ -345,42 +347,53 @@ impl<'a> Mailbox<'a> {
             ..
         } = moment;
         let now = truth.now;
-        count_pass(&mut self.stops, &truth.visible_stops(), now);
-        let reportable = self.reportable(world, truth);
+        let mut visible = truth.visible_stops();
+        visible.retain(|_| !moment.is_harm_silenced());
+        count_pass(&mut self.stops, &visible, now);
+        let reportable = self.reportable(moment);
         count_pass(&mut self.down, &reportable, now);
-        self.calm_passes = if ledger.is_anything_wrong() {
+        self.calm_for = if ledger.is_anything_wrong() {
             0
         } else {
-            self.calm_passes + 1
+            self.calm_for + moment.settings.interval
         };
         let stops = self
             .stops
             .iter()
-            .map(|(stop, run)| self.judge_stop(*stop, *run));
+            .map(|(stop, run)| self.judge_stop(*stop, *run, moment));
         let down = self
             .down
             .iter()
             .map(|(thing, run)| self.judge_down(*thing, *run, moment));
         // `after` takes a recipient out of the first two promises.
         let in_time = stops.chain(down).filter(|_| self.recipient.after.is_none());
-        let verdicts = in_time.chain([self.judge_end(now), self.judge_call(now)]);
-        verdicts.filter_map(Result::err).collect()
+        let verdicts = in_time.chain([
+            self.judge_end(moment),
+            self.judge_call(world),
+            self.judge_warnings(moment),
+            self.judge_takeover(moment),
+            self.judge_storage(moment),
+        ]);
+        let faults = verdicts.filter_map(Result::err).collect();
+        self.has_seen_ack = world.last_ack.is_some();
+        faults
     }
 
     /// Returns the nodes and OSDs that are seen to be down, unless an administrator has taken them
     /// out of promise 2.
-    fn reportable(&self, world: &World, truth: &Truth) -> Vec<Thing> {
+    fn reportable(&self, moment: Moment<'_>) -> Vec<Thing> {
+        let Moment { world, truth, .. } = moment;
         let nodes = (0..world.is_node_dead.len()).filter(|node| world.is_node_dead[*node]);
         let osds = truth
             .osds_down
             .iter()
             .filter(|_| truth.sight != Sight::NoMonitor);
         nodes
-            .map(|node| (Thing::Node(node + 1), node))
-            .chain(osds.map(|id| (Thing::Osd(*id), world.osds[*id].node)))
-            .filter(|(thing, node)| !world.is_silenced(*node) && !self.acknowledged.contains(thing))
+            .map(|node| Thing::Node(node + 1))
+            .chain(osds.map(|id| Thing::Osd(*id)))
+            .filter(|it| moment.has_outlasted_hold(*it))
+            .filter(|it| !moment.is_silenced(*it) && !moment.may_be_acknowledged(*it))
             .filter(|_| self.recipient.severity == Severity::Warning)
-            .map(|(thing, _)| thing)
             .collect()
     }
 
@@ -395,7 +408,12 @@ impl<'a> Mailbox<'a> {
     }
 
     /// Promise 1.
-    fn judge_stop(&self, stop: Stop, (since, passes): Run) -> Result<(), Fault> {
+    fn judge_stop(
+        &self,
+        stop: Stop,
+        (since, passes): Run,
+        moment: Moment<'_>,
+    ) -> Result<(), Fault> {
         // That no monitor answers takes back nothing that an earlier mail has said.
         let counts =
             |it: &Letter| stop == Stop::NoMonitor || !it.claims.contains(&Claim::NoMonitor);
@@ -405,7 +423,12 @@ impl<'a> Mailbox<'a> {
             .iter()
             .filter(|it| it.at >= since)
             .chain(before);
-        if passes < URGENT_BY || letters.any(|it| it.says(stop)) {
+        let due = if moment.settings.hold_passes == Some(1) {
+            URGENT_WITHOUT_HOLD_BY
+        } else {
+            URGENT_BY
+        };
+        if passes < due || letters.any(|it| it.says(stop)) {
             return Ok(());
         }
         self.fault(
@@ -431,7 +454,7 @@ impl<'a> Mailbox<'a> {
             return Ok(());
         } else if is_first {
             "promise 2: the first failure is not mailed at once"
-        } else if passes <= NAMED_WITHIN {
+        } else if (passes - 1) * moment.settings.interval < NAMED_WITHIN {
             return Ok(());
         } else if !is_named {
             "promise 2: what stays down is in no mail"
@@ -445,12 +468,111 @@ impl<'a> Mailbox<'a> {
         self.fault(kind, &format!("{thing:?} is down in {passes} passes"))
     }
 
+    /// Promise 2 for what is neither a node nor an OSD. A warning that returns may wait for a week.
+    fn judge_warnings(&self, moment: Moment<'_>) -> Result<(), Fault> {
+        let Recipient {
+            severity, after, ..
+        } = self.recipient;
+        let is_theirs = *severity == Severity::Warning && after.is_none();
+        let is_due = |thing| {
+            matches!(moment.ledger.spells(thing), [only] if Minute::from(only.passes) > NAMED_WITHIN)
+                && moment.is_wrong(thing)
+                && !moment.is_silenced(thing)
+                && !moment.may_be_acknowledged(thing)
+        };
+        let is_told = |thing| {
+            self.letters.iter().any(|it| match thing {
+                Thing::Usage => it.topic != OUTAGE,
+                Thing::Figures => it.wrong.contains(&thing) || it.says(Stop::NoMonitor),
+                _ => it.wrong.contains(&thing),
+            })
+        };
+        let mut things = [Thing::Usage, Thing::Figures, Thing::MonitorDisk].into_iter();
+        match things.find(|it| is_due(*it) && !is_told(*it)) {
+            Some(thing) if is_theirs && !is_asleep(self.recipient, moment.world.now) => self.fault(
+                "promise 2: a lasting problem is in no mail",
+                &format!("{thing:?}"),
+            ),
+            _ => Ok(()),
+        }
+    }
+
+    /// Storage that is nearly full for the first time is reported, and so is its end, even while an
+    /// outage goes on.
+    fn judge_storage(&self, moment: Moment<'_>) -> Result<(), Fault> {
+        let (now, ledger) = (moment.world.now, moment.ledger);
+        let [spell] = ledger.spells(Thing::NearlyFull) else {
+            return Ok(());
+        };
+        let has_figures = ledger
+            .spells(Thing::Figures)
+            .iter()
+            .all(|it| it.last_wrong < spell.first_wrong);
+        if !has_figures || self.recipient.after.is_some() || is_asleep(self.recipient, now) {
+            return Ok(());
+        }
+        let last = self.last_about("capacity");
+        let is_over = |thing| match ledger.spells(thing) {
+            [only] => only
+                .first_well
+                .is_some_and(|end| now - end == REST + USUAL_PASSES),
+            all => all.is_empty(),
+        };
+        let has_relapsed = [Thing::BackfillFull, Thing::Writes]
+            .iter()
+            .any(|it| ledger.spells(*it).len() > 1);
+        if spell.first_well.is_none()
+            && Minute::from(spell.passes) > NAMED_WITHIN
+            && last.is_none_or(|it| it.at < spell.first_wrong)
+        {
+            self.fault("promise 2: nearly full storage is in no mail", "storage")
+        } else if is_over(Thing::NearlyFull)
+            && is_over(Thing::Storage)
+            && !has_relapsed
+            && last.is_some_and(|it| !it.is_all_clear)
+        {
+            self.fault("promise 4: no all-clear for the storage", "storage")
+        } else {
+            Ok(())
+        }
+    }
+
+    /// If all were woken for what stops clients, they hear at once who has first taken over.
+    fn judge_takeover(&self, moment: Moment<'_>) -> Result<(), Fault> {
+        let (now, world) = (moment.world.now, moment.world);
+        let is_settled = |(_, passes): &Run| *passes > URGENT_BY;
+        let is_due = world.last_ack == Some(now)
+            && world.absent.is_empty()
+            && world.refusing.is_empty()
+            && !self.stops.is_empty()
+            && self.stops.values().all(is_settled)
+            && moment
+                .ledger
+                .listable()
+                .all(|it| !moment.is_wrong(it) || moment.is_acknowledged(it))
+            && self
+                .letters
+                .last()
+                .is_some_and(|it| it.is_urgent && it.at < now);
+        if is_due && !self.has_seen_ack {
+            return self.fault("on call: a takeover is not told", "acknowledged");
+        }
+        Ok(())
+    }
+
     /// Promise 4. [`Reader`](super::reader::Reader) judges the mail that takes back "now".
-    fn judge_end(&self, now: Minute) -> Result<(), Fault> {
+    fn judge_end(&self, moment: Moment<'_>) -> Result<(), Fault> {
+        let now = moment.world.now;
         let mut threads = [OUTAGE, "capacity"]
             .into_iter()
             .filter_map(|it| self.last_about(it));
-        let is_due = self.calm_passes > HOUR + USUAL_PASSES && !is_asleep(self.recipient, now);
+        let rest = if self.calm_for == 0 || moment.ledger.may_anything_return() {
+            HOUR
+        } else {
+            REST
+        };
+        let is_due = self.calm_for > rest + USUAL_PASSES * moment.settings.interval
+            && !is_asleep(self.recipient, now);
         match threads.find(|it| is_due && !it.is_all_clear) {
             Some(open) => self.fault("promise 4: no all-clear", &open.thread),
             None => Ok(()),

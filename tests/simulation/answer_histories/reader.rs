@@ -2,18 +2,19 @@
 
 use std::collections::BTreeMap;
 
-use jiff::tz::TimeZone;
 use petanotify::config::{Recipient, Severity};
 
 use super::account::{Fault, ensure};
 use super::answers::Answers;
 use super::claims::{Claim, Urgency};
 use super::exceptions::{Case, allowance, is_cluster_restless, is_urgency_restless};
-use super::ledger::Ledger;
-use super::story::{Minute, at};
+use super::ledger::Thing;
+use super::moment::Moment;
+use super::recipients::is_asleep;
+use super::story::Minute;
 use super::texts::Mail;
 use super::truth::{Sight, Truth};
-use super::world::{Fate, World};
+use super::world::Fate;
 
 /// What a recipient wrongly believes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -92,12 +93,8 @@ impl Untruth {
     }
 }
 
-pub(super) fn is_asleep(recipient: &Recipient, now: Minute) -> bool {
-    recipient.quiet_until(at(now), &TimeZone::UTC).is_some()
-}
-
 pub(super) struct Reader<'a> {
-    pub recipient: &'a Recipient,
+    recipient: &'a Recipient,
     believed: Answers,
     last_mail: Option<Minute>,
     /// The incident of each topic that has had no all-clear yet.
@@ -129,7 +126,7 @@ impl<'a> Reader<'a> {
         self.last_mail = Some(now);
         self.untrue.clear();
         let topic = mail.topic();
-        let before = if mail.is_all_clear {
+        let before = if mail.is_all_clear() {
             self.incidents.remove(topic)
         } else {
             self.incidents
@@ -172,17 +169,19 @@ impl<'a> Reader<'a> {
             .collect()
     }
 
-    /// Judges the belief at the end of a pass. `alarms` has the minutes in which it became urgent.
-    pub(super) fn judge(
-        &mut self,
-        (world, truth): (&World, &Truth),
-        ledger: &Ledger,
-        alarms: &[Minute],
-    ) -> Vec<Fault> {
+    /// Judges the belief at the end of a pass.
+    pub(super) fn judge(&mut self, moment: Moment<'_>) -> Vec<Fault> {
+        let Moment {
+            truth,
+            ledger,
+            alarms,
+            ..
+        } = moment;
         let now = truth.now;
-        let untruths = self.untruths(truth);
+        let mut untruths = self.untruths(truth);
+        untruths.retain(|(it, _)| *it != Untruth::Calm || !moment.is_harm_silenced());
         self.untrue.retain(|belief, _| untruths.contains(belief));
-        let is_silenced = |id: &usize| world.is_silenced(world.osds[*id].node);
+        let is_silenced = |id: &usize| moment.is_silenced(Thing::Osd(*id));
         let mut faults = Vec::new();
         for belief in untruths {
             let (since, passes) = self.untrue.entry(belief.clone()).or_insert((now, 0));

@@ -1,5 +1,8 @@
 //! Draws a cluster, and what happens to it in which minute.
 
+mod mishaps;
+mod restless;
+
 use std::fmt;
 
 use jiff::{SignedDuration, Timestamp};
@@ -26,7 +29,7 @@ pub(super) fn clock(minute: Minute) -> String {
 
 pub(super) const DAY: Minute = 24 * 60;
 
-/// Passes go on for this long after the last event, which outlasts every allowed delay.
+/// Outlasts every allowed delay.
 const AFTERMATH: Minute = 80;
 
 /// The monitors are on the first nodes, unless they have machines of their own.
@@ -96,6 +99,51 @@ const AILMENTS: [Ailment; 4] = [
 
 pub(super) const LONGEST_SILENCE: Minute = 6 * 60;
 
+const REMIND_EVERY: Minute = 50;
+
+/// The numbers of made-up health checks such as `CODE_1`, for which petanotify has no rule.
+pub(super) const CODES: [usize; 4] = [1, 2, 3, 4];
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Level {
+    Warning,
+    /// The message says that requests have been blocked for minutes.
+    Blocking,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Scope {
+    Node(usize),
+    Osd(usize),
+    Health,
+}
+
+/// The next pass that has mails dies just before or after it sends one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Kill {
+    /// Which mail, modulo their number.
+    pub mail: usize,
+    pub has_sent: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Settings {
+    /// The time from one pass to the next.
+    pub interval: Minute,
+    /// For nodes, OSDs and health alike. `None` leaves the defaults.
+    pub hold_passes: Option<u32>,
+    /// `checks.health.level = "warn"`
+    pub reports_warnings: bool,
+    pub remind_every: Option<Minute>,
+}
+
+const DEFAULT_SETTINGS: Settings = Settings {
+    interval: 1,
+    hold_passes: None,
+    reports_warnings: false,
+    remind_every: None,
+};
+
 /// OSDs and nodes are counted from 0. The first node is called `node1`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Event {
@@ -122,8 +170,20 @@ pub(super) enum Event {
     Unmute,
     /// `petanotify ack`
     Acknowledge,
-    /// `petanotify silence add --node`, for so many minutes.
-    Silence(usize, Minute),
+    /// `petanotify silence add`, for so many minutes.
+    Silence(Scope, Minute),
+    EndSilence(Scope),
+    /// One of [`CODES`] appears, changes or disappears.
+    Code(usize, Option<Level>),
+    Kill(Kill),
+    /// The mail server of this recipient answers 450.
+    Refuses(&'static str),
+    Accepts(&'static str),
+    /// This recipient is removed from the configuration.
+    Leaves(&'static str),
+    Joins(&'static str),
+    /// By so many hours.
+    ClockJumps(i64),
 }
 
 impl fmt::Display for Event {
@@ -133,7 +193,7 @@ impl fmt::Display for Event {
             Event::OsdReturns(osd) => write!(f, "osd.{osd} returns"),
             Event::NodeDies(node) => write!(f, "node{} dies", node + 1),
             Event::NodeReturns(node) => write!(f, "node{} returns", node + 1),
-            Event::Silence(node, length) => {
+            Event::Silence(Scope::Node(node), length) => {
                 write!(f, "node{} is silenced for {length} min", node + 1)
             }
             other => write!(f, "{other:?}"),
@@ -160,23 +220,38 @@ pub(super) struct Story {
     pub nodes: usize,
     pub osds_per_node: usize,
     pub are_monitors_on_nodes: bool,
-    /// Set if the last node has one more OSD, which is `out` and holds no data.
-    pub has_drained_osd: bool,
+    /// So many of the last nodes have one more OSD, which is `out` and holds no data.
+    pub drained_osds: usize,
     pub pools: Vec<Pool>,
     pub begin: Minute,
+    /// Passes go on for this long after the last event.
+    pub aftermath: Minute,
+    pub settings: Settings,
     /// In the order of time.
     pub events: Vec<(Minute, Event)>,
 }
 
 impl Story {
-    /// Lays further faults, and what administrators do about them, over three of four plain stories.
+    /// Adds mishaps to every other story. Days without a pass get none, because after them
+    /// petanotify cannot tell how far the clock has jumped.
     pub(super) fn draw(seed: u64) -> Self {
+        let mut story = Story::draw_overlapping(seed);
+        let mut random = Random::new(seed.reverse_bits());
+        let has_gap = story.events.iter().any(|(_, it)| *it == Event::TimerStops);
+        if random.is_one_in(2) && !has_gap {
+            story.add_mishaps(story.end() - story.aftermath, 20, &mut random);
+        }
+        story
+    }
+
+    /// Lays further faults, and what administrators do about them, over three of four plain stories.
+    pub(super) fn draw_overlapping(seed: u64) -> Self {
         let mut story = Story::draw_plain(seed);
         let mut random = Random::new(!seed);
         if random.is_one_in(4) {
             return story;
         }
-        story.has_drained_osd = random.is_one_in(4);
+        story.drained_osds = random.is_one_in(4).into();
         // Most plain stories are so restless that they have only one thread.
         if random.is_one_in(2) {
             story.events.clear();
@@ -245,7 +320,7 @@ impl Story {
                 }
                 3 => {
                     let length = *random.one_of(&[30, 90, LONGEST_SILENCE]);
-                    let silence = Event::Silence(random.below(self.nodes), length);
+                    let silence = Event::Silence(Scope::Node(random.below(self.nodes)), length);
                     self.events.push((minute, silence));
                 }
                 _ => {}
@@ -269,7 +344,9 @@ impl Story {
             nodes,
             osds_per_node: 1 + random.below(3),
             are_monitors_on_nodes: random.is_one_in(2),
-            has_drained_osd: false,
+            drained_osds: 0,
+            aftermath: AFTERMATH,
+            settings: DEFAULT_SETTINGS,
             pools,
             // In the quiet hours, around their end, by day, and around their begin and midnight.
             begin: *random.one_of(&[60, 6 * 60, 12 * 60, 21 * 60 + 30]),
@@ -343,11 +420,17 @@ impl Story {
             nodes: 6,
             osds_per_node: 3,
             are_monitors_on_nodes: false,
-            has_drained_osd: false,
+            drained_osds: 0,
+            aftermath: AFTERMATH,
+            settings: DEFAULT_SETTINGS,
             pools: vec![USER_POOLS[2]],
             begin: 12 * 60,
             events: Vec::new(),
         }
+    }
+
+    pub(super) fn passes_until(&self, end: Minute) -> impl Iterator<Item = Minute> + use<> {
+        (self.begin..end).step_by(self.settings.interval.try_into().unwrap())
     }
 
     pub(super) fn events_in(&self, minute: Minute) -> Vec<Event> {
@@ -356,7 +439,7 @@ impl Story {
     }
 
     pub(super) fn end(&self) -> Minute {
-        self.events.last().map_or(self.begin, |(last, _)| *last) + AFTERMATH
+        self.events.last().map_or(self.begin, |(last, _)| *last) + self.aftermath
     }
 
     /// Leaves out all events after `end`, and every event and pool without which the story still
@@ -402,8 +485,11 @@ impl fmt::Display for Story {
         if self.are_monitors_on_nodes {
             write!(f, ", monitors on node1-{MONITORS}")?;
         }
-        if self.has_drained_osd {
-            write!(f, ", one more that is out")?;
+        if self.drained_osds > 0 {
+            write!(f, ", {} more out", self.drained_osds)?;
+        }
+        if self.settings != DEFAULT_SETTINGS {
+            write!(f, ", {:?}", self.settings)?;
         }
         let pools: Vec<&str> = self.pools.iter().map(|pool| pool.name).collect();
         write!(f, ", pools {}", pools.join(" "))?;

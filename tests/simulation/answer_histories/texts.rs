@@ -1,40 +1,35 @@
 //! Renders mails and screens in English, and splits them into answers and lines.
 
+use std::collections::HashMap;
 use std::path::PathBuf;
-use std::sync::{Arc, LazyLock};
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use mailparse::MailHeaderMap as _;
-use petanotify::config::Language;
-use petanotify::i18n::Catalog;
 use petanotify::mail::render::webhook_message::WebhookMessage;
-use petanotify::mail::{Composer, Notification, SenderSettings};
+use petanotify::mail::{Composer, Notification};
 use petanotify::notify::queue::MailKind;
 use petanotify::report::screen::{ScreenView, render_status};
 use petanotify::report::verdict::Verdict;
 use petanotify::state::State;
 use petanotify::terminal::Style;
 
+use super::super::sender::SENDER;
 use super::account::Fault;
 use super::answers::Answers;
+use super::claims::{Claim, Urgency};
+use super::listing::Listing;
+use super::story::Minute;
 
-static SENDER: LazyLock<SenderSettings> = LazyLock::new(|| SenderSettings {
-    from: "storage@example.org".parse().unwrap(),
-    zone: TimeZone::UTC,
-    node: "node1".to_owned(),
-    html: false,
-    is_misconfigured: false,
-    is_on_petasan: true,
-    catalog: Arc::new(Catalog::builtin(Language::English)),
-});
+/// The topic of everything but full storage.
+pub(super) const OUTAGE: &str = "outage";
 
 /// The columns of the screen, and those of its labels.
 const COLUMNS: usize = 100;
 const LABEL_COLUMNS: usize = 12;
 
 /// What a mail or a screen says.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Text {
     pub answers: Result<Answers, Fault>,
     /// The other lines, not wrapped.
@@ -48,16 +43,25 @@ fn read_answers(answers: [Option<&str>; 3]) -> Result<Answers, Fault> {
     }
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Mail {
+    pub at: Minute,
+    /// The `Message-ID`.
+    pub id: String,
+    /// Set if petanotify was killed before the server could confirm the mail.
+    pub is_unconfirmed: bool,
     pub to: String,
     pub subject: String,
+    /// Without line breaks in sentences.
+    pub body: String,
     pub text: Text,
+    pub listing: Listing,
     /// The id in the signature.
     pub incident: String,
     /// The first id in `References`.
     pub thread: String,
-    pub is_all_clear: bool,
+    /// The field `kind` of a webhook.
+    pub kind: MailKind,
     /// Set if it was sent because nobody has acknowledged, or because somebody has.
     pub is_call: bool,
     pub is_takeover: bool,
@@ -66,29 +70,80 @@ pub(super) struct Mail {
 }
 
 impl Mail {
+    pub(super) fn is_all_clear(&self) -> bool {
+        self.kind == MailKind::Cleared
+    }
+
+    pub(super) fn is_urgent(&self) -> bool {
+        self.text.answers.as_ref().is_ok_and(Answers::is_urgent)
+    }
+
+    /// Returns the answers without their figures.
+    pub(super) fn gist(&self) -> Option<(Urgency, Vec<String>)> {
+        let answers = self.text.answers.as_ref().ok()?;
+        Some((
+            answers.urgency,
+            answers.claims.iter().map(Claim::name).collect(),
+        ))
+    }
+
     pub(super) fn topic(&self) -> &str {
         self.incident.split_once('-').unwrap().0
     }
 }
 
-pub(super) fn render_mail(notification: &Notification<'_>) -> Mail {
-    const LABELS: [&str; 3] = ["Urgent:", "Clients:", "Data:"];
+fn read_thread(notification: &Notification<'_>) -> String {
     let to = notification.queued.address().unwrap();
     let whole = Composer::new(&SENDER).compose(notification, to).unwrap();
-    let parsed = mailparse::parse_mail(&whole.bytes).unwrap();
-    let body = parsed.get_body().unwrap();
-    let references = parsed.headers.get_first_value("References").unwrap();
-    let (_, signature) = body.rsplit_once("\nincident ").unwrap();
-    let (incident, _) = signature.split_once(", mail ").unwrap();
+    let (headers, _) = mailparse::parse_headers(&whole.bytes).unwrap();
+    let references = headers.get_first_value("References").unwrap();
+    references.split_whitespace().next().unwrap().to_owned()
+}
+
+/// `threads` keeps the thread of each incident. Composing a whole mail is slow, so that is done
+/// only for a recipient's first one.
+pub(super) fn render_mail(
+    notification: &Notification<'_>,
+    at: Minute,
+    threads: &mut HashMap<String, String>,
+) -> Mail {
+    let to = notification.queued.address().unwrap();
     // It has the text of the mail, without line breaks in sentences.
     let message = WebhookMessage::new(notification, &SENDER);
-    let (tables, others): (Vec<&str>, Vec<&str>) = message
-        .flowing_text
+    if message.kind == Some(MailKind::Raised) || !threads.contains_key(&message.incident) {
+        threads.insert(message.incident.clone(), read_thread(notification));
+    }
+    let flowing = message.flowing_text;
+    let acks = flowing
         .split("\n\n")
-        .partition(|it| it.starts_with("Down:"));
-    let (acks, others): (Vec<&str>, Vec<&str>) =
-        (others.into_iter()).partition(|it| it.starts_with("Acknowledged:"));
-    let acknowledged = acks.first().map(|it| it.replace("\n ", ""));
+        .find(|it| it.starts_with("Acknowledged:"));
+    Mail {
+        at,
+        id: message.id,
+        is_unconfirmed: false,
+        to: to.user().to_owned(),
+        text: read_text(&flowing),
+        listing: Listing::read(&flowing),
+        acknowledged: acks.map(|it| it.replace("\n ", "")),
+        is_call: flowing.contains("Nobody has taken over yet:"),
+        is_takeover: flowing
+            .lines()
+            .next()
+            .is_some_and(|it| it.contains(" has taken over")),
+        subject: message.subject,
+        thread: threads[&message.incident].clone(),
+        incident: message.incident,
+        kind: message.kind.unwrap(),
+        body: flowing,
+    }
+}
+
+pub(super) fn read_text(body: &str) -> Text {
+    const LABELS: [&str; 3] = ["Urgent:", "Clients:", "Data:"];
+    let blocks = body
+        .split("\n\n")
+        .filter(|it| !it.starts_with("Acknowledged:"));
+    let (tables, others): (Vec<&str>, Vec<&str>) = blocks.partition(|it| it.starts_with("Down:"));
     let rows = unfold_table(tables.iter().flat_map(|it| it.lines().skip(1)));
     // The times under this heading are those of earlier failures.
     let present = || {
@@ -101,31 +156,21 @@ pub(super) fn render_mail(notification: &Notification<'_>) -> Mail {
     let is_detail = |line: &&str| !line.is_empty() && !LABELS.iter().any(|it| line.starts_with(it));
     // "Urgent" does not repeat a reason that the cause gives.
     let has_cause = lines().any(|it| it.starts_with("Cause:"));
-    Mail {
-        to: to.user().to_owned(),
-        text: Text {
-            answers: read_answers(answers).map(|it| Answers {
-                has_reason: it.has_reason || has_cause,
-                ..it
-            }),
-            details: lines()
-                .filter(is_detail)
-                .map(str::to_owned)
-                .chain(rows)
-                .collect(),
-        },
-        acknowledged,
-        is_call: message.flowing_text.contains("Nobody has taken over yet:"),
-        is_takeover: message.is_takeover,
-        subject: message.subject,
-        incident: incident.to_owned(),
-        thread: references.split_whitespace().next().unwrap().to_owned(),
-        is_all_clear: message.kind == Some(MailKind::Cleared),
+    Text {
+        answers: read_answers(answers).map(|it| Answers {
+            has_reason: it.has_reason || has_cause,
+            ..it
+        }),
+        details: lines()
+            .filter(is_detail)
+            .map(str::to_owned)
+            .chain(rows)
+            .collect(),
     }
 }
 
 /// Turns each line of the table of what is down into one that has its host and its time.
-fn unfold_table<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<String> {
+pub(super) fn unfold_table<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<String> {
     let mut rows: Vec<String> = Vec::new();
     for line in lines {
         let text = line.trim();

@@ -8,6 +8,7 @@ use jiff::civil::Date;
 use super::account::{Fault, ensure};
 use super::exceptions::{GROUPING, NODE_WITH_OSDS, was_never_gone};
 use super::ledger::{Ledger, Spell, Thing};
+use super::listing::things_in;
 use super::story::{DAY, Minute, at};
 
 /// A recovery in a longer time without a check has no known time.
@@ -31,6 +32,8 @@ const NAMES: &[(&str, &[Thing])] = &[
     ("all monitors of Ceph", &[Thing::OneMonitor]),
     ("monitors answer again", &[Thing::AllMonitors]),
     ("OSDs, health", &[Thing::AllMonitors]),
+    (": capacity, OSDs.", &[Thing::AllMonitors]),
+    (": health.", &[Thing::AllMonitors]),
     (": capacity.", &[Thing::Figures]),
     ("check capacity again", &[Thing::Figures]),
     ("active manager again", &[Thing::Figures]),
@@ -41,7 +44,16 @@ const NAMES: &[(&str, &[Thing])] = &[
     ("can write again", &[Thing::Writes]),
     ("slow ops", &[Thing::Requests]),
     ("SLOW_OPS", &[Thing::Requests]),
-    ("no longer wait", &[Thing::Requests]),
+    (
+        "no longer wait",
+        &[
+            Thing::Requests,
+            Thing::Code(1),
+            Thing::Code(2),
+            Thing::Code(3),
+            Thing::Code(4),
+        ],
+    ),
     ("filesystem is offline", &[Thing::FileSystem]),
     ("file system works again", &[Thing::FileSystem]),
     ("file system is no longer offline", &[Thing::FileSystem]),
@@ -80,10 +92,12 @@ fn times_in(text: &str, now: Minute) -> Vec<Minute> {
     let stamps = words.windows(3).filter(|it| it[2] == "UTC");
     let times = stamps.map(|stamp| {
         let (hour, minute) = stamp[1].split_once(':').unwrap();
-        let day = stamp[0].parse::<Date>().map_or(now / DAY, |date| {
-            let midnight = date.in_tz("UTC").unwrap().timestamp();
-            midnight.duration_since(at(0)).as_mins() / DAY
-        });
+        let day = stamp[0]
+            .parse::<Date>()
+            .map_or(now.div_euclid(DAY), |date| {
+                let midnight = date.in_tz("UTC").unwrap().timestamp();
+                midnight.duration_since(at(0)).as_mins() / DAY
+            });
         day * DAY + hour.parse::<Minute>().unwrap() * 60 + minute.parse::<Minute>().unwrap()
     });
     times.collect()
@@ -122,7 +136,9 @@ fn subjects(line: &str) -> Vec<Vec<Thing>> {
         return vec![things.to_vec()];
     }
     let nodes = words(line).filter_map(|word| word.strip_prefix("node")?.parse().ok());
-    let things: Vec<Thing> = if line.contains(" on node") {
+    let things: Vec<Thing> = if line.contains("CODE_") {
+        things_in(line)
+    } else if line.contains(" on node") {
         osds_in(line)
     } else {
         nodes.map(Thing::Node).chain(osds_in(line)).collect()
@@ -147,17 +163,31 @@ pub(super) fn named_as_wrong(lines: &[String]) -> BTreeSet<Thing> {
 pub(super) struct TimeJudge<'a> {
     pub ledger: &'a Ledger,
     pub now: Minute,
+    pub clock_ahead: Minute,
+    /// The time between passes. A gap in the checks is dated from the first pass that fails.
+    pub interval: Minute,
 }
 
 impl TimeJudge<'_> {
+    /// After the clock has jumped, all times are given by the new clock.
+    fn times_in(&self, text: &str) -> Vec<Minute> {
+        let shown = times_in(text, self.now + self.clock_ahead).into_iter();
+        shown.map(|it| it - self.clock_ahead).collect()
+    }
+
     /// Judges a line of a mail or a screen, other than the answers.
     pub(super) fn judge_line(&self, line: &str) -> Result<(), Fault> {
         if line.contains("not come back from the maintenance") {
             return self.judge_maintenance(line);
         }
-        let is_about_cluster = !["quiet hours", "set in Ceph", "are silenced until"]
-            .iter()
-            .any(|it| line.contains(it));
+        let is_about_cluster = ![
+            "quiet hours",
+            "set in Ceph",
+            " silenced until",
+            "could not be delivered",
+        ]
+        .iter()
+        .any(|it| line.contains(it));
         if !is_about_cluster || line.starts_with("until ") || !line.contains(" UTC") {
             return Ok(());
         }
@@ -168,6 +198,7 @@ impl TimeJudge<'_> {
             // Without monitors, the OSDs of a dead node are missed only later.
             let tolerance = match meanings[0] {
                 Thing::Osd(_) if is_of_node => -NODE_WITH_OSDS..=self.now,
+                osd @ Thing::Osd(_) => -GROUPING..=GROUPING.max(self.unseen_time(osd, line)),
                 _ => -GROUPING..=GROUPING,
             };
             let verdicts = meanings
@@ -188,10 +219,21 @@ impl TimeJudge<'_> {
         Ok(())
     }
 
+    /// Returns how long an OSD was down with the node in this line before a monitor could tell.
+    fn unseen_time(&self, osd: Thing, line: &str) -> Minute {
+        let node = words(line).find_map(|word| word.strip_prefix("node")?.parse().ok());
+        let begin = |thing| Some(self.ledger.spells(thing).last()?.first_wrong);
+        let mut blind = self.ledger.spells(Thing::AllMonitors).iter();
+        let times = begin(osd).zip(node.map(Thing::Node).and_then(begin));
+        times
+            .filter(|(seen, _)| blind.any(|it| it.first_well == Some(*seen)))
+            .map_or(0, |(seen, died)| seen - died)
+    }
+
     /// Judges "again since" in the answer about clients, and "not begun after" in that about data.
     pub(super) fn judge_answers(&self, text: &str) -> Result<(), Fault> {
         if let Some((_, since)) = text.split_once("again since ") {
-            let said = times_in(since, self.now)[0];
+            let said = self.times_in(since)[0];
             let end = self
                 .ledger
                 .spells(Thing::Clients)
@@ -239,7 +281,7 @@ impl TimeJudge<'_> {
         if spells.last().is_none_or(|it| it.first_well.is_some()) {
             return Err("said to be wrong, but it is well");
         }
-        let times = times_in(since, self.now);
+        let times = self.times_in(since);
         let (first, last) = (times[0], times[usize::from(since.starts_with("between"))]);
         let said = first + tolerance.start()..=last + tolerance.end();
         if !self.begins(spells).iter().any(|begin| said.contains(begin)) {
@@ -266,12 +308,14 @@ impl TimeJudge<'_> {
         else {
             return Err("said to be well, but it is wrong");
         };
-        let times = times_in(line, self.now);
+        let times = self.times_in(line);
         let (first, last) = (times[0], times[times.len() - 1]);
         if !(first - GROUPING..=last + GROUPING).contains(&end) {
             return Err("not its own end");
         }
-        if end - last_wrong > LONGEST_BLIND_TIME + GROUPING && first > last_wrong + GROUPING {
+        if end - last_wrong > LONGEST_BLIND_TIME + self.interval
+            && first > last_wrong + self.interval
+        {
             return Err("time without a check counts as outage");
         }
         // What a single pass saw before a time without checks has no duration.
@@ -285,7 +329,7 @@ impl TimeJudge<'_> {
         // Both the begin and the end may be those of a neighbour in the line.
         let (shortest, longest) = (said.start() - 2 * GROUPING, said.end() + 2 * GROUPING);
         let is_own = self.begins(spells).into_iter().any(|begin| match least {
-            Some(_) => shortest <= last_wrong - begin,
+            Some(_) => shortest < last_wrong + self.interval - begin,
             None => (shortest..=longest).contains(&(end - begin)),
         });
         is_own.then_some(()).ok_or("not its own duration")

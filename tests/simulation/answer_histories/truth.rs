@@ -4,7 +4,7 @@ use std::fmt;
 
 use petanotify::facts::Flag;
 
-use super::story::{Ailment, Content, Minute, Pool};
+use super::story::{Ailment, Content, Level, Minute, Pool};
 use super::world::{BACKFILLFULL_PERCENT, FULL_PERCENT, Fate, Manager, World};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -101,7 +101,8 @@ impl Truth {
             is_paused: world.flags.contains(&Flag::Pauserd),
             is_full: world.percent >= FULL_PERCENT,
             is_at_quota: world.ailments.contains(&Ailment::PoolAtQuota),
-            is_hanging: world.hanging_osd().is_some(),
+            is_hanging: world.hanging_osd().is_some()
+                || world.codes.values().any(|it| *it == Level::Blocking),
             is_file_system_offline: world.ailments.contains(&Ailment::FileSystemOffline),
             is_muted: world.is_muted,
             lacks_room: world.percent >= BACKFILLFULL_PERCENT,

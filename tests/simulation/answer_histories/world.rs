@@ -2,11 +2,12 @@
 //!
 //! An OSD that returns is up to date at once. tests/system tests that moment on a real Ceph.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use petanotify::facts::Flag;
 
-use super::story::{Ailment, Event, MONITORS, Minute, Pool, Story, USUAL_PERCENT};
+use super::recipients::NAMES;
+use super::story::{Ailment, Event, Level, MONITORS, Minute, Pool, Scope, Story, USUAL_PERCENT};
 use crate::support::random::Random;
 
 /// `mon_osd_down_out_interval`
@@ -85,8 +86,14 @@ pub(super) struct World {
     pub last_takeover: Option<Minute>,
     /// Set while `PG_AVAILABILITY` is muted.
     pub is_muted: bool,
-    /// For each node, when its last silence ends.
-    silenced_until: Vec<Minute>,
+    pub codes: BTreeMap<usize, Level>,
+    pub silenced_until: BTreeMap<Scope, Minute>,
+    pub last_ack: Option<Minute>,
+    /// The recipients whose servers refuse mails.
+    pub refusing: BTreeSet<&'static str>,
+    /// The recipients that the configuration lacks.
+    pub absent: BTreeSet<&'static str>,
+    pub clock_ahead: Minute,
     pub manager: Manager,
     pub has_quorum: bool,
     pub is_timer_on: bool,
@@ -124,12 +131,14 @@ impl World {
                 });
             }
         }
-        osds.extend(story.has_drained_osd.then(|| Osd {
-            node: story.nodes - 1,
-            is_out: true,
-            is_drained: true,
-            ..Osd::default()
-        }));
+        osds.extend(
+            (story.nodes - story.drained_osds..story.nodes).map(|node| Osd {
+                node,
+                is_out: true,
+                is_drained: true,
+                ..Osd::default()
+            }),
+        );
         World {
             now: story.begin,
             are_monitors_on_nodes: story.are_monitors_on_nodes,
@@ -142,7 +151,12 @@ impl World {
             ailments: BTreeSet::new(),
             last_takeover: None,
             is_muted: false,
-            silenced_until: vec![0; story.nodes],
+            codes: BTreeMap::new(),
+            silenced_until: BTreeMap::new(),
+            last_ack: None,
+            refusing: BTreeSet::new(),
+            absent: BTreeSet::new(),
+            clock_ahead: 0,
             manager: Manager::Active,
             has_quorum: true,
             is_timer_on: true,
@@ -187,10 +201,23 @@ impl World {
             Event::Takeover => self.last_takeover = Some(self.now),
             Event::Mute => self.is_muted = true,
             Event::Unmute => self.is_muted = false,
-            Event::Acknowledge => {}
-            Event::Silence(node, length) => {
-                self.silenced_until[node] = self.silenced_until[node].max(self.now + length);
+            Event::Acknowledge => self.last_ack = Some(self.now),
+            Event::Silence(scope, length) => {
+                let until = self.silenced_until.entry(scope).or_default();
+                *until = (self.now + length).max(*until);
             }
+            Event::EndSilence(scope) => _ = self.silenced_until.insert(scope, self.now),
+            Event::Code(code, Some(level)) => _ = self.codes.insert(code, level),
+            Event::Code(code, None) => _ = self.codes.remove(&code),
+            Event::Refuses(name) => _ = self.refusing.insert(name),
+            Event::Accepts(name) => _ = self.refusing.remove(name),
+            // If no recipient is left, petanotify assumes a mistake in the configuration.
+            Event::Leaves(name) if self.absent.len() + 1 < NAMES.len() => {
+                _ = self.absent.insert(name)
+            }
+            Event::Joins(name) => _ = self.absent.remove(name),
+            Event::ClockJumps(hours) => self.clock_ahead += 60 * hours,
+            Event::Leaves(_) | Event::Kill(_) => {}
         }
         if matches!(event, Event::Fill(_) | Event::Set(_) | Event::Unset(_)) {
             self.epoch += 1;
@@ -284,8 +311,9 @@ impl World {
         self.osds[osd].down_since.is_none()
     }
 
-    pub(super) fn is_silenced(&self, node: usize) -> bool {
-        self.now < self.silenced_until[node]
+    /// Returns what the cluster's clocks show.
+    pub(super) fn clock(&self) -> Minute {
+        self.now + self.clock_ahead
     }
 
     /// Returns the OSD on which requests hang.

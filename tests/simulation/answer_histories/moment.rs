@@ -1,0 +1,130 @@
+//! What is so in one pass, and what administrators have taken out of the promises, by the story.
+
+use petanotify::config::Severity;
+
+use super::exceptions::REST;
+use super::ledger::{Ledger, Spell, Thing};
+use super::story::{Minute, Scope, Settings};
+use super::truth::Truth;
+use super::world::World;
+
+/// "An acknowledgement ends if the problem is gone for 3 minutes, and then back for 10."
+const BACK_FOR: Minute = 10;
+
+#[derive(Clone, Copy)]
+pub(super) struct Moment<'a> {
+    pub settings: Settings,
+    pub world: &'a World,
+    pub truth: &'a Truth,
+    pub ledger: &'a Ledger,
+    /// The minutes in which `status --nagios` became CRITICAL.
+    pub alarms: &'a [Minute],
+    /// When an event has last happened, or the truth has changed.
+    pub last_change: Minute,
+    pub is_last: bool,
+}
+
+impl Moment<'_> {
+    fn open_spell(self, thing: Thing) -> Option<Spell> {
+        let last = self.ledger.spells(thing).last().copied();
+        last.filter(|it| it.first_well.is_none())
+    }
+
+    /// Returns whether it was wrong in the last pass that could see it.
+    pub(super) fn is_wrong(self, thing: Thing) -> bool {
+        self.open_spell(thing).is_some()
+    }
+
+    pub(super) fn has_outlasted_hold(self, thing: Thing) -> bool {
+        let hold = self.settings.hold_passes.unwrap_or(1);
+        self.open_spell(thing).is_some_and(|it| it.passes >= hold)
+    }
+
+    pub(super) fn node_of(self, thing: Thing) -> Option<Thing> {
+        match thing {
+            Thing::Osd(id) => Some(Thing::Node(self.world.osds[id].node + 1)),
+            _ => None,
+        }
+    }
+
+    /// Returns when it last failed, or got worse.
+    pub(super) fn last_onset(self, thing: Thing) -> Option<Minute> {
+        let onset = |it| Some(self.ledger.spells(it).last()?.first_wrong);
+        match thing {
+            Thing::Code(code) => onset(thing).max(onset(Thing::BlockingCode(code))),
+            _ => onset(thing),
+        }
+    }
+
+    /// Returns whether it is a health check which says that clients wait.
+    pub(super) fn is_symptom(self, thing: Thing) -> bool {
+        matches!(thing, Thing::Code(code) if self.is_wrong(Thing::BlockingCode(code)))
+    }
+
+    /// Nodes and OSDs that are down become critical when requests are not served.
+    pub(super) fn severity(self, thing: Thing) -> Severity {
+        let is_critical = match thing {
+            Thing::Code(_) => self.is_symptom(thing),
+            _ => self.is_wrong(Thing::Requests) || self.truth.are_users_blocked(),
+        };
+        if is_critical {
+            Severity::Critical
+        } else {
+            Severity::Warning
+        }
+    }
+
+    fn silenced_until(self, thing: Thing) -> Option<Minute> {
+        let until = |scope| self.world.silenced_until.get(&scope).copied();
+        match thing {
+            Thing::Node(number) => until(Scope::Node(number - 1)),
+            Thing::Osd(id) => {
+                until(Scope::Osd(id)).max(until(Scope::Node(self.world.osds[id].node)))
+            }
+            _ => until(Scope::Health),
+        }
+    }
+
+    pub(super) fn is_silenced(self, thing: Thing) -> bool {
+        Some(self.world.now) < self.silenced_until(thing)
+    }
+
+    /// Returns whether it was reportable at the last acknowledgement, and has not changed since.
+    pub(super) fn is_acknowledged(self, thing: Thing) -> bool {
+        let hold = Minute::from(self.settings.hold_passes.unwrap_or(1)) * self.settings.interval;
+        self.is_wrong(thing)
+            && self.last_onset(thing).map(|it| it + hold) <= self.world.last_ack
+            && self.silenced_until(thing) < self.world.last_ack
+    }
+
+    /// Also true of what was resting at the last acknowledgement, or has been gone only briefly.
+    pub(super) fn may_be_acknowledged(self, thing: Thing) -> bool {
+        let spells = self.ledger.spells(thing);
+        let Some(known) = spells
+            .iter()
+            .rposition(|it| Some(it.first_wrong) < self.world.last_ack)
+        else {
+            return false;
+        };
+        let mut breaks = spells[known..].windows(2);
+        let has_rested = breaks.any(|it| it[0].first_well <= Some(it[1].first_wrong - REST));
+        let is_back = |it: Spell| self.world.now - it.first_wrong >= BACK_FOR;
+        !(has_rested && self.open_spell(thing).is_some_and(is_back))
+    }
+
+    /// Returns whether recipients of this severity must hear of a node, an OSD or a health check.
+    pub(super) fn must_be_reported(self, thing: Thing, least: Severity) -> bool {
+        self.has_outlasted_hold(thing)
+            && self.severity(thing) >= least
+            && !self.is_silenced(thing)
+            && !self.may_be_acknowledged(thing)
+            && !self.node_of(thing).is_some_and(|it| self.is_wrong(it))
+    }
+
+    /// Returns whether a silence of the check `health` covers all that a mail could be about.
+    pub(super) fn is_harm_silenced(self) -> bool {
+        let mut things = self.ledger.listable();
+        self.is_silenced(Thing::Requests)
+            && !things.any(|it| self.must_be_reported(it, Severity::Critical))
+    }
+}

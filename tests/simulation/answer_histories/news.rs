@@ -1,0 +1,240 @@
+//! Judges whether a mail about an outage fits the one before it, and has a reason to be sent.
+
+use petanotify::notify::queue::MailKind;
+
+use super::account::{Fault, ensure};
+use super::exceptions::HOUR;
+use super::knowledge::Knowledge;
+use super::ledger::Thing;
+use super::listing::things_in;
+use super::moment::Moment;
+use super::recipients::is_asleep;
+use super::texts::{Mail, OUTAGE};
+use super::times::named_as_wrong;
+use super::truth::Sight;
+
+pub(super) fn judge_news(
+    mail: &Mail,
+    known: &Knowledge<'_>,
+    moment: Moment<'_>,
+) -> Vec<Result<(), Fault>> {
+    if mail.topic() != OUTAGE {
+        return Vec::new();
+    }
+    let news = News {
+        mail,
+        known,
+        moment,
+    };
+    let mut faults = Vec::new();
+    if moment.truth.sight != Sight::NoMonitor {
+        faults.extend([
+            (
+                news.calls_down_what_is_up(),
+                "a subject calls down what is up",
+            ),
+            (
+                news.calls_solved_what_is_wrong(),
+                "a mail calls solved what is wrong",
+            ),
+            (
+                news.clears_too_early(),
+                "an all-clear while something is wrong",
+            ),
+            (news.wakes_needlessly(), "a mail breaks the quiet hours"),
+            (
+                news.has_only_what_is_attended(),
+                "a mail has only what is silenced or acknowledged",
+            ),
+        ]);
+    }
+    if !known.is_in_doubt {
+        faults.extend([
+            (
+                news.calls_known_what_is_new(),
+                "a mail calls known what is new",
+            ),
+            (
+                news.calls_new_what_is_known(),
+                "a mail calls new what is known",
+            ),
+            (
+                news.omits_recovery(),
+                "a mail leaves out what is well again",
+            ),
+            (news.repeats_recovery(), "a mail reports an end again"),
+            (news.is_empty(), "a mail reports nothing"),
+        ]);
+    }
+    let verdicts = faults
+        .into_iter()
+        .map(|(is_so, kind)| ensure(!is_so, kind, &mail.body));
+    verdicts.collect()
+}
+
+struct News<'a> {
+    mail: &'a Mail,
+    known: &'a Knowledge<'a>,
+    moment: Moment<'a>,
+}
+
+impl News<'_> {
+    fn has_begun_since_last_mail(&self, thing: Thing) -> bool {
+        self.moment.last_onset(thing) > self.known.last.map(|it| it.at)
+    }
+
+    /// Returns what is wrong, unless the last mail has this very failure.
+    fn failures(&self) -> impl Iterator<Item = Thing> {
+        self.mail.listing.wrong().filter(|thing| {
+            let mut told = self
+                .known
+                .last
+                .into_iter()
+                .flat_map(|it| it.listing.wrong());
+            // As a warning, a former symptom is a problem of its own.
+            let was_symptom =
+                self.known.symptoms.contains(thing) && !self.moment.is_symptom(*thing);
+            !told.any(|it| it == *thing) || was_symptom || self.has_begun_since_last_mail(*thing)
+        })
+    }
+
+    /// Returns whether the answers differ from the last ones, or the harm is back after an hour.
+    fn has_new_answers(&self) -> bool {
+        self.known.last.is_none_or(|last| {
+            let mut harms = [Thing::Clients, Thing::Requests, Thing::AllMonitors].into_iter();
+            let is_back = harms.any(|it| self.has_begun_since_last_mail(it));
+            last.gist() != self.mail.gist() || (is_back && self.mail.at - last.at >= HOUR)
+        })
+    }
+
+    /// Returns whether something has failed that no listing has.
+    fn has_other_failure(&self) -> bool {
+        let told = self
+            .known
+            .last
+            .map(|last| {
+                let mut wrong = named_as_wrong(&last.text.details);
+                // A mail about something else quotes even a gap that is too short for an alert.
+                wrong.retain(|it| *it != Thing::Figures || last.subject.contains("manager"));
+                wrong
+            })
+            .unwrap_or_default();
+        let mut others = named_as_wrong(&self.mail.text.details)
+            .into_iter()
+            .filter(|it| !it.is_listable());
+        others.any(|it| !told.contains(&it) || self.has_begun_since_last_mail(it))
+    }
+
+    fn is_repeat_due(&self) -> bool {
+        let asked = self.known.recipient.repeat.zip(self.known.last);
+        asked.is_some_and(|(every, last)| 60 * self.mail.at.abs_diff(last.at) >= every.as_secs())
+    }
+
+    /// Returns whether it has a reason besides the [failures](Self::failures).
+    fn has_other_reason(&self) -> bool {
+        let is_overdue = |it: &Mail| it.subject.contains("not back after maintenance");
+        let listing = &self.mail.listing;
+        self.has_new_answers() || self.has_other_failure()
+            || listing.has_other_good_news
+            || !listing.eased.is_empty()
+            || !listing.over.is_empty()
+|| (is_overdue(self.mail) && !self.known.last.is_some_and(is_overdue))
+            // What made the mail due may be over when it can be delivered.
+            || self.known.was_unreachable
+            || self.mail.body.contains("Your quiet hours held this mail back")
+    }
+
+    fn calls_down_what_is_up(&self) -> bool {
+        let parts = self.mail.subject.split("; ");
+        let down = parts.filter(|it| it.contains(" down") && !it.ends_with(" up again"));
+        down.flat_map(things_in).any(|it| !self.moment.is_wrong(it))
+    }
+
+    fn calls_solved_what_is_wrong(&self) -> bool {
+        self.mail
+            .listing
+            .over
+            .iter()
+            .any(|it| self.moment.is_wrong(*it))
+    }
+
+    fn clears_too_early(&self) -> bool {
+        let (least, mut things) = (self.known.recipient.severity, self.moment.ledger.listable());
+        self.mail.is_all_clear() && things.any(|it| self.moment.must_be_reported(it, least))
+    }
+
+    fn wakes_needlessly(&self) -> bool {
+        let News { mail, known, .. } = self;
+        let was_urgent = known.last.is_some_and(Mail::is_urgent);
+        let may_wake = if mail.is_all_clear() {
+            known.was_woken || self.has_begun_since_last_mail(Thing::Clients)
+        } else if mail.is_urgent() {
+            let mut failures = self.failures();
+            self.has_new_answers()
+                || failures.any(|it| !matches!(it, Thing::Code(_)) || self.moment.is_symptom(it))
+                || self.has_other_failure()
+                || self.is_repeat_due()
+                || (mail.is_takeover && was_urgent)
+        } else {
+            was_urgent
+        };
+        is_asleep(known.recipient, mail.at) && !may_wake && !known.is_in_doubt
+    }
+
+    /// The first mail about an incident has what is acknowledged, too.
+    fn has_only_what_is_attended(&self) -> bool {
+        let News { mail, moment, .. } = self;
+        let is_attended = |it| {
+            moment.is_silenced(it) || (mail.kind != MailKind::Raised && moment.is_acknowledged(it))
+        };
+        let reminded = mail
+            .listing
+            .wrong()
+            .filter(|_| mail.kind == MailKind::Reminder);
+        self.failures().next().is_some()
+            && self.failures().chain(reminded).all(is_attended)
+            && !(mail.is_takeover || mail.is_call || self.has_other_reason())
+    }
+
+    fn calls_known_what_is_new(&self) -> bool {
+        let listing = &self.mail.listing;
+        let has_marks = self.known.open().any(|it| !matches!(it, Thing::Code(_)));
+        let mut old = listing
+            .unmarked
+            .iter()
+            .filter(|_| has_marks)
+            .chain(&listing.still);
+        old.any(|it| !self.known.knows(*it, self.moment))
+    }
+
+    /// Any mail may quote the health checks that show how clients suffer.
+    fn calls_new_what_is_known(&self) -> bool {
+        let mut new = self.mail.listing.new.iter();
+        new.any(|thing| !self.moment.is_symptom(*thing) && !self.failures().any(|it| it == *thing))
+    }
+
+    fn omits_recovery(&self) -> bool {
+        let (listing, moment) = (&self.mail.listing, self.moment);
+        let mut well = self
+            .known
+            .open()
+            .filter(|it| !matches!(it, Thing::Code(_)) && !moment.is_wrong(*it));
+        !listing.is_cut
+            && well.any(|it| {
+                !listing.names(it) && !moment.node_of(it).is_some_and(|node| listing.names(node))
+            })
+    }
+
+    fn repeats_recovery(&self) -> bool {
+        self.mail.listing.over.iter().any(|thing| {
+            self.known.ended.get(thing).copied() > self.moment.last_onset(*thing)
+                && !self.known.open().any(|it| it == *thing)
+        })
+    }
+
+    fn is_empty(&self) -> bool {
+        self.mail.kind == MailKind::Updated
+            && self.failures().next().is_none()
+            && !self.has_other_reason()
+    }
+}
