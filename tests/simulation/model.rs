@@ -5,8 +5,11 @@
 //! send mails, every recipient soon knows what is wrong. Once everything works again, they know
 //! that, too. No mail is repeated without a reason.
 
+mod judge;
+mod tampered;
+
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
@@ -14,17 +17,17 @@ use petanotify::config::{Checks, Hold, Notify, Recipient};
 use petanotify::facts::{Health, HealthCheck, HealthSeverity};
 use petanotify::ha::election::{ConsulAccess, Role};
 use petanotify::ha::replica::{self, SharedStore};
-use petanotify::monitor::Topic;
+use petanotify::mail::render::webhook_message::WebhookMessage;
 use petanotify::monitor::evaluation::Observations;
-use petanotify::monitor::problems::entity::Entity;
-use petanotify::notify::diff::ProblemDiff;
 use petanotify::notify::log::SentMail;
-use petanotify::notify::queue::{MailId, MailKind, QueuedMail};
+use petanotify::notify::queue::{MailId, QueuedMail};
 use petanotify::playback::{Attempt, PlayedPass};
 use petanotify::state::replica::Leader;
 use petanotify::state::{Clock, State};
 
+use self::judge::{Figures, Mail, Round, judge};
 use super::seeds::run_seeds;
+use super::sender::SENDER;
 use crate::support::health_rules::warnings;
 use crate::support::random::Random;
 
@@ -180,23 +183,17 @@ struct Node {
     pass: Option<Pass>,
 }
 
-#[derive(Default)]
-struct Reader {
-    wrong: BTreeSet<u8>,
-    told: usize,
-    again: usize,
-}
-
 struct Story {
     count: usize,
     world: RefCell<World>,
     nodes: Vec<Node>,
-    readers: BTreeMap<String, Reader>,
-    /// How many mails may be repeated because of failures among the nodes.
+    rounds: Vec<Round>,
+    mails: Vec<Mail>,
+    /// See [`Round::excuses`].
     excuses: usize,
-    /// The rounds after which a recipient did not know everything, although a node could send
-    /// mails.
-    late: usize,
+    checks: Checks,
+    notify: Notify,
+    people: [Recipient; 2],
     round: i64,
     account: Vec<String>,
 }
@@ -219,12 +216,15 @@ impl Story {
                 ..World::default()
             }),
             nodes: all,
-            readers: PEOPLE
-                .iter()
-                .map(|who| ((*who).to_owned(), Reader::default()))
-                .collect(),
+            rounds: Vec::new(),
+            mails: Vec::new(),
             excuses: 0,
-            late: 0,
+            checks: Checks {
+                health: Some(warnings(Hold::default())),
+                ..Checks::default()
+            },
+            notify: Notify::default(),
+            people: PEOPLE.map(|who| Recipient::with_all_checks(who.parse().unwrap())),
             round: 0,
             account: Vec::new(),
         }
@@ -253,26 +253,12 @@ impl Story {
             step: Step::Begin,
         });
         let state = &mut pass.state;
-        let people: Vec<Recipient> = PEOPLE
-            .iter()
-            .map(|who| Recipient::with_all_checks(who.parse().unwrap()))
-            .collect();
         // While the nodes cannot share their state, only reminders correct what another node
         // reported.
         let is_apart = self.world.borrow().refuses || self.world.borrow().is_split();
-        let remind_every = (is_apart && self.round > UNREST).then_some(Duration::from_secs(3600));
-        let notify = Notify {
-            remind_every,
-            ..Notify::default()
-        };
-        let checks = Checks {
-            health: Some(warnings(Hold {
-                passes: 1,
-                time: None,
-            })),
-            ..Checks::default()
-        };
-        let played = PlayedPass::new(&checks, &notify, &people, now);
+        self.notify.remind_every =
+            (is_apart && self.round > UNREST).then_some(Duration::from_secs(3600));
+        let played = PlayedPass::new(&self.checks, &self.notify, &self.people, now);
         match pass.step {
             Step::Begin => {
                 state.correct_clock_jump(Clock {
@@ -355,35 +341,15 @@ impl Story {
                     return false;
                 };
                 let to = mail.to.as_ref().unwrap().to_string();
-                let watch = state.cluster.topic(Topic::Outage).unwrap();
-                let known = state
-                    .notified
-                    .get(&to, Topic::Outage)
-                    .cloned()
-                    .unwrap_or_default();
-                let news = ProblemDiff::new(watch, &mail.subscription, &known, mail.since);
-                let number =
-                    |thing: &Entity| thing.key().0.trim_start_matches("CODE_").parse().unwrap();
-                let wrong: BTreeSet<u8> = news
-                    .unresolved()
-                    .iter()
-                    .map(|(name, _)| number(name))
-                    .collect();
-                let reader = self.readers.get_mut(&to).unwrap();
-                let is_news = mail.kind == MailKind::Reminder
-                    || reader.wrong != wrong
-                    || (!news.resolved.is_empty() && !news.new.is_empty());
-                reader.told += 1;
-                // A node that cannot reach the others does not know what they sent.
-                let is_excused = self.world.borrow().is_split();
-                reader.again += usize::from(!is_news && !is_excused);
+                let message =
+                    WebhookMessage::new(&played.notification(state, &mail).unwrap(), &SENDER);
+                let read = Mail::read(self.round, to, &message);
                 self.account.push(format!(
-                    "{}:     {} tells {to}: {wrong:?}{}",
+                    "{}:     {} sends {read:?}",
                     self.round,
-                    name(place),
-                    if is_news { "" } else { " AGAIN" }
+                    name(place)
                 ));
-                reader.wrong = wrong;
+                self.mails.push(read);
                 played.finish(state, &mail, sent, Attempt::Accepted);
                 pass.step = Step::Note;
             }
@@ -437,7 +403,25 @@ impl Story {
                 busy.swap_remove(next);
             }
         }
-        self.late += usize::from(self.can_tell() && !self.is_told());
+        self.record_round();
+    }
+
+    fn record_round(&mut self) {
+        let world = self.world.borrow();
+        let is_impaired =
+            |node: &Node| node.mute || node.pass.is_some() || node.frozen > self.round;
+        self.rounds.push(Round {
+            number: self.round,
+            wrong: world.wrong.clone(),
+            can_tell: self.can_tell(),
+            is_split: world.is_split(),
+            is_disturbed: self.excuses > 0
+                || world.is_split()
+                || world.refuses
+                || world.up.len() < self.count
+                || self.nodes.iter().any(is_impaired),
+            excuses: std::mem::take(&mut self.excuses),
+        });
     }
 
     fn happens(&mut self, random: &mut Random) {
@@ -514,15 +498,6 @@ impl Story {
         self.say(what);
     }
 
-    /// Returns whether all recipients know what is wrong. They may believe in more: if a node
-    /// reported a failure and then failed itself, the others do not know that its end is news.
-    fn is_told(&self) -> bool {
-        let wrong = &self.world.borrow().wrong;
-        self.readers
-            .values()
-            .all(|reader| reader.wrong.is_superset(wrong))
-    }
-
     fn can_tell(&self) -> bool {
         let world = self.world.borrow();
         self.nodes.iter().enumerate().any(|(place, node)| {
@@ -531,7 +506,7 @@ impl Story {
     }
 }
 
-fn play(seed: u64) -> Result<[usize; 3], Vec<String>> {
+fn play(seed: u64) -> Story {
     let mut random = Random::new(seed * 7919 + 3);
     let nodes = *random.one_of(&[1, 2, 3, 3]);
     let mut story = Story::new(nodes, &mut random);
@@ -541,10 +516,6 @@ fn play(seed: u64) -> Result<[usize; 3], Vec<String>> {
     }
     for _ in 0..STANDSTILL {
         story.round(&mut random, false);
-    }
-    if story.can_tell() && !story.is_told() {
-        story.say("nobody tells what is wrong, and all stays as it is");
-        return Err(story.account);
     }
     {
         let mut world = story.world.borrow_mut();
@@ -560,32 +531,20 @@ fn play(seed: u64) -> Result<[usize; 3], Vec<String>> {
     for _ in 0..HEALED {
         story.round(&mut random, false);
     }
-    if story
-        .readers
-        .values()
-        .any(|reader| !reader.wrong.is_empty())
-    {
-        story.say("somebody does not know that all is well");
-        return Err(story.account);
-    }
-    let again = story.readers.values().map(|reader| reader.again).sum();
-    let told = story.readers.values().map(|reader| reader.told).sum();
-    if again > story.excuses {
-        story.say(format!(
-            "{again} mails told nothing new, and {} could be excused",
-            story.excuses
-        ));
-        return Err(story.account);
-    }
-    Ok([told, again, story.late])
+    story
 }
 
 #[test]
 fn recipients_are_notified_in_time_despite_node_failures() {
-    let mut sums = [0; 3];
-    for figures in run_seeds(STORIES, play) {
-        (0..3).for_each(|one| sums[one] += figures[one]);
-    }
-    let [told, again, late] = sums;
-    println!("{told} mails, {again} of them told nothing new; {late} rounds too late");
+    let figures = run_seeds(STORIES, |seed| {
+        let story = play(seed);
+        judge(&story.rounds, &story.mails).map_err(|fault| [story.account, vec![fault]].concat())
+    });
+    let sum = |count: fn(&Figures) -> usize| figures.iter().map(count).sum::<usize>();
+    println!(
+        "{} mails, {} of them told nothing new; {} rounds too late",
+        sum(|it| it.mails),
+        sum(|it| it.repeats),
+        sum(|it| it.late)
+    );
 }
