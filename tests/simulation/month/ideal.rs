@@ -6,7 +6,8 @@ use petanotify::monitor::Topic;
 use petanotify::monitor::problems::entity::Name;
 use petanotify::notify::queue::MailKind;
 
-use super::product::{Mail, NEWCOMER, RECIPIENTS, SLEEPER};
+use super::mail::Mail;
+use super::product::{NEWCOMER, RECIPIENTS, SLEEPER};
 use super::story::{DAY, HOUR, MINUTE, Outage, Scenario, Scene};
 use super::whole::PASSES_ALLOWED;
 
@@ -23,6 +24,8 @@ pub(crate) struct Expected {
     pub(crate) until: i64,
     /// Set if the mail may be missing.
     pub(crate) optional: bool,
+    /// Set if the mail must say that somebody has to act now.
+    pub(crate) is_urgent: bool,
 }
 
 impl Expected {
@@ -34,6 +37,7 @@ impl Expected {
             from,
             until: from,
             optional: false,
+            is_urgent: false,
         }
     }
 
@@ -52,7 +56,9 @@ impl Expected {
     pub(crate) fn is(&self, mail: &Mail, at: i64) -> bool {
         let is_late = at > self.until + (PASSES_ALLOWED + 1) * MINUTE;
         (self.kind, self.topic) == (mail.kind, mail.topic)
-            && self.about.iter().all(|name| mail.about.contains(name))
+            && self.about.iter().all(|name| mail.names(&name.0))
+            && (mail.is_urgent
+                || !(self.is_urgent || mail.subject.contains("no monitor of Ceph answers")))
             && at >= self.from
             && !(self.optional && is_late)
     }
@@ -165,6 +171,7 @@ impl Reader<'_> {
         let mut mails = self.unseen(&UNSEEN, outage);
         if let Some(raise) = mails.first_mut() {
             (raise.from, raise.until) = (outage.seen, outage.seen + MINUTE);
+            raise.is_urgent = true;
         }
         mails
     }
@@ -188,6 +195,7 @@ impl Reader<'_> {
             about: Vec::new(),
             from: first.seen,
             until: last.ended + HOUR,
+            is_urgent: false,
             optional: true,
             ..mail.clone()
         };
@@ -296,6 +304,7 @@ impl Reader<'_> {
                     let full = Expected {
                         kind: MailKind::Updated,
                         about: vec![Name::from("full")],
+                        is_urgent: true,
                         from: outages[0].seen_whole,
                         until: outages[0].seen_whole,
                         ..raise.clone()
@@ -363,12 +372,19 @@ impl Reader<'_> {
                 let mut mails = self.found(CheckName::Health, code, &outages[0]);
                 if let Some(raise) = mails.first_mut() {
                     raise.until += lasts;
+                    raise.is_urgent = scene.scenario == Scenario::CephUnwell;
                 }
                 if scene.scenario == Scenario::ClientsWait && !mails.is_empty() {
                     // After five minutes, the file system counts as hanging.
                     let from = mails[0].from + 5 * MINUTE;
                     let hangs = Expected::new(MailKind::Updated, Topic::Outage, Vec::new(), from);
-                    mails.insert(1, hangs.until(from + MINUTE));
+                    mails.insert(
+                        1,
+                        Expected {
+                            is_urgent: true,
+                            ..hangs.until(from + MINUTE)
+                        },
+                    );
                 }
                 mails
             }
@@ -401,6 +417,7 @@ impl Reader<'_> {
                 about: Vec::new(),
                 from: unseen.seen,
                 until: unseen.seen + MINUTE,
+                is_urgent: true,
                 ..clear.clone()
             });
             // The recovery of the checks is confirmed an hour later, because the host is still down.

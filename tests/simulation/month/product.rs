@@ -1,68 +1,24 @@
 //! Runs petanotify's own code as `petanotify check` does, with simulated clocks, a simulated
 //! cluster and a simulated mail server.
 
-use std::sync::LazyLock;
 use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
-use petanotify::config::{CheckName, Checks, Language, Notify, Recipient};
-use petanotify::i18n::Catalog;
-use petanotify::mail::Notification;
-use petanotify::monitor::Topic;
+use petanotify::config::{CheckName, Checks, Notify, Recipient};
+use petanotify::mail::render::webhook_message::WebhookMessage;
 use petanotify::monitor::evaluation::Observations;
 use petanotify::monitor::problems::entity::Name;
 use petanotify::monitor::problems::incident::Ack;
 use petanotify::monitor::problems::silence::{Silence, SilenceScope, next_id};
-use petanotify::notify::diff::ProblemDiff;
 use petanotify::notify::plan;
-use petanotify::notify::queue::{MailKind, QueuedMail};
 use petanotify::playback::{Attempt, PlayedPass};
 use petanotify::state::{self, Clock, State};
 
+use super::mail::Mail;
 use super::world::{Admin, node_name};
+use crate::sender::SENDER;
 
 const CLUSTER: &str = "prod";
-
-static ENGLISH: LazyLock<Catalog> = LazyLock::new(|| Catalog::builtin(Language::English));
-
-/// A mail that the server accepted.
-pub(crate) struct Mail {
-    pub(crate) to: String,
-    pub(crate) subject: String,
-    pub(crate) kind: MailKind,
-    pub(crate) topic: Topic,
-    /// The names of what is new or over. In a reminder, of what lasts.
-    pub(crate) about: Vec<Name>,
-}
-
-impl Mail {
-    fn of(notice: &Notification<'_>) -> Self {
-        let QueuedMail { kind, .. } = notice.queued;
-        let ProblemDiff {
-            new,
-            unchanged: still,
-            eased,
-            resolved: over,
-            ..
-        } = &notice.diff;
-        let about = match kind {
-            // The empty chains only give both arms the same type.
-            MailKind::Reminder => still.iter().chain(&[]).chain(&[]),
-            MailKind::Raised | MailKind::Updated | MailKind::Cleared => {
-                new.iter().chain(eased).chain(over)
-            }
-        };
-        let mut about: Vec<Name> = about.map(|(thing, _)| thing.key()).collect();
-        about.sort();
-        Mail {
-            to: plan::recipient_name(notice.queued.address()),
-            subject: notice.subject(&ENGLISH),
-            kind: *kind,
-            topic: notice.queued.topic(),
-            about,
-        }
-    }
-}
 
 pub(crate) struct Product {
     state: State,
@@ -166,7 +122,8 @@ impl Product {
             if !takes_mail {
                 return Attempt::Failed("connection refused");
             }
-            taken.push(Mail::of(notice));
+            let to = plan::recipient_name(notice.queued.address());
+            taken.push(Mail::read(to, WebhookMessage::new(notice, &SENDER)));
             Attempt::Accepted
         });
         if has_mails {

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use super::ideal::Expected;
-use super::product::Mail;
+use super::mail::Mail;
 use super::story::{HOUR, MINUTE, Scenario};
 use super::whole::Arrived;
 

@@ -2,18 +2,21 @@
 
 use std::collections::BTreeSet;
 use std::env;
+use std::sync::LazyLock;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use jiff::SignedDuration;
 use petanotify::state::Clock;
 
 use super::ideal;
+use super::mail::Mail;
 use super::old_service::OldService;
-use super::product::{Mail, NEWCOMER, Product, RECIPIENTS};
+use super::product::{NEWCOMER, Product, RECIPIENTS};
 use super::story::{HOUR, MINUTE, Scene, Story};
 use super::table::{Row, table, time};
 use super::world::{BEGIN, Change, World};
 use crate::support::random::Random;
+use crate::tampering::{Received, Tally, Tampering};
 
 /// The delay that a mail may have, in passes.
 pub(crate) const PASSES_ALLOWED: i64 = 2;
@@ -25,6 +28,7 @@ const UNREST: i64 = 2 * HOUR;
 /// How many complaints are printed for each scenario.
 const COMPLAINTS: usize = 6;
 
+#[derive(Clone)]
 pub(crate) struct Arrived {
     pub(crate) at: i64,
     pub(crate) mail: Mail,
@@ -34,7 +38,7 @@ struct Record {
     /// The times of all passes, sorted.
     passes: Vec<i64>,
     mails: Vec<Arrived>,
-    /// The number of alerts from the old service in each minute.
+    /// The number of alerts from the old service in each minute that has any.
     old: Vec<(i64, usize)>,
 }
 
@@ -76,7 +80,8 @@ fn play(story: &Story, random: &mut Random) -> Record {
             ends.pop_first();
         }
         let view = world.view(now, random);
-        record.old.push((now, old.pass(&view, world.mail)));
+        let alerts = old.pass(&view, world.mail);
+        record.old.extend((alerts > 0).then_some((now, alerts)));
         let clock = clock(&world, now);
         for admin in asked {
             product.admin(admin, clock.wall);
@@ -92,7 +97,7 @@ fn play(story: &Story, random: &mut Random) -> Record {
     record
 }
 
-fn compare(scene: &Scene, record: &Record) -> Row {
+fn compare(scene: &Scene, record: &Record, arrivals: &[Arrived]) -> Row {
     let mut row = Row::new(scene.scenario);
     let old = record.old.iter().filter(|(at, _)| scene.holds(*at));
     row.old = RECIPIENTS.len() * old.map(|(_, mails)| mails).sum::<usize>();
@@ -105,11 +110,14 @@ fn compare(scene: &Scene, record: &Record) -> Row {
     for recipient in recipients.chain([NEWCOMER]) {
         let mut open = ideal::of(scene, recipient);
         row.ideal += open.iter().filter(|mail| !mail.optional).count();
-        let mails = record.mails.iter();
+        let mut last = None;
+        let mails = arrivals.iter();
         for arrived in mails.filter(|mail| scene.holds(mail.at) && mail.mail.to == recipient) {
             let Arrived { at, mail } = arrived;
             row.mails += 1;
-            match open.iter().position(|one| one.is(mail, *at)) {
+            // An optional mail is no excuse for a repeat.
+            let is_repeat = last.replace(&mail.news) == Some(&mail.news);
+            match open.iter().position(|one| one.is(mail, *at) && !is_repeat) {
                 Some(found) => {
                     let expected = open.remove(found);
                     row.late = row.late.max(passes(expected.until, *at));
@@ -122,6 +130,10 @@ fn compare(scene: &Scene, record: &Record) -> Row {
         }
     }
     row
+}
+
+fn is_right(row: &Row) -> bool {
+    row.complaints.is_empty() && row.late <= PASSES_ALLOWED
 }
 
 fn seed() -> u64 {
@@ -137,15 +149,23 @@ fn seed() -> u64 {
     }
 }
 
-#[test]
-fn month_is_reported_in_time_and_in_few_mails() {
+static PLAYED: LazyLock<(u64, Story, Record)> = LazyLock::new(|| {
     let seed = seed();
     let mut random = Random::new(seed);
     let story = Story::month(&mut random);
     let record = play(&story, &mut random);
+    (seed, story, record)
+});
+
+#[test]
+fn month_is_reported_in_time_and_in_few_mails() {
+    let (seed, story, record) = &*PLAYED;
     let mut scenes: Vec<&Scene> = story.scenes.iter().collect();
     scenes.sort_by_key(|scene| scene.scenario);
-    let rows: Vec<Row> = scenes.iter().map(|scene| compare(scene, &record)).collect();
+    let rows: Vec<Row> = scenes
+        .iter()
+        .map(|scene| compare(scene, record, &record.mails))
+        .collect();
     println!(
         "PETANOTIFY_MONTH_SEED={seed}: {} passes, {} recipients",
         record.passes.len(),
@@ -170,10 +190,63 @@ fn month_is_reported_in_time_and_in_few_mails() {
             println!("... and {more} more");
         }
     }
-    assert!(rows.iter().all(|row| row.complaints.is_empty()));
-    assert!(rows.iter().all(|row| row.late <= PASSES_ALLOWED));
+    assert!(rows.iter().all(is_right));
     let (mails, old) = rows.iter().fold((0, 0), |(mails, old), row| {
         (mails + row.mails, old + row.old)
     });
     assert!(old >= 5 * mails, "{mails} mails instead of {old}");
+}
+
+impl Received for Arrived {
+    fn arrival(&self) -> i64 {
+        self.at
+    }
+
+    fn arriving_at(&self, at: i64) -> Self {
+        Arrived { at, ..self.clone() }
+    }
+
+    fn calmed_down(&self) -> Option<Self> {
+        let mut calm = self.clone();
+        std::mem::take(&mut calm.mail.is_urgent).then_some(calm)
+    }
+}
+
+#[test]
+fn judge_finds_each_tampered_mail() {
+    let (_, story, record) = &*PLAYED;
+    let mut tally = Tally::default();
+    for scene in &story.scenes {
+        let mut mails = record.mails.clone();
+        mails.retain(|it| scene.holds(it.at));
+        assert!(
+            is_right(&compare(scene, record, &mails)),
+            "{:?}",
+            scene.scenario
+        );
+        for (place, Arrived { at, mail }) in mails.iter().enumerate() {
+            let mut expected = ideal::of(scene, &mail.to);
+            expected.retain(|it| it.is(mail, *at));
+            // Another mail that is also in time can take the place of this one.
+            let is_substitute = |it: &Arrived| {
+                it.mail.to == mail.to
+                    && it.at > *at
+                    && it.at <= expected[0].until
+                    && expected[0].is(&it.mail, it.at)
+            };
+            let is_optional =
+                expected.iter().any(|it| it.optional) || mails.iter().any(is_substitute);
+            // Passes may be ten minutes apart.
+            let too_late = expected[0].until + (PASSES_ALLOWED + 2) * 10 * MINUTE + MINUTE;
+            for tampering in Tampering::all(too_late - at) {
+                if (!is_optional || matches!(tampering, Tampering::Duplicate(_)))
+                    && let Some(tampered) = tampering.apply(&mails, place)
+                {
+                    let name = format!("{tampering:?}, {:?}: {}", scene.scenario, mail.subject);
+                    tally.count(!is_right(&compare(scene, record, &tampered)), name);
+                }
+            }
+        }
+    }
+    tally.assert_all_found(300);
 }
