@@ -4,6 +4,7 @@
 //! `cargo test --profile soak --test simulation filling:: -- --nocapture`.
 
 mod answers;
+mod mail;
 mod months;
 mod runaway;
 mod watch;

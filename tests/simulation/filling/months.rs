@@ -2,12 +2,15 @@
 //! runaway writer of each speed in each [`Setting`].
 
 use std::ops::Range;
+use std::sync::LazyLock;
 
-use super::watch::{Mail, Watch, time_of};
+use super::mail::{Mail, find_repeat, standing_alarm, time_of};
+use super::watch::Watch;
 use super::world::{Class, OUT_AFTER, World, Writer};
 use super::{DAY, HOUR, Minute, SPEEDS, TIME_TO_ACT};
 use crate::seeds::run_costly_seeds;
 use crate::support::random::Random;
+use crate::tampering::{Tally, Tampering};
 
 /// The number of months, unless `HISTORIES` is set in the environment. One takes half a minute.
 const MONTHS: u64 = 1;
@@ -208,8 +211,51 @@ struct Runaway {
     speed: f64,
     /// From the first write to the stop.
     duration: Minute,
-    /// From the "now" to the stop.
-    warning: Minute,
+    stop: Minute,
+    pool: &'static str,
+    /// The minutes after which more was deleted than written.
+    gains: Vec<Minute>,
+    mails: Vec<Mail>,
+}
+
+impl Runaway {
+    /// Returns the time from the "now" to the stop.
+    fn warning(&self, mails: &[Mail]) -> Minute {
+        standing_alarm(mails).map_or(0, |mail| self.stop - mail.at)
+    }
+
+    fn least_warning(&self) -> Minute {
+        (self.duration - TIME_TO_NOTICE).clamp(1, TIME_TO_ACT)
+    }
+
+    fn find_fault(&self, mails: &[Mail]) -> Option<&'static str> {
+        let warning = self.warning(mails);
+        let Some(alarm) = standing_alarm(mails).filter(|_| warning >= self.least_warning()) else {
+            return Some("late");
+        };
+        let mut since_alarm = mails.iter().skip_while(|it| !it.says_now());
+        let was_taken_back =
+            since_alarm.any(|it| !it.says_now() && self.stop - it.at < LEAST_RELIEF);
+        // While more is deleted than written, it is true that the storage does not fill up.
+        let was_urgent = |minute: &Minute| {
+            mails
+                .iter()
+                .rfind(|it| it.at <= *minute)
+                .is_some_and(Mail::says_now)
+        };
+        let subject = alarm.subject.replace('"', "");
+        if was_taken_back && !self.gains.iter().any(was_urgent) {
+            Some("taken back")
+        } else if warning > EARLIEST_WARNING {
+            Some("early")
+        } else if !subject.contains(&format!("pool {} ", self.pool)) {
+            Some("without the pool")
+        } else if !alarm.text.contains("rbd perf image") {
+            Some("without the command that finds the writer")
+        } else {
+            find_repeat(mails).map(|_| "beside a repeated mail")
+        }
+    }
 }
 
 #[derive(Default)]
@@ -265,6 +311,9 @@ fn play_harmless(site: &mut Site, watch: &mut Watch, random: &mut Random) -> Mon
     }
     site.world.reported = None;
     month.mails = watch.mails.len();
+    month
+        .faults
+        .extend(find_repeat(&watch.mails).map(|it| format!("repeated: {}", it.summary())));
     let subjects = watch.mails.iter().map(|it| &it.subject);
     month.mails_of_growth = subjects.filter(|it| it.contains(" grows ")).count();
     month
@@ -310,35 +359,28 @@ fn run_away(
         deletes_at: None,
         written: 0.0,
     });
-    // While more is deleted than written, it is true that the storage does not fill up.
-    let mut has_shrunk = false;
+    let mut gains = Vec::new();
     while !site.world.refuses_writes(&site.world.pools[pool]) {
         watch.pass(&site.world);
         let room = site.world.room(Class::Hdd);
         site.advance(random);
         let has_gained = site.world.room(Class::Hdd) > room + 0.05 * site.world.point(Class::Hdd);
-        has_shrunk |= has_gained && watch.standing_alarm().is_some();
+        gains.extend(has_gained.then_some(site.world.now - 1));
     }
-    let mut since_alarm = watch.mails.iter().skip_while(|it| !it.says_now());
-    let was_taken_back =
-        since_alarm.any(|it| !it.says_now() && site.world.now - it.at < LEAST_RELIEF);
     let (stop, name) = (site.world.now, site.world.pools[pool].name);
-    let duration = stop - begin;
-    let alarm = watch.standing_alarm();
-    let warning = alarm.map_or(0, |mail| stop - mail.at);
-    let text = alarm.map_or("", |mail| &mail.text);
-    let subject = alarm.map_or("", |mail| &mail.subject);
-    let fault = if warning < (duration - TIME_TO_NOTICE).clamp(1, TIME_TO_ACT) {
-        Some("late")
-    } else if was_taken_back && !has_shrunk {
-        Some("taken back")
-    } else if warning > EARLIEST_WARNING {
-        Some("early")
-    } else if !subject.replace('"', "").contains(&format!("pool {name} ")) {
-        Some("without the pool")
-    } else {
-        (!text.contains("rbd perf image")).then_some("without the command that finds the writer")
+    let runaway = Runaway {
+        speed,
+        duration: stop - begin,
+        stop,
+        pool: name,
+        gains,
+        mails: watch.mails.clone(),
     };
+    let (fault, warning) = (
+        runaway.find_fault(&watch.mails),
+        runaway.warning(&watch.mails),
+    );
+    let text = watch.standing_alarm().map_or("", |mail| &mail.text);
     month.faults.extend(fault.map(|what| {
         format!(
             "\"now\" {what}: {setting:?}, {speed} points an hour into {name} from {}, stop on {}, \
@@ -348,11 +390,7 @@ fn run_away(
             watch.summaries().join("\n    ")
         )
     }));
-    month.runaways.push(Runaway {
-        speed,
-        duration,
-        warning,
-    });
+    month.runaways.push(runaway);
 }
 
 fn play(seed: u64) -> Month {
@@ -396,9 +434,12 @@ fn spread(values: impl Iterator<Item = Minute>) -> [Minute; 3] {
     [0, sorted.len() / 2, sorted.len() - 1].map(|it| sorted[it])
 }
 
+static PLAYED: LazyLock<Vec<Month>> =
+    LazyLock::new(|| run_costly_seeds(MONTHS, COST, |seed| Ok(play(seed))));
+
 #[test]
 fn only_runaway_writers_wake_and_they_do_in_time() {
-    let months = run_costly_seeds(MONTHS, COST, |seed| Ok(play(seed)));
+    let months = &*PLAYED;
     let mut faults: Vec<String> = months.iter().flat_map(|it| it.faults.clone()).collect();
     faults.iter().for_each(|fault| println!("{fault}"));
     let sum = |count: fn(&Month) -> usize| months.iter().map(count).sum::<usize>();
@@ -415,7 +456,7 @@ fn only_runaway_writers_wake_and_they_do_in_time() {
         let all = months.iter().flat_map(|it| &it.runaways);
         let runaways = all.filter(|it| it.speed == speed);
         let [_, duration, _] = spread(runaways.clone().map(|it| it.duration));
-        let warnings = spread(runaways.clone().map(|it| it.warning));
+        let warnings = spread(runaways.clone().map(|it| it.warning(&it.mails)));
         let [least, median, most] = warnings.map(|it| it as f64 / HOUR as f64);
         println!(
             "filling: {} writers at {speed:2} points an hour, \"now\" {least:.1} to {most:.1} h before \
@@ -433,4 +474,25 @@ fn only_runaway_writers_wake_and_they_do_in_time() {
         faults.len(),
         faults.last()
     );
+}
+
+#[test]
+fn judge_finds_a_tampered_alarm() {
+    let mut tally = Tally::default();
+    for runaway in PLAYED.iter().flat_map(|it| &it.runaways) {
+        // A further urgent mail would take the place of the alarm.
+        let before = runaway.mails.iter().take_while(|it| !it.says_now()).count();
+        let mails = &runaway.mails[..=before];
+        if runaway.find_fault(mails).is_some() {
+            continue;
+        }
+        for tampering in Tampering::all(runaway.warning(mails) - runaway.least_warning() + 1) {
+            let fault = runaway.find_fault(&tampering.apply(mails, before).unwrap());
+            tally.count(
+                fault.is_some(),
+                format!("{tampering:?}: {}", mails[before].summary()),
+            );
+        }
+    }
+    tally.assert_all_found(40);
 }

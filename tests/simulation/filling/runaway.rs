@@ -1,13 +1,18 @@
 //! One story at several speeds: after 15 calm days at 55 %, a writer fills the pool `backup`.
 
-use super::watch::{Mail, Watch, time_of};
+use super::mail::{Mail, find_repeat, standing_alarm, time_of};
+use super::watch::Watch;
 use super::world::{Class, World};
 use super::{DAY, HOUR, Minute, SPEEDS, TIME_TO_ACT};
+use crate::tampering::{Tally, Tampering};
 
 const BACKUP: usize = 1;
 
 /// The average usage at which the fullest OSD reaches Ceph's limit of 95 %.
 const FULL_PERCENT: f64 = 92.0;
+
+/// The time from the stop until the administrator makes room.
+const FULL_FOR: Minute = 22;
 
 struct Story {
     world: World,
@@ -79,14 +84,12 @@ fn fill_and_relieve(speed: f64) {
     let mut story = Story::after_calm_days();
     story.write(speed, |_| false);
     let stop = story.world.now + 1;
-    let alarm = story.watch.standing_alarm().cloned();
-    let mut full = story.play(1, FULL_PERCENT + 0.05 - story.percent);
-    full.extend(story.play(1, 0.0));
-    story.play(20, 0.0);
+    story.play(1, FULL_PERCENT + 0.05 - story.percent);
+    story.play(FULL_FOR - 1, 0.0);
     // On a full cluster even deleting is refused, so the administrator raises the limit first.
     story.world.full_ratio = 0.97;
     story.world.epoch += 1;
-    let relieved = story.play(10, -0.5);
+    story.play(10, -0.5);
     story.play(11, -2.9);
     story.play(2 * HOUR, 0.0);
     let summaries = story.watch.summaries().join("\n");
@@ -95,24 +98,65 @@ fn fill_and_relieve(speed: f64) {
         time_of(stop)
     );
 
-    let alarm = alarm.filter(|mail| stop - mail.at >= TIME_TO_ACT);
-    story.ensure(alarm.is_some(), "\"now\" 30 minutes before the stop");
-    let alarm = alarm.unwrap();
-    story.ensure(
-        alarm.subject.contains("pool \"backup\""),
-        "it names the pool",
-    );
     let true_speed = speed * story.world.point(Class::Hdd);
-    let is_right = speed_in(&alarm.text).is_some_and(|it| (it / true_speed - 1.0).abs() < 0.1);
-    story.ensure(is_right, "it gives the speed, within 10 %");
-    let tells_stop = |it: &Mail| it.says_now() && it.text.contains("cannot write");
-    story.ensure(full.iter().any(tells_stop), "the stop is told at once");
-    let has_step = full.iter().any(|it| it.text.contains("set-full-ratio"));
-    story.ensure(has_step, "its step works on a full cluster");
-    let tells_relief = |it: &Mail| it.text.contains("can read and write");
-    story.ensure(relieved.iter().any(tells_relief), "the relief is told");
-    story.ensure(story.watch.standing_alarm().is_none(), "calm at the end");
-    story.ensure(story.watch.mails.len() <= 6, "6 mails at most");
+    let mails = &story.watch.mails;
+    if let Some(expected) = find_fault(mails, stop, true_speed) {
+        story.ensure(false, expected);
+    }
+    assert_tampering_is_found(mails, stop, true_speed);
+}
+
+/// Returns the first expectation that the mails do not meet. `true_speed` is in bytes per hour.
+fn find_fault(mails: &[Mail], stop: Minute, true_speed: f64) -> Option<&'static str> {
+    let within = |first, length| {
+        mails
+            .iter()
+            .filter(move |it| (first..first + length).contains(&it.at))
+    };
+    let alarm = standing_alarm(&mails[..mails.partition_point(|it| it.at < stop)]);
+    let Some(alarm) = alarm.filter(|mail| stop - mail.at >= TIME_TO_ACT) else {
+        return Some("\"now\" 30 minutes before the stop");
+    };
+    let has_speed = speed_in(&alarm.text).is_some_and(|it| (it / true_speed - 1.0).abs() < 0.1);
+    let tells_stop = within(stop, 2).any(|it| it.says_now() && it.text.contains("cannot write"));
+    let has_step = within(stop, 2).any(|it| it.text.contains("set-full-ratio"));
+    let tells_relief = within(stop + FULL_FOR, 10).any(|it| it.text.contains("can read and write"));
+    let tells_end = within(stop + FULL_FOR, HOUR).any(|it| it.subject.contains("back to"));
+    let expectations = [
+        (
+            alarm.subject.contains("pool \"backup\""),
+            "it names the pool",
+        ),
+        (has_speed, "it gives the speed, within 10 %"),
+        (tells_stop, "the stop is told at once"),
+        (has_step, "its step works on a full cluster"),
+        (tells_relief, "the relief is told"),
+        (tells_end, "an all-clear within an hour"),
+        (standing_alarm(mails).is_none(), "calm at the end"),
+        (find_repeat(mails).is_none(), "no repeat"),
+        (mails.len() <= 6, "6 mails at most"),
+    ];
+    let unmet = expectations.into_iter().find(|(is_met, _)| !is_met);
+    unmet.map(|(_, what)| what)
+}
+
+/// Tests the judge with each mail from the alarm on. It requires none of the earlier warnings.
+fn assert_tampering_is_found(mails: &[Mail], stop: Minute, true_speed: f64) {
+    let mut tally = Tally::default();
+    for (place, mail) in mails
+        .iter()
+        .enumerate()
+        .skip_while(|(_, it)| !it.says_now())
+    {
+        let delay = HOUR.max(stop - TIME_TO_ACT + 1 - mail.at);
+        for tampering in Tampering::all(delay) {
+            if let Some(tampered) = tampering.apply(mails, place) {
+                let is_found = find_fault(&tampered, stop, true_speed).is_some();
+                tally.count(is_found, format!("{tampering:?}: {}", mail.summary()));
+            }
+        }
+    }
+    tally.assert_all_found(12);
 }
 
 #[test]

@@ -1,8 +1,5 @@
 //! Runs petanotify's passes on a [`World`], through its real parsers, and reads the mails.
 
-use std::sync::{Arc, LazyLock};
-
-use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
 use petanotify::clients::ceph::answer::{
     parse_df, parse_health, parse_osd_tree, parse_quota, parse_status,
@@ -11,10 +8,8 @@ use petanotify::clients::ceph::evidence::answer::{
     parse_crush_map, parse_groups, parse_health_detail, parse_osd_map,
 };
 use petanotify::clients::ceph::evidence::osds::parse_space;
-use petanotify::config::{Checks, Language, Notify, Recipient};
+use petanotify::config::{Checks, Notify, Recipient};
 use petanotify::facts::{Balancer, Evidence, OsdTree};
-use petanotify::i18n::Catalog;
-use petanotify::mail::SenderSettings;
 use petanotify::mail::render::webhook_message::WebhookMessage;
 use petanotify::monitor::diagnosis::questions::{FirstAnswers, Inquiry, Questions};
 use petanotify::monitor::evaluation::Observations;
@@ -22,47 +17,15 @@ use petanotify::playback::{Attempt, PlayedPass};
 use petanotify::state::{self, Clock, State};
 use serde_json::Value;
 
+use super::mail::{Mail, standing_alarm};
 use super::world::World;
-use super::{DAY, HOUR, Minute};
+use super::{DAY, Minute};
+use crate::sender::SENDER;
 
 const BEGIN: Timestamp = Timestamp::constant(1_793_491_200, 0);
 
 /// Saving and reading the state in every pass would take most of the time.
 const SAVING_INTERVAL: Minute = 97;
-
-static SENDER: LazyLock<SenderSettings> = LazyLock::new(|| SenderSettings {
-    from: "storage@example.org".parse().unwrap(),
-    zone: TimeZone::UTC,
-    node: "node1".to_owned(),
-    html: false,
-    is_misconfigured: false,
-    is_on_petasan: true,
-    catalog: Arc::new(Catalog::builtin(Language::English)),
-});
-
-pub(super) fn time_of(minute: Minute) -> String {
-    let (day, hour) = (minute / DAY + 1, minute % DAY / HOUR);
-    format!("day {day} {hour:02}:{:02}", minute % HOUR)
-}
-
-#[derive(Debug, Clone)]
-pub(super) struct Mail {
-    pub at: Minute,
-    pub subject: String,
-    /// The subject and the body, in one line.
-    pub text: String,
-}
-
-impl Mail {
-    pub(super) fn says_now(&self) -> bool {
-        self.text.contains("Urgent: yes")
-    }
-
-    pub(super) fn summary(&self) -> String {
-        let mark = if self.says_now() { "NOW" } else { "   " };
-        format!("{} {mark} {}", time_of(self.at), self.subject)
-    }
-}
 
 fn printed(answer: &Value) -> Vec<u8> {
     answer.to_string().into_bytes()
@@ -107,10 +70,8 @@ impl Watch {
         state::parse(&state::serialize(&self.state).unwrap()).unwrap()
     }
 
-    /// Returns the first of the urgent mails that no calmer one has followed.
     pub(super) fn standing_alarm(&self) -> Option<&Mail> {
-        let latest = self.mails.iter().rev();
-        latest.take_while(|mail| mail.says_now()).last()
+        standing_alarm(&self.mails)
     }
 
     pub(super) fn summaries(&self) -> Vec<String> {
