@@ -82,13 +82,12 @@ impl<'a> Knowledge<'a> {
             let onsets = moment.last_onset(osd).zip(moment.last_onset(thing));
             onsets.is_some_and(|(one, other)| (one - other).abs() < NODE_WITH_OSDS)
         };
+        let alert = self.last.iter().filter(|it| !it.is_all_clear());
+        let resting = alert.flat_map(|it| &it.listing.resting).copied();
         self.symptoms.contains(&thing)
             || self.counted.contains(&thing)
-            || self
-                .last
-                .is_some_and(|it| !it.is_all_clear() && it.listing.resting.contains(&thing))
             || (moment.is_symptom(thing) && self.last.is_some_and(Mail::is_urgent))
-            || self.open().any(|it| {
+            || self.open().chain(resting).any(|it| {
                 it == thing
                     || moment.node_of(thing) == Some(it)
                     || (moment.node_of(it) == Some(thing) && is_same_failure(it))
