@@ -424,7 +424,7 @@ impl Story {
         });
     }
 
-    fn happens(&mut self, random: &mut Random) {
+    fn happens(&mut self, random: &mut Random, do_nodes_fail: bool) {
         let number = self.nodes.len();
         let who = random.below(number);
         if random.is_one_in(6) {
@@ -437,7 +437,7 @@ impl Story {
             let wrong = self.world.borrow().wrong.clone();
             self.say(format!("wrong: {wrong:?}"));
         }
-        if !random.is_one_in(8) {
+        if !do_nodes_fail || !random.is_one_in(8) {
             return;
         }
         self.excuses += 2 * PEOPLE.len();
@@ -506,13 +506,13 @@ impl Story {
     }
 }
 
-fn play(seed: u64) -> Story {
+fn play(seed: u64, do_nodes_fail: bool) -> Story {
     let mut random = Random::new(seed * 7919 + 3);
     let nodes = *random.one_of(&[1, 2, 3, 3]);
     let mut story = Story::new(nodes, &mut random);
     for _ in 0..UNREST {
-        story.happens(&mut random);
-        story.round(&mut random, true);
+        story.happens(&mut random, do_nodes_fail);
+        story.round(&mut random, do_nodes_fail);
     }
     for _ in 0..STANDSTILL {
         story.round(&mut random, false);
@@ -537,7 +537,7 @@ fn play(seed: u64) -> Story {
 #[test]
 fn recipients_are_notified_in_time_despite_node_failures() {
     let figures = run_seeds(STORIES, |seed| {
-        let story = play(seed);
+        let story = play(seed, true);
         judge(&story.rounds, &story.mails).map_err(|fault| [story.account, vec![fault]].concat())
     });
     let sum = |count: fn(&Figures) -> usize| figures.iter().map(count).sum::<usize>();

@@ -9,10 +9,10 @@ use super::record::{Pass, Record, play};
 use super::story::{Minute, Story, clock};
 use super::texts::{Mail, read_text};
 
-/// The sample plays only the first story, which is short.
+/// Stories without a known fault. The sample plays only one.
 const SEEDS: &[u64] = match crate::PERCENT_OF_SEEDS {
-    100 => &[11, 0, 1, 2, 3, 4, 5, 6, 7, 8],
-    _ => &[11],
+    100 => &[0, 1, 2, 3, 4, 5, 6, 7, 8, 11],
+    _ => &[2],
 };
 
 /// Just more than promise 2 allows.

@@ -34,6 +34,7 @@ pub(super) struct Mail {
     /// Includes what is only solved for now.
     pub wrong: BTreeSet<u8>,
     pub new: BTreeSet<u8>,
+    pub resting: BTreeSet<u8>,
     pub solved: BTreeSet<u8>,
     pub is_reminder: bool,
 }
@@ -53,6 +54,7 @@ impl Mail {
             to,
             wrong: codes_under(&["In Ceph's words:", "Still wrong:", "Solved for now:"]),
             new: codes_under(&["In Ceph's words:"]),
+            resting: codes_under(&["Solved for now:"]),
             solved: codes_under(&["Solved:"]),
             is_reminder: message.kind == Some(MailKind::Reminder),
         }
@@ -154,5 +156,17 @@ fn judge_news(rounds: &[Round], mail: &Mail, last: Option<&Mail>) -> Result<bool
     if !mail.wrong.is_superset(&round.wrong) && is_steady(rounds, now, now) {
         return Err(format!("a mail leaves out what is wrong: {mail:?}"));
     }
-    Ok(is_same && (mail.new.is_empty() || mail.solved.is_empty()) && !round.is_split)
+    // What has come back since the last mail is news, although that mail lists it.
+    let has_return = last.is_some_and(|it| !it.resting.is_subset(&mail.resting))
+        || between(rounds, told, now).any(|it| {
+            mail.new
+                .intersection(&round.wrong)
+                .any(|code| !it.wrong.contains(code))
+        });
+    Ok(
+        is_same
+            && !has_return
+            && (mail.new.is_empty() || mail.solved.is_empty())
+            && !round.is_split,
+    )
 }

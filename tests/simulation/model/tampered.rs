@@ -1,5 +1,5 @@
-//! Tests the judge. Failures among the nodes excuse late and repeated mails, so only mails outside
-//! of them are tampered with.
+//! Tests the judge. Failures among the nodes excuse late and repeated mails, so these stories
+//! have none.
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
@@ -8,10 +8,10 @@ use super::super::tampering::{Received, Tally, Tampering};
 use super::judge::{END_TOLD_IN, FAILURE_TOLD_IN, Mail, Round, is_steady, judge};
 use super::play;
 
-const STORIES: u64 = 6 + crate::PERCENT_OF_SEEDS / 3;
+const STORIES: u64 = 2 + crate::PERCENT_OF_SEEDS / 5;
 
 static PLAYED: LazyLock<Vec<(Vec<Round>, Vec<Mail>)>> = LazyLock::new(|| {
-    let stories = (0..STORIES).map(play);
+    let stories = (0..STORIES).map(|seed| play(seed, false));
     stories.map(|it| (it.rounds, it.mails)).collect()
 });
 
