@@ -243,7 +243,7 @@ impl Delivery<'_, '_> {
             if taken > 0 {
                 let taken = count(taken, "mail");
                 let name = &next.name;
-                let words = format_args!("{cause}; trying {taken} through {name}");
+                let words = format!("{cause}; trying {taken} through {name}");
                 self.log.warning(words);
                 break;
             }
@@ -515,8 +515,8 @@ impl Delivery<'_, '_> {
         state
             .history
             .record_mail(mail, Some(&subject), MailOutcome::failed(&words), now);
-        let head = format_args!("mail {id} to {to}, \"{subject}\"");
-        let tail = format_args!("{words}; {details} attempt={attempt}");
+        let head = format!("mail {id} to {to}, \"{subject}\"");
+        let tail = format!("{words}; {details} attempt={attempt}");
         if attempt == frequent {
             self.log.error(format_args!(
                 "{head}: after {attempt} attempts it is tried once an hour, until it leaves or somebody gives it up with petanotify queue drop {id}: {tail}"
