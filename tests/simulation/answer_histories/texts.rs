@@ -212,7 +212,8 @@ fn continues(previous: &str, line: &str) -> bool {
     let word = line.split(' ').next().unwrap_or_default();
     let had_no_room = LABEL_COLUMNS + previous.len() + " ".len() + word.len() > COLUMNS;
     let is_code = word.contains('_') && word == word.to_uppercase();
-    had_no_room && !previous.ends_with('.') && word != "Solved" && !is_code
+    let begins_row = word == "Solved" || (is_code && !previous.ends_with("its warning"));
+    had_no_room && !previous.ends_with('.') && !begins_row
 }
 
 /// Returns what `petanotify status` says.
