@@ -59,13 +59,14 @@ impl Received for Mail {
 fn is_promised(mail: &Mail, earlier: &[Mail], passes: &[Pass]) -> bool {
     let own = || earlier.iter().filter(|it| it.to == mail.to);
     let later = || passes.iter().filter(|it| it.world.now >= mail.at);
-    let stays_down = |thing| {
-        later().all(|it| match thing {
+    let is_down = |thing, it: &Pass| match thing {
         Thing::Node(number) => it.world.is_node_dead[number - 1],
         Thing::Osd(id) => !it.world.is_up(id) && it.world.has_quorum,
         _ => false,
-    } && it.world.last_ack < Some(mail.at) && it.world.silenced_until.is_empty())
     };
+    let is_unattended =
+        |it: &Pass| it.world.last_ack < Some(mail.at) && it.world.silenced_until.is_empty();
+    let stays_down = |thing| later().all(|it| is_down(thing, it) && is_unattended(it));
     let mut failures = mail
         .listing
         .wrong()
@@ -90,26 +91,29 @@ fn is_promised(mail: &Mail, earlier: &[Mail], passes: &[Pass]) -> bool {
 
 /// Tampers with each mail in turn. With a `pause`, only with promised mails that no other replaces
 /// in that time. The finding must then come within the pause, so that the outdated words of a late
-/// mail do not count as one.
+/// mail do not count as one, and it must still stand when that mail has arrived.
 fn assert_found(tampering: Tampering, pause: Minute) {
     let mut tally = Tally::default();
     for (story, Record { passes, mails }) in &*PLAYED {
         for (place, mail) in mails.iter().enumerate() {
             let end = mail.at + pause;
-            let until_end = &passes[..passes.partition_point(|it| it.world.now <= end)];
+            let last_judged = match tampering {
+                Tampering::Delay(by) => mail.at + by,
+                _ => end,
+            };
+            let until = |last| &passes[..passes.partition_point(|it| it.world.now <= last)];
+            let judged = until(last_judged);
             let is_beside = |it: &&Mail| it.to == mail.to && (mail.at..=end).contains(&it.at);
             let is_alone = pause == 0 || mails.iter().filter(is_beside).count() == 1;
             if is_alone
-                && (pause == 0 || is_promised(mail, &mails[..place], until_end))
-                && until_end.last().is_some_and(|it| it.world.now == end)
+                && (pause == 0 || is_promised(mail, &mails[..place], until(end)))
+                && judged.last().is_some_and(|it| it.world.now == last_judged)
                 && let Some(tampered) = tampering.apply(mails, place)
             {
                 let Mail { to, subject, .. } = mail;
                 let name = format!("seed {}, {} to {to}: {subject}", story.seed, clock(mail.at));
-                tally.count(
-                    !judge(story, until_end, &tampered).findings.is_empty(),
-                    name,
-                );
+                let findings = judge(story, judged, &tampered).findings;
+                tally.count(findings.values().any(|it| it.minute <= end), name);
             }
         }
     }
