@@ -36,21 +36,30 @@ mod world;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 
-use self::account::Finding;
-use self::known_faults::KnownFaults;
-use self::story::{Minute, Story};
+use self::account::{Account, Finding};
+use self::known_faults::{KnownFaults, pins};
+use self::record::{Pass, Record};
+use self::story::{Event, Kill, Minute, Story};
 use super::seeds::run_costly_seeds;
 
-/// The number of histories of each kind, unless `HISTORIES` is set in the environment.
-const HISTORIES: u64 = 200;
-const RESTLESS_HISTORIES: u64 = 100;
+struct Series {
+    /// The number of histories, unless `HISTORIES` is set in the environment.
+    default_seeds: u64,
+    draw: fn(u64) -> Story,
+    known: KnownFaults,
+    must_settle: bool,
+}
 
 /// Each history counts as this many of the number in `HISTORIES`.
 const COST: u64 = 50;
 
-fn find_faults(story: &Story) -> BTreeMap<String, Finding> {
+fn play_and_judge(story: &Story) -> Account {
     let played = record::play(story);
-    jury::judge(story, &played.passes, &played.mails).findings
+    jury::judge(story, &played.passes, &played.mails)
+}
+
+fn find_faults(story: &Story) -> BTreeMap<String, Finding> {
+    play_and_judge(story).findings
 }
 
 /// Prints the shortest part of the story that still has this kind of fault, and its log.
@@ -64,18 +73,48 @@ fn print_shortened(story: &Story, kind: &str, end: Minute) {
     );
 }
 
-fn judge_histories(number: u64, draw: fn(u64) -> Story, known: KnownFaults) {
+/// `stories` has the known kinds of each story beyond the default seeds.
+fn assert_known_faults_stay_rare(series: &Series, stories: &[BTreeSet<&str>]) {
+    let (played, default_seeds) = (
+        stories.len(),
+        usize::try_from(series.default_seeds).unwrap(),
+    );
+    let mut frequent = Vec::new();
+    for kind in known_faults::kinds() {
+        let pinned = pins(series.known).filter(|(it, ..)| *it == kind).count();
+        // So few pins give only a rough rate, and a short run needs room for chance.
+        let ceiling = 2 * (pinned + 1) * played / default_seeds + 2;
+        let count = stories.iter().filter(|it| it.contains(kind)).count();
+        println!("known fault in {count} of {played} stories, at most {ceiling}: {kind}");
+        frequent.extend((count > ceiling).then_some(kind));
+    }
+    assert!(frequent.is_empty(), "too frequent: {frequent:?}");
+}
+
+fn judge_histories(series: &Series) {
     let printed = Mutex::new(BTreeSet::new());
-    run_costly_seeds(number, COST, |seed| {
-        let story = draw(seed);
-        let mut findings = find_faults(&story);
-        for (kind, _) in known.iter().filter(|(_, seeds)| seeds.contains(&seed)) {
-            if findings.remove(*kind).is_none() {
-                return Err(vec![format!("a known fault is gone: {kind}")]);
+    let outcomes = run_costly_seeds(series.default_seeds, COST, |seed| {
+        let story = (series.draw)(seed);
+        let account = play_and_judge(&story);
+        if series.must_settle && !account.has_settled {
+            let complaint = "the story ends so that the final checks do not apply";
+            return Err(vec![story.to_string(), complaint.to_owned()]);
+        }
+        let mut findings = account.findings;
+        for (kind, _, pinned) in pins(series.known).filter(|(_, it, _)| *it == seed) {
+            let count = findings.remove(kind).map_or(0, |it| it.count);
+            if count != pinned {
+                let complaint = format!("a known fault occurs {count} times, not {pinned}: {kind}");
+                return Err(vec![story.to_string(), complaint]);
             }
         }
+        let tolerated = (seed >= series.default_seeds).then(|| {
+            let mut kinds = known_faults::kinds();
+            kinds.retain(|it| findings.remove(*it).is_some());
+            kinds
+        });
         let Some(first) = findings.values().min_by_key(|it| it.minute) else {
-            return Ok(());
+            return Ok(tolerated);
         };
         for (kind, finding) in &findings {
             if printed.lock().unwrap().insert(kind.clone()) {
@@ -90,20 +129,58 @@ fn judge_histories(number: u64, draw: fn(u64) -> Story, known: KnownFaults) {
         ]
         .concat())
     });
+    let further: Vec<_> = outcomes.into_iter().flatten().collect();
+    if !further.is_empty() {
+        assert_known_faults_stay_rare(series, &further);
+    }
 }
 
 #[test]
 fn answers_and_times_are_true_and_stay_true() {
-    judge_histories(HISTORIES, Story::draw, known_faults::IN_HISTORIES);
+    judge_histories(&Series {
+        default_seeds: 200,
+        draw: Story::draw,
+        known: known_faults::IN_HISTORIES,
+        must_settle: false,
+    });
 }
 
 #[test]
 fn restless_cluster_leaves_no_recipient_misinformed() {
-    judge_histories(
-        RESTLESS_HISTORIES,
-        Story::draw_restless,
-        known_faults::IN_RESTLESS_HISTORIES,
-    );
+    judge_histories(&Series {
+        default_seeds: 100,
+        draw: Story::draw_restless,
+        known: known_faults::IN_RESTLESS_HISTORIES,
+        must_settle: true,
+    });
+}
+
+/// The few seeds of the sample need not have any mishap.
+#[test]
+fn mails_stay_true_through_a_refusal_a_kill_and_a_clock_jump() {
+    let mut story = Story::uneventful();
+    let kill = Kill {
+        mail: 0,
+        has_sent: false,
+    };
+    let events = [
+        (1, Event::Refuses("ops")),
+        (2, Event::OsdDies(0)),
+        (10, Event::Accepts("ops")),
+        (12, Event::Kill(kill)),
+        (12, Event::NodeDies(1)),
+        (30, Event::ClockJumps(-3)),
+        (35, Event::OsdReturns(0)),
+        (35, Event::NodeReturns(1)),
+    ];
+    story.events = events.map(|(after, it)| (story.begin + after, it)).into();
+    let Record { passes, mails } = record::play(&story);
+    let is_refused = |it: &Pass| it.queue.iter().any(|to| it.world.refusing.contains(&**to));
+    assert!(passes.iter().any(is_refused));
+    assert!(passes.iter().any(|it| it.interrupted.is_some()));
+    let account = jury::judge(&story, &passes, &mails);
+    assert!(account.has_settled);
+    assert!(account.findings.is_empty(), "{:#?}", account.findings);
 }
 
 #[test]

@@ -32,6 +32,8 @@ pub(super) fn ensure(is_right: bool, kind: &str, quote: &str) -> Result<(), Faul
 #[derive(Debug)]
 pub(super) struct Finding {
     pub minute: Minute,
+    /// How often this kind occurs in the story, over all recipients and passes.
+    pub count: usize,
     /// Ends with the fault.
     pub log: Vec<String>,
 }
@@ -41,6 +43,8 @@ pub(super) struct Account {
     log: Vec<String>,
     /// The first fault of each kind. A history goes on after a fault, so that one hides no other.
     pub findings: BTreeMap<String, Finding>,
+    /// Set if the story ends so that the final checks apply to every recipient.
+    pub has_settled: bool,
 }
 
 impl Account {
@@ -74,14 +78,19 @@ impl Account {
         verdicts: impl IntoIterator<Item = Result<(), Fault>>,
     ) {
         for Fault { kind, quote } in verdicts.into_iter().filter_map(Result::err) {
-            self.findings.entry(kind).or_insert_with_key(|key| {
+            let finding = self.findings.entry(kind).or_insert_with_key(|key| {
                 let mut log = self.log.clone();
                 log.push(format!(
                     "{} WRONG in {source}: {key}: {quote}",
                     clock(minute)
                 ));
-                Finding { minute, log }
+                Finding {
+                    minute,
+                    count: 0,
+                    log,
+                }
             });
+            finding.count += 1;
         }
     }
 }

@@ -15,7 +15,7 @@ use super::reader::Reader;
 use super::recipients::{is_asleep, recipients};
 use super::record::Pass;
 use super::story::{Minute, Story};
-use super::texts::{Mail, Text};
+use super::texts::{Mail, OUTAGE, Text};
 use super::times::TimeJudge;
 
 /// The judges of one recipient's mails.
@@ -23,6 +23,7 @@ struct Panel<'a> {
     recipient: &'a Recipient,
     /// Each `Message-ID`, and whether petanotify may send it again.
     ids: HashMap<&'a str, bool>,
+    last_all_clear: Option<Minute>,
     reader: Reader<'a>,
     mailbox: Mailbox<'a>,
     knowledge: Knowledge<'a>,
@@ -33,9 +34,17 @@ impl<'a> Panel<'a> {
         Panel {
             recipient,
             ids: HashMap::new(),
+            last_all_clear: None,
             reader: Reader::new(recipient),
             mailbox: Mailbox::new(recipient),
             knowledge: Knowledge::new(recipient),
+        }
+    }
+
+    fn own<'m>(&self, moment: Moment<'m>) -> Moment<'m> {
+        Moment {
+            last_all_clear: self.last_all_clear,
+            ..moment
         }
     }
 
@@ -49,16 +58,21 @@ impl<'a> Panel<'a> {
                 &mail.subject,
             )];
         }
+        let moment = self.own(moment);
         let mut verdicts = judge_news(mail, &self.knowledge, moment);
         verdicts.push(self.reader.read(mail, mail.at));
         verdicts.extend(self.mailbox.receive(mail, moment));
         self.knowledge.learn(mail, moment);
+        if mail.is_all_clear() && mail.topic() == OUTAGE {
+            self.last_all_clear = Some(mail.at);
+        }
         verdicts
     }
 
     /// Returns what the recipient misses after a pass. Deadlines go on while no mail can reach the
     /// recipient, so the first pass that can deliver must make up for all.
     fn judge(&mut self, pass: &Pass, moment: Moment<'_>) -> Vec<Fault> {
+        let moment = self.own(moment);
         let name = self.recipient.address.user();
         let mut faults = self.reader.judge(moment);
         faults.extend(self.mailbox.judge(moment));
@@ -102,6 +116,15 @@ fn judge_text(text: &Text, is_critical: bool, moment: Moment<'_>) -> Vec<Result<
     verdicts
 }
 
+fn is_settled(pass: &Pass, moment: Moment<'_>, recipients: &[Recipient]) -> bool {
+    moment.is_last
+        && !moment.ledger.is_anything_wrong()
+        && pass.interrupted.is_none()
+        && pass.world.refusing.is_empty()
+        && pass.world.absent.is_empty()
+        && !recipients.iter().any(|it| is_asleep(it, pass.world.now))
+}
+
 pub(super) fn judge(story: &Story, passes: &[Pass], mails: &[Mail]) -> Account {
     let recipients = recipients(story.seed);
     let mut panels = recipients.each_ref().map(Panel::new);
@@ -123,6 +146,7 @@ pub(super) fn judge(story: &Story, passes: &[Pass], mails: &[Mail]) -> Account {
             ledger: &ledger,
             alarms: &alarms,
             last_change: pass.last_change,
+            last_all_clear: None,
             is_last: now + story.settings.interval >= story.end(),
         };
         account.note(
@@ -150,6 +174,7 @@ pub(super) fn judge(story: &Story, passes: &[Pass], mails: &[Mail]) -> Account {
                 );
             }
         }
+        account.has_settled = is_settled(pass, moment, &recipients);
         if let Some(screen) = &pass.status {
             account.note(now, "status", judge_text(screen, is_critical, moment));
         }

@@ -110,7 +110,11 @@ impl<'a> Knowledge<'a> {
             .listable()
             .filter(|it| ledger.was_blocking_at_last(*it))
             .collect();
-        self.counted = ledger.listable().filter(|_| listing.is_cut).collect();
+        let wrong = ledger.listable().filter(|it| moment.is_wrong(*it));
+        self.counted = wrong
+            .chain(self.open())
+            .filter(|_| listing.is_cut)
+            .collect();
         self.last = Some(mail);
         (self.is_in_doubt, self.was_unreachable) = (false, false);
         self.was_woken = !mail.is_all_clear() && (self.was_woken || mail.is_urgent());

@@ -2,7 +2,7 @@
 
 use petanotify::config::Severity;
 
-use super::exceptions::REST;
+use super::exceptions::{HOUR, REST};
 use super::ledger::{Ledger, Spell, Thing};
 use super::story::{Minute, Scope, Settings};
 use super::truth::Truth;
@@ -21,6 +21,8 @@ pub(super) struct Moment<'a> {
     pub alarms: &'a [Minute],
     /// When an event has last happened, or the truth has changed.
     pub last_change: Minute,
+    /// When the recipient who is being judged last got the all-clear for an outage.
+    pub last_all_clear: Option<Minute>,
     pub is_last: bool,
 }
 
@@ -97,13 +99,17 @@ impl Moment<'_> {
             && self.silenced_until(thing) < self.world.last_ack
     }
 
-    /// Also true of what was resting at the last acknowledgement, or has been gone only briefly.
+    /// Also true of what was wrong in the hour before the last acknowledgement, or has been gone
+    /// only briefly. The all-clear ends an acknowledgement.
     pub(super) fn may_be_acknowledged(self, thing: Thing) -> bool {
+        let in_force = |ack: &Minute| Some(*ack) > self.last_all_clear;
+        let Some(ack) = self.world.last_ack.filter(in_force) else {
+            return false;
+        };
         let spells = self.ledger.spells(thing);
-        let Some(known) = spells
-            .iter()
-            .rposition(|it| Some(it.first_wrong) < self.world.last_ack)
-        else {
+        let is_covered =
+            |it: &Spell| it.first_wrong < ack && it.first_well.is_none_or(|end| end > ack - HOUR);
+        let Some(known) = spells.iter().rposition(is_covered) else {
             return false;
         };
         let mut breaks = spells[known..].windows(2);

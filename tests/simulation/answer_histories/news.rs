@@ -134,14 +134,20 @@ impl News<'_> {
     fn has_other_reason(&self) -> bool {
         let is_overdue = |it: &Mail| it.subject.contains("not back after maintenance");
         let listing = &self.mail.listing;
-        self.has_new_answers() || self.has_other_failure()
-            || listing.has_other_good_news
-            || !listing.eased.is_empty()
-            || !listing.over.is_empty()
-|| (is_overdue(self.mail) && !self.known.last.is_some_and(is_overdue))
-            // What made the mail due may be over when it can be delivered.
-            || self.known.was_unreachable
-            || self.mail.body.contains("Your quiet hours held this mail back")
+        let has_good_news =
+            listing.has_other_good_news || !listing.eased.is_empty() || !listing.over.is_empty();
+        let is_newly_overdue = is_overdue(self.mail) && !self.known.last.is_some_and(is_overdue);
+        // What made the mail due may be over when it can be delivered.
+        let has_waited = self.known.was_unreachable
+            || self
+                .mail
+                .body
+                .contains("Your quiet hours held this mail back");
+        self.has_new_answers()
+            || self.has_other_failure()
+            || has_good_news
+            || is_newly_overdue
+            || has_waited
     }
 
     fn calls_down_what_is_up(&self) -> bool {
