@@ -200,36 +200,47 @@ fn mails_after_quiet_hours_survive_a_kill_at_any_moment() {
         (Stage::End, Fault::Hang),
         (Stage::End, Fault::TakeAndHang),
     ] {
-        let mut cluster = end_to_end(night);
-        cluster.recipient_with("boss@example.org", "quiet_hours = \"21:00-08:00\"");
-        assert!(cluster.pass(0).is_empty());
-        assert_eq!(cluster.queue().len(), 2);
-        set_local_hour(&mut cluster, DAY);
-        cluster.relay.fault(stage, fault.clone());
-        let pass = cluster.start(&["check"]);
-        cluster.relay.wait_for(|connections, mails| match stage {
-            Stage::Greeting => !connections.is_empty(),
-            Stage::Data => connections
-                .iter()
-                .any(|c| c.commands.iter().any(|line| line == "DATA")),
-            _ => !mails.is_empty(),
-        });
-        pass.kill();
-        let before = cluster.relay.mails();
-        cluster.relay.heal();
-        let mails = cluster.pass(0);
-        let expected = [&MORNING.replace("ops", "boss"), MORNING];
-        assert_eq!(told(&mails), expected, "{stage:?} {fault:?}");
-        for first in &before {
-            let again = mails
-                .iter()
-                .find(|mail| mail.duplicate_key() == first.duplicate_key())
-                .unwrap();
-            assert_eq!(again.raw, first.raw, "the same mail to the last byte");
-        }
-        assert!(cluster.pass(0).is_empty());
-        assert!(cluster.queue().is_empty());
+        let is_compared = (0..5).any(|_| kill_and_resend(stage, &fault));
+        assert!(is_compared, "each round took until the next minute");
     }
+}
+
+/// Returns `false` if the two copies cannot be compared: each names the minute in which it was written.
+fn kill_and_resend(stage: Stage, fault: &Fault) -> bool {
+    let mut cluster = end_to_end(night);
+    cluster.recipient_with("boss@example.org", "quiet_hours = \"21:00-08:00\"");
+    assert!(cluster.pass(0).is_empty());
+    assert_eq!(cluster.queue().len(), 2);
+    set_local_hour(&mut cluster, DAY);
+    cluster.relay.fault(stage, fault.clone());
+    let minute = cluster.now().as_second() / 60;
+    let pass = cluster.start(&["check"]);
+    cluster.relay.wait_for(|connections, mails| match stage {
+        Stage::Greeting => !connections.is_empty(),
+        Stage::Data => connections
+            .iter()
+            .any(|c| c.commands.iter().any(|line| line == "DATA")),
+        _ => !mails.is_empty(),
+    });
+    pass.kill();
+    let before = cluster.relay.mails();
+    cluster.relay.heal();
+    let mails = cluster.pass(0);
+    let expected = [&MORNING.replace("ops", "boss"), MORNING];
+    assert_eq!(told(&mails), expected, "{stage:?} {fault:?}");
+    if cluster.now().as_second() / 60 != minute {
+        return false;
+    }
+    for first in &before {
+        let again = mails
+            .iter()
+            .find(|mail| mail.duplicate_key() == first.duplicate_key())
+            .unwrap();
+        assert_eq!(again.raw, first.raw, "the same mail to the last byte");
+    }
+    assert!(cluster.pass(0).is_empty());
+    assert!(cluster.queue().is_empty());
+    true
 }
 
 #[test]
