@@ -24,6 +24,29 @@ pub(crate) fn builtin_source(language: Language) -> &'static str {
     }
 }
 
+/// Variables that administrators' catalogs may use, although the built-in messages do not. They are
+/// the arguments of the command in `$command`.
+const ARGUMENT_VARIABLES: &[(&str, &[&str])] = &[
+    ("step-host-check", &["host"]),
+    ("step-mds-requests", &["mds"]),
+    ("step-mds-requests-locally", &["mds"]),
+    ("step-missing-osds", &["group"]),
+    ("step-query-groups", &["group"]),
+    ("step-quota-reached", &["kind"]),
+    ("step-raise-full-ratio", &["raised"]),
+    ("step-raise-quota", &["kind", "pool"]),
+    ("step-repair", &["group"]),
+    ("step-repair-copy", &["group"]),
+    ("step-repair-failed", &["group"]),
+    ("step-replace-disk", &["osds"]),
+    ("step-replace-unreadable", &["osd"]),
+    ("step-restore-full-ratio", &["ratio"]),
+    ("step-rewrite-copy", &["group"]),
+    ("step-snaptrim", &["group"]),
+    ("step-unfound", &["group"]),
+    ("step-unset-own-noout", &["name"]),
+];
+
 /// The messages of one language. They are parsed only when the first one is needed, because most
 /// runs send no mail.
 pub struct Catalog {
@@ -183,7 +206,10 @@ pub(crate) fn find_mistakes(written: &str, language: Language) -> Vec<String> {
             mistakes.push(format!("there is no message {}", message.id.name));
         }
     }
-    let known = message_variables(builtin_source(language));
+    let mut known = message_variables(builtin_source(language));
+    for (name, variables) in ARGUMENT_VARIABLES {
+        known.entry(name).or_default().extend(*variables);
+    }
     for (name, used) in message_variables(written) {
         let unknown = known
             .get(name)
@@ -222,7 +248,10 @@ pub(crate) mod tests {
     use std::path::Path;
     use std::sync::{Arc, Mutex};
 
+    use strum::IntoEnumIterator as _;
+
     use super::*;
+    use crate::monitor::codes::CodeStep;
 
     fn source(folder: &Path) -> String {
         let mut text = String::new();
@@ -241,7 +270,9 @@ pub(crate) mod tests {
     fn messages_are_all_used_and_all_defined() {
         let source = source(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"));
         let messages = message_variables(builtin_source(Language::English));
-        let quoted: BTreeSet<&str> = source.split('"').collect();
+        let of_codes = CodeStep::iter().map(<&str>::from);
+        let mut quoted: BTreeSet<&str> = of_codes.collect();
+        quoted.extend(source.split('"'));
         let unsaid = |name: &&&str| !quoted.contains(**name);
         let unsaid: Vec<&&str> = messages.keys().filter(unsaid).collect();
         assert!(unsaid.is_empty(), "nobody says {unsaid:?}");

@@ -31,7 +31,8 @@
 //!
 //! 1. The shell: `app`, `commands`, `pass`, `runtime`, `cli`.
 //! 2. The network and other processes: `ha`, `transport`, `clients`.
-//! 3. The core: `playback`, `report`, `state`, `mail`, `i18n`, `history`, `notify`, `monitor`.
+//! 3. The core: `playback`, `report`, `state`, `mail`, `wording`, `i18n`, `triage`, `history`,
+//!    `notify`, `monitor`.
 //! 4. The base: `simulator`, `terminal`, `config`, `webhook`, `facts`, `error`, `logging`,
 //!    `console`, `safe_fs`, `address`, `stored`, `text`.
 //!
@@ -72,18 +73,18 @@
 //!      and `mail/wording/selector.rs`.
 //!   3. Find: produce its problem in [`monitor::checks`].
 //!   4. Say: it is worded like the others with its `ProblemDetail`. For words of its own, add an
-//!      arm to `titles.rs` and `lines.rs` in [`mail::wording`], and to `mail/alert/steps.rs`. The
+//!      arm to `titles.rs` and `lines.rs` in [`wording`], and to `mail/alert/steps.rs`. The
 //!      compiler asks for these only for a new `ProblemDetail`. Add the texts to each file in
 //!      `src/i18n/`; an effect needs one in the message `effect`.
 //!   5. Describe it in petanotify-alerts(7), and add it to the faults in `tests/system/releases`.
 //! * **A reason for urgency**: Add a [`Statement`](monitor::assessment::statement::Statement) with
 //!   its row in the table there and its [`HarmKind`](monitor::harm::HarmKind), find it in [`monitor::rating`], and word it in
-//!   [`mail::wording::answers`].
+//!   [`wording::answers`].
 //! * **A rule for when a mail leaves**: Add a [`Row`](notify::deadlines::Row), find its news in
 //!   [`notify::news`], and describe it in petanotify-alerts(7).
 //! * **A risk**: Add its question to [`clients::ceph::survey`]. If it is about daemons of which some
 //!   must run, add a service in [`monitor::foresight::services`]; otherwise, a
-//!   [`Danger`](monitor::foresight::risks::Danger). Word it in [`mail::wording::risks`].
+//!   [`Danger`](monitor::foresight::risks::Danger). Word it in [`wording::risks`].
 //! * **A text in mails**: Add it to the file of each language in `src/i18n/`. To update the mails
 //!   that the tests compare with, run `UPDATE_GOLDEN=1 cargo test --lib mail`.
 //! * **A setting**: Add it to [`config::keys`]. Then update the manual with
@@ -121,4 +122,6 @@ pub(crate) mod stored;
 pub mod terminal;
 pub(crate) mod text;
 pub(crate) mod transport;
+pub(crate) mod triage;
 pub(crate) mod webhook;
+pub mod wording;

@@ -1,13 +1,13 @@
 //! Writes mails. Each mail is written only when it is sent, from the problems at that moment and
 //! from what its recipient already knows. This module touches no file, process, socket or clock.
-//! [`i18n`](crate::i18n) has all texts in the reader's language.
+//! [`triage`](crate::triage) decides what an alert says, and [`wording`](crate::wording) has the words.
 //!
 //! # Layers
 //! A module imports only modules that come later in this list. A test enforces that.
 //!
 //! 1. The kinds of mail, which arrange their contents in blocks: `alert`, `weekly`, `risks`,
 //!    `damage`, `test_mail`, and what those share that are about no incident: `bulletin`.
-//! 2. What is said: `pictures`, `wording`.
+//! 2. The map of hosts and the chart of the storage: `pictures`.
 //! 3. How blocks become text, HTML, MIME and the message for a webhook: `render`.
 
 pub(crate) mod alert;
@@ -18,7 +18,6 @@ pub mod render;
 pub(crate) mod risks;
 pub(crate) mod test_mail;
 pub(crate) mod weekly;
-pub mod wording;
 
 #[cfg(test)]
 pub(crate) mod tests;
@@ -33,20 +32,17 @@ use jiff::tz::TimeZone;
 use lettre::Address;
 use lettre::message::Mailbox;
 
+use self::alert::Alert;
 use self::render::blocks::{Block, Content};
 use self::render::html::look::Tone;
 use self::render::html::{self, Banner};
 use self::render::mime::{Body, Headers};
 use self::render::text;
-use self::wording::maintenance::describe_holder;
-use self::wording::selector::Selector as _;
-use self::wording::{causes, phrases, titles};
 use crate::config::Severity;
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::{Harm, Urgency};
 use crate::monitor::problems::incident::{Ack, Incident, TopicState};
-use crate::monitor::problems::problem::Suppression;
 use crate::monitor::problems::silence::Holder;
 use crate::monitor::{Topic, age};
 use crate::notify::check_events::CheckEvent;
@@ -59,6 +55,13 @@ use crate::notify::open_alerts::page_keys;
 use crate::notify::queue::{MailKind, QueuedMail};
 use crate::text::{fnv1a, format_clock_time, format_time, sanitize_name};
 use crate::tr;
+use crate::triage::brief::Brief;
+use crate::triage::groups::pending_problems;
+use crate::triage::outline::Outline;
+use crate::triage::reader::{Occasion, Reader, Watcher};
+use crate::wording::maintenance::describe_holder;
+use crate::wording::selector::Selector as _;
+use crate::wording::{phrases, subjects};
 
 /// Settings that are the same for all mails of one pass.
 #[derive(Debug, Clone)]
@@ -73,6 +76,15 @@ pub struct SenderSettings {
     /// PetaSAN starts Consul without a unit of systemd.
     pub is_on_petasan: bool,
     pub catalog: Arc<Catalog>,
+}
+
+impl SenderSettings {
+    pub(crate) fn watcher(&self) -> Watcher<'_> {
+        Watcher {
+            node: &self.node,
+            is_on_petasan: self.is_on_petasan,
+        }
+    }
 }
 
 /// A mail mentions its delay if the delay is longer than this.
@@ -183,26 +195,35 @@ impl<'a> Notification<'a> {
         self.queued.unconfirmed.is_none() && self.comparison().is_good_news()
     }
 
-    /// Returns the problems that the mail reports as lasting, and the health checks that show the
-    /// harm which it reports.
-    fn lasting_problems(&self) -> Vec<ProblemRef<'a>> {
-        let mut lasting = self.diff.unresolved();
-        if self.queued.topic() == Topic::Outage {
-            let evidence = causes::evidence_of_harm(self.cluster).into_iter();
-            lasting.extend(evidence.filter(|(_, it)| {
-                !it.is_announced() && it.suppressed != Some(Suppression::Silenced)
-            }));
+    fn occasion(&self) -> Occasion<'a> {
+        match (self.queued.kind, self.takeover()) {
+            (MailKind::Cleared, _) => Occasion::AllClear {
+                was_reported: self.last_notified.has_open_alert(),
+            },
+            (_, Some(ack)) => Occasion::TakenOver(ack),
+            (MailKind::Raised | MailKind::Updated, _) if !self.has_only_recoveries() => {
+                Occasion::News
+            }
+            (MailKind::Updated, _) if self.diff.is_failure_over() && !self.diff.is_all_clear() => {
+                Occasion::FailureOver
+            }
+            (MailKind::Updated, _) if self.is_relief() => Occasion::Relief,
+            _ => Occasion::Reminder,
         }
-        lasting
     }
 
-    /// Returns the problems that the last mail lacks, and the health checks that show a new harm.
-    fn new_problems(&self) -> Vec<ProblemRef<'a>> {
-        let unlisted = self
-            .lasting_problems()
-            .into_iter()
-            .filter(|(_, it)| !it.is_announced());
-        self.diff.new.iter().copied().chain(unlisted).collect()
+    /// [`Self::text_key`] must cover all that this shows of the recipient.
+    fn outline(&self) -> Outline<'a> {
+        let reader = Reader {
+            topic: self.queued.topic(),
+            occasion: self.occasion(),
+            diff: self.diff.clone(),
+        };
+        Outline::new(self.cluster, reader)
+    }
+
+    pub(crate) fn brief(&self, watcher: Watcher<'_>) -> Brief<'a> {
+        Brief::new(self.outline(), watcher)
     }
 
     /// Returns the severity of the current problems. If all problems are over, returns the severity
@@ -237,7 +258,7 @@ impl<'a> Notification<'a> {
         }
         let is_anything_left = self.queued.kind != MailKind::Cleared
             || !self.diff.eased.is_empty()
-            || !causes::pending_problems(self.cluster).is_empty();
+            || !pending_problems(self.cluster).is_empty();
         // What was removed, muted or is no longer watched may still be broken.
         let is_solved = |(_, it): &ProblemRef<'_>| !it.is_removed() && !it.is_abandoned;
         if is_anything_left {
@@ -303,8 +324,9 @@ impl<'a> Notification<'a> {
 
     /// Returns the subject: the cluster, the problem and the place in at most 78 characters.
     pub fn subject(&self, catalog: &Catalog) -> String {
-        let (cluster, headline) = titles::title(self, catalog);
-        titles::format_subject(&cluster, &headline)
+        let (cluster, headline) =
+            subjects::fit_subject(self.name, subjects::headlines(&self.outline(), catalog));
+        subjects::format_subject(&cluster, &headline)
     }
 
     /// Returns a key by which [`Composer`] finds out whether the next mail has the same text as the
@@ -374,7 +396,7 @@ impl<'a> Notification<'a> {
         // Include the full name of the cluster, because two names can give the same `domain`. For
         // example, `domain` returns `a-b` for `a b` and for `a_b`.
         let digest = fnv1a(format!("{name}/{begun}/{of}").as_bytes());
-        let domain = titles::message_id_domain(name);
+        let domain = subjects::message_id_domain(name);
         format!("<{incident}.{digest:016x}@petanotify.{domain}>")
     }
 }
@@ -416,10 +438,11 @@ impl<'a> Composer<'a> {
         let key = notification.text_key();
         let drawn = self.last_rendered.take().filter(|drawn| drawn.key == key);
         let drawn = self.last_rendered.insert(drawn.unwrap_or_else(|| {
-            let (plain, html) = render_parts(notification, self.sender);
+            let alert = Alert::new(notification, self.sender);
+            let (plain, html) = render_alert(&alert, notification, self.sender);
             RenderedMail {
                 key,
-                subject: notification.subject(&self.sender.catalog),
+                subject: alert.subject,
                 body: Body::new(plain, html),
             }
         }));
@@ -460,15 +483,21 @@ fn render_parts(
     notification: &Notification<'_>,
     sender: &SenderSettings,
 ) -> (String, Option<String>) {
-    let catalog = &*sender.catalog;
-    let (_, headline) = titles::title(notification, catalog);
+    render_alert(&Alert::new(notification, sender), notification, sender)
+}
+
+fn render_alert(
+    alert: &Alert,
+    notification: &Notification<'_>,
+    sender: &SenderSettings,
+) -> (String, Option<String>) {
     let head = Banner {
-        subject: &notification.subject(catalog),
-        headline: &headline,
+        subject: &alert.subject,
+        headline: &alert.headline,
         cluster: &sanitize_name(notification.name),
         tone: notification.tone(),
     };
-    render_content(&head, &alert::build_content(notification, sender), sender)
+    render_content(&head, &alert.content, sender)
 }
 
 fn render_content(

@@ -6,7 +6,6 @@ use serde_json::{Value, json};
 
 use crate::cli;
 use crate::commands::confirm;
-use crate::mail::wording::summary::summarize_check;
 use crate::monitor::Category;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::problems::entity::Entity;
@@ -19,6 +18,7 @@ use crate::runtime::locked_state::{self, LockedState};
 use crate::state::State;
 use crate::state::admin_changes::AdminAction;
 use crate::text::{is_same_machine, list_first, one_line, sanitize_name};
+use crate::wording::summary::summarize_check;
 
 /// A check that has found problems, such as `osds`, and the incident to which the problems belong.
 /// One incident can contain problems of several checks, and each check is acknowledged separately.

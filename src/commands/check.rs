@@ -8,7 +8,6 @@ use serde_json::{Value, json};
 use super::silence;
 use crate::cli;
 use crate::mail::damage;
-use crate::mail::wording::summary::summarize_check;
 use crate::monitor::Category;
 use crate::monitor::cluster::CheckState;
 use crate::notify::deadlines::Row;
@@ -26,6 +25,7 @@ use crate::runtime::exit::{CommandError, Completion};
 use crate::runtime::locked_state;
 use crate::state::State;
 use crate::text::count;
+use crate::wording::summary::summarize_check;
 
 pub(crate) fn check(context: &Context, options: cli::Check) -> Result<Completion, CommandError> {
     if options.dry_run {

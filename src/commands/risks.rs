@@ -9,7 +9,6 @@ use crate::clients::ceph::disks;
 
 use crate::facts::{Disks, Part};
 use crate::history::risk_log::RiskLog;
-use crate::mail::wording::risks::RiskGroup;
 use crate::monitor::foresight::Layout;
 use crate::monitor::foresight::risks::{Findings, Risk, is_meant, sort_worst_first};
 use crate::monitor::memory::smart::SmartCursor;
@@ -22,6 +21,7 @@ use crate::runtime::exit::{CommandError, Completion};
 use crate::runtime::locked_state::{self, LockedState};
 use crate::state::State;
 use crate::text::{list_first, one_line, sanitize_name};
+use crate::wording::risks::RiskGroup;
 
 /// Of further disks, the command knows what the checks of the last day have heard.
 const MAX_ASKED_DISKS: usize = 50;

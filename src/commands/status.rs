@@ -1,23 +1,15 @@
 //! `petanotify status`: prints the problems that the last run found, and when each of them began.
 
-use std::sync::Arc;
-
 use serde_json::{Value, json};
 
 use super::{risks, silence};
 use crate::cli::OutputFormat;
 use crate::commands::config::check::service::is_timer_off;
-use crate::config::Language;
-use crate::i18n::Catalog;
-use crate::mail::render::blocks::Step;
-use crate::mail::wording::answers::AnswerWriter;
-use crate::mail::wording::summary::summarize_check;
-use crate::mail::{SenderSettings, alert};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::problem::Problem;
 use crate::monitor::{Category, age};
-use crate::pass::routing::{Routing, mail_sender};
+use crate::pass::routing::Routing;
 use crate::report::screen::{self, STALE_AFTER, ScreenView};
 use crate::report::verdict::is_stale;
 use crate::report::waits;
@@ -25,6 +17,9 @@ use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::runtime::locked_state;
 use crate::state::State;
+use crate::triage::reader::Watcher;
+use crate::wording::answers::AnswerWriter;
+use crate::wording::summary::summarize_check;
 
 pub(crate) fn status(context: &Context, format: OutputFormat) -> Result<Completion, CommandError> {
     let state = locked_state::read_state(context)?;
@@ -34,6 +29,10 @@ pub(crate) fn status(context: &Context, format: OutputFormat) -> Result<Completi
     }
     let last = state.last_pass.as_ref();
     let is_late = last.is_none_or(|last| age(last.started, context.now) > STALE_AFTER);
+    let watcher = Watcher {
+        node: &context.node_name(),
+        is_on_petasan: context.is_on_petasan(),
+    };
     let view = ScreenView {
         style: context.style,
         zone: context.zone.clone(),
@@ -44,7 +43,7 @@ pub(crate) fn status(context: &Context, format: OutputFormat) -> Result<Completi
         unshared: context.reason_for_not_sharing(&state),
         planned: silence::planned::describe(context, &state),
         shows_risks: context.settings.reports_risks,
-        first_step: first_step(context, &state),
+        first_step: screen::first_step(&state.cluster, watcher, &context.english),
     };
     let plan = Routing::from_cache(context).plan_mails(context, &mut state.clone());
     let waits = waits::describe_waits(&plan.waits, context.now, &context.zone);
@@ -55,15 +54,6 @@ pub(crate) fn status(context: &Context, format: OutputFormat) -> Result<Completi
         &context.english,
     ))?;
     Ok(Completion::Complete)
-}
-
-fn first_step(context: &Context, state: &State) -> Option<Step> {
-    let sender = SenderSettings {
-        catalog: Arc::new(Catalog::builtin(Language::English)),
-        // No mail is sent, so any address does.
-        ..mail_sender(context, "petanotify@localhost".parse().ok()?)
-    };
-    alert::first_step(context.mail_source(state), &sender)
 }
 
 /// Returns the JSON document that `petanotify status --json` prints. Other programs read it, so add

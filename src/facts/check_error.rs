@@ -69,8 +69,10 @@ impl CheckError {
     }
 
     /// Returns the command with which the message ends. Any other kind may end with foreign text.
-    pub(crate) fn command(&self) -> Option<&str> {
-        let (_, command) = self.message.rsplit_once("look with: ")?;
+    pub(crate) fn lost_prefix(&self) -> Option<&str> {
+        let (_, command) = self
+            .message
+            .rsplit_once("look with: consul kv get -recurse ")?;
         (self.kind == CheckErrorKind::LostKeys).then_some(command)
     }
 

@@ -11,7 +11,6 @@ use super::impact::{ClientEffect, DataEffect, PastImpact};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::{Harm, Urgency};
 use crate::monitor::problems::incident::Incident;
-use crate::monitor::problems::problem::Suppression;
 use crate::monitor::{Topic, age};
 use crate::notify::diff::ProblemRef;
 use crate::notify::queue::QueuedMail;
@@ -89,9 +88,9 @@ impl<'a> ProblemGroup<'a> {
         let Some(topic_state) = cluster.topic(topic) else {
             return Vec::new();
         };
-        let silenced = topic_state.active().filter(|(_, problem)| {
-            !problem.is_announced() && problem.suppressed == Some(Suppression::Silenced)
-        });
+        let silenced = topic_state
+            .active()
+            .filter(|(_, problem)| !problem.is_announced() && problem.is_silenced());
         let open = topic_state.incident.as_ref();
         let announced = open.map(|it| (Some(it), topic_state.announced().collect()));
         let groups = announced.into_iter().chain([(None, silenced.collect())]);

@@ -746,8 +746,8 @@ step-stopped = { $what } starten. Falls das scheitert, { $number ->
     [one] Maschine, Platte und Log
    *[other] Maschinen, Platten und Logs
 } prüfen.
-step-start-many-osds = Die OSDs starten, die danach noch fehlen; ceph osd tree down nennt sie.
-step-consul-peers = Die ausgefallenen Consul-Server starten. Das nennt sie: consul operator raft list-peers -stale
+step-start-many-osds = Die OSDs starten, die danach noch fehlen; { $command } nennt sie.
+step-consul-peers = Die ausgefallenen Consul-Server starten. Das nennt sie: { $command }
 step-start-osd = { $stop ->
     [Needed] { $what } auf { $host } starten, auch wenn der Stopp geplant war:
     [Orderly] Falls der Stopp nicht geplant war, { $what } auf { $host } starten:
@@ -770,7 +770,7 @@ step-start-osds-of-hosts = { $stop ->
     [Looping] Ist die Ursache behoben, { $number } OSDs auf { $hosts } Hosts in dieser Reihenfolge starten:
    *[Unknown] { $number } OSDs auf { $hosts } Hosts starten, in dieser Reihenfolge. Fällt eines wieder aus, nennt sein Log den Grund.
 }
-step-start-all-osds = Die OSDs auf jedem Host starten, auf dem welche fehlen; ceph osd tree down nennt sie.
+step-start-all-osds = Die OSDs auf jedem Host starten, auf dem welche fehlen; { $command } nennt sie.
 step-hangs-again = Fällt { $number ->
     [one] { $ids }
    *[other] eines von { $ids }
@@ -791,17 +791,17 @@ step-rescue-disk = Die { $number ->
 } prüfen. Eine defekte Platte aufbewahren: Die Daten darauf müssen vielleicht gerettet werden.
 step-all-osds-of-node = { $nodes } prüfen: Konsole, Arbeitsspeicher, Plattencontroller, Speichernetz. Dort sind alle OSDs ausgefallen, obwohl die Maschine geantwortet hat.
 step-replace-destroyed = Den Austausch von { $ids } abschließen: Ein zerstörtes OSD lässt sich nicht wieder starten.
-step-unset-noup = Solange noup gesetzt ist, kommt kein OSD hoch: ceph osd unset noup
-step-manager-or-network = Alle OSDs laufen. Das Netzwerk zwischen ihnen prüfen; ceph osd blocked-by nennt die, die andere aufhalten. Nennt es keine, den aktiven Manager (ceph-mgr) neu starten; seine Zahlen können falsch sein.
+step-unset-noup = Solange noup gesetzt ist, kommt kein OSD hoch: { $command }
+step-manager-or-network = Alle OSDs laufen. Das Netzwerk zwischen ihnen prüfen; { $command } nennt die, die andere aufhalten. Nennt es keine, den aktiven Manager (ceph-mgr) neu starten; seine Zahlen können falsch sein.
 step-min-size = Falls Ceph die Kopien von Pool { $pool } nicht wiederherstellt, ihm mehr OSDs oder Hosts geben. Bis dahin lässt das die Clients weiterarbeiten, mit weniger Sicherheit:
 step-deaf-manager = Den aktiven Manager neu starten. Hört auch der nächste von keinem OSD, die Firewall dazwischen prüfen (Ports 6800-7568).
 step-lost-keys = Prüfen, ob Consul seine Daten verloren hat oder sie nur vor dem Token von petanotify verbirgt. PetaSAN braucht sie für seine Disks.
-step-query-groups = Die Platte eines entfernten oder ersetzten OSD zurückholen: Die Daten warten darauf. Das nennt das OSD: ceph pg { $group } query
+step-query-groups = Die Platte eines entfernten oder ersetzten OSD zurückholen: Die Daten warten darauf. Das nennt das OSD: { $command }
 step-removed-osds = Die Platten von { $ids }{ $number ->
     [0] { "" }
    *[other] { " " }in { $hosts }
 } aufbewahren. Sie können die einzigen Kopien enthalten, die ceph-objectstore-tool retten kann. Das findet sie auf jedem Host:
-step-find-group = Nachsehen, welche Placement Groups das sind, und unten eine für ID einsetzen: ceph health detail
+step-find-group = Nachsehen, welche Placement Groups das sind, und unten eine für ID einsetzen: { $command }
 step-start-gateways = { $number ->
     [one] Das Gateway { $names } starten. Fällt es
    *[other] Die Gateways { $names } starten. Fällt eines
@@ -810,7 +810,7 @@ step-start-gateways-later = Wenn { $hosts } wieder { $number ->
     [one] läuft
    *[other] laufen
 }, dort das Gateway starten, falls es nicht von selbst startet.
-step-retire-gateways = Nur wenn jedes fehlende Gateway absichtlich entfernt wurde und alles andere behoben ist, die Alarme der Prüfung health bestätigen: petanotify ack health
+step-retire-gateways = Nur wenn jedes fehlende Gateway absichtlich entfernt wurde und alles andere behoben ist, die Alarme der Prüfung health bestätigen: { $command }
 step-start-daemons = { $number ->
     [one] Den ausgefallenen Daemon starten. Fällt er wieder aus, nennt sein Log den Grund.
    *[other] Die ausgefallenen Daemons starten. Fällt einer wieder aus, nennt sein Log den Grund.
@@ -826,9 +826,9 @@ step-restart-no-other = { $names } nicht neu starten. Ceph braucht { $number ->
     [one] fehlt
    *[other] fehlen
 }. Ein Neustart würde den Cluster anhalten.
-step-unset = Jemand hat { $flag } gesetzt, daher stellt Ceph keine Kopien wieder her. Falls das nicht mehr nötig ist: ceph osd unset { $flag }
-step-unset-own-noout = Falls die Wartung vorbei ist: ceph osd unset-group noout { $name }
-step-make-room = Daten löschen oder OSDs hinzufügen. Das zeigt, was jeder Pool belegt: ceph df
+step-unset = Jemand hat { $flag } gesetzt, daher stellt Ceph keine Kopien wieder her. Falls das nicht mehr nötig ist: { $command }
+step-unset-own-noout = Falls die Wartung vorbei ist: { $command }
+step-make-room = Daten löschen oder OSDs hinzufügen. Das zeigt, was jeder Pool belegt: { $command }
 step-stop-writer = Stoppen, was in Pool { $pool } schreibt. { $kind ->
     [rbd] Das zeigt, in welches Image geschrieben wird:
     [cephfs] Auf einem Client zweimal ausführen, um den wachsenden Ordner zu finden:
@@ -836,26 +836,26 @@ step-stop-writer = Stoppen, was in Pool { $pool } schreibt. { $kind ->
    *[other] Das zeigt, ob weiter geschrieben wird:
 }
 step-add-room = { $add } oder Daten löschen, damit die fehlenden Kopien Platz haben.
-step-balance = Die Daten gleichmäßiger auf die OSDs verteilen: ceph balancer on
-step-balancer-is-on = Der Balancer ist an, aber die OSDs sind ungleich gefüllt. Nachsehen, was ihn aufhält: ceph balancer status
-step-balance-if-off = Falls der Balancer aus ist, ihn die Daten gleichmäßiger verteilen lassen: ceph balancer on
-step-balancer-unknown = Den Balancer die Daten gleichmäßiger verteilen lassen. Er muss an sein und einen Modus haben; das zeigt beides: ceph balancer status
-step-osd-use = Kann der Balancer nicht helfen, Daten löschen oder OSDs hinzufügen. Das zeigt, wie voll jedes ist: ceph osd df tree
-step-full-ratio = Die Grenze um 0.01 zu erhöhen (ceph osd set-full-ratio, standardmäßig 0.95) lässt Clients für kurze Zeit wieder schreiben. Später zurücksetzen.
-step-raise-full-ratio = Die Grenze etwas anheben, damit Clients wieder schreiben können: ceph osd set-full-ratio { $raised }
-step-restore-full-ratio = Ist wieder Platz, die Grenze zurücksetzen: ceph osd set-full-ratio { $ratio }
+step-balance = Die Daten gleichmäßiger auf die OSDs verteilen: { $command }
+step-balancer-is-on = Der Balancer ist an, aber die OSDs sind ungleich gefüllt. Nachsehen, was ihn aufhält: { $command }
+step-balance-if-off = Falls der Balancer aus ist, ihn die Daten gleichmäßiger verteilen lassen: { $command }
+step-balancer-unknown = Den Balancer die Daten gleichmäßiger verteilen lassen. Er muss an sein und einen Modus haben; das zeigt beides: { $command }
+step-osd-use = Kann der Balancer nicht helfen, Daten löschen oder OSDs hinzufügen. Das zeigt, wie voll jedes ist: { $command }
+step-full-ratio = Die Grenze um 0.01 zu erhöhen ({ $command }, standardmäßig 0.95) lässt Clients für kurze Zeit wieder schreiben. Später zurücksetzen.
+step-raise-full-ratio = Die Grenze etwas anheben, damit Clients wieder schreiben können: { $command }
+step-restore-full-ratio = Ist wieder Platz, die Grenze zurücksetzen: { $command }
 step-low-ratio = Die Grenze von Ceph steht auf nur { $limit }. Falls das keine Absicht ist, die Vorgabe wiederherstellen:
-step-raise-quota = Daten im Pool löschen oder seine Quota erhöhen (LIMIT etwa { $example }): ceph osd pool set-quota { $pool } { $kind } LIMIT
-step-quota-reached = Pool { $pool } hat seine Quota erreicht. Sie erhöhen (LIMIT etwa { $example }) oder Daten aus dem Pool löschen: ceph osd pool set-quota { $pool } { $kind } LIMIT
-step-quota = Daten im Pool löschen oder seine Quota erhöhen (ceph osd pool set-quota). ceph df detail zeigt, welcher Pool es ist.
-step-ask-ceph = Prüfen, ob Ceph die Clients bedient: ceph status
-step-health-detail = Nachsehen, was Ceph meldet: ceph health detail
-step-config-check = Den Fehler auf { $node } suchen: petanotify config check
-step-missing-osds = Die OSDs starten, auf die die Daten warten: siehe ceph health detail, dann ceph pg { $group } query
+step-raise-quota = Daten im Pool löschen oder seine Quota erhöhen (LIMIT etwa { $example }): { $command }
+step-quota-reached = Pool { $pool } hat seine Quota erreicht. Sie erhöhen (LIMIT etwa { $example }) oder Daten aus dem Pool löschen: { $command }
+step-quota = Daten im Pool löschen oder seine Quota erhöhen ({ $command }). { $command2 } zeigt, welcher Pool es ist.
+step-ask-ceph = Prüfen, ob Ceph die Clients bedient: { $command }
+step-health-detail = Nachsehen, was Ceph meldet: { $command }
+step-config-check = Den Fehler auf { $node } suchen: { $command }
+step-missing-osds = Die OSDs starten, auf die die Daten warten: siehe { $command }, dann { $command2 }
 step-repair = Die Platten { $number ->
     [0] der beschädigten Placement Group
    *[other] von { $osds }
-} auf Lesefehler prüfen. Das zeigt, welche Kopie abweicht: rados list-inconsistent-obj { $group }
+} auf Lesefehler prüfen. Das zeigt, welche Kopie abweicht: { $command }
 step-unreadable-copies = Die { $number ->
     [one] Platte
    *[other] Platten
@@ -863,12 +863,12 @@ step-unreadable-copies = Die { $number ->
 step-replace-unreadable = Eine defekte Platte erst nach der Reparatur tauschen, wenn alle Kopien da sind. { $number ->
     [one] Das sagt, ob ihr OSD anhalten darf
    *[other] Immer nur eine tauschen, und vor jeder so fragen
-}: petanotify ok-to-stop { $osd }
-step-repair-copy = Dann, falls eine gute Kopie übrig ist: ceph pg repair { $group }
-step-rewrite-copy = Ceph die unlesbaren Daten aus einer anderen Kopie neu schreiben lassen: ceph pg repair { $group }
+}: { $command }
+step-repair-copy = Dann, falls eine gute Kopie übrig ist: { $command }
+step-rewrite-copy = Ceph die unlesbaren Daten aus einer anderen Kopie neu schreiben lassen: { $command }
 step-replace-disk = Die Platte tauschen, solange die anderen Kopien da sind.{ $number ->
     [0] { "" }
-   *[other] { " " }Das sagt, ob sie jetzt gestoppt werden kann: petanotify ok-to-stop { $osds }
+   *[other] { " " }Das sagt, ob sie jetzt gestoppt werden kann: { $command }
 }
 step-petasan-jobs = Den Fehler aus dem Log des Jobs beheben und den Job erneut starten, beides in der Weboberfläche von PetaSAN. Bis dahin ist die Kopie am Ziel veraltet.
 step-monitors = Strom, Netzwerk und freien Platz der Monitore{ $number ->
@@ -892,7 +892,7 @@ step-known-manager = Den Manager (ceph-mgr) auf { $number ->
     [one] { $names }
    *[other] einem von { $names }
 } starten.
-step-consul-leader = Die Platte des Consul-Leaders prüfen. Hängt sie, Consul dort stoppen, damit ein anderer Server übernimmt. Das nennt den Leader: consul operator raft list-peers -stale
+step-consul-leader = Die Platte des Consul-Leaders prüfen. Hängt sie, Consul dort stoppen, damit ein anderer Server übernimmt. Das nennt den Leader: { $command }
 step-consul-servers = Consul auf { $nodes } starten.{ $iscsi ->
     [true] { "" }
    *[false] { " " }Bis dahin speichert Consul keine Änderung; Ceph hängt nicht davon ab.
@@ -970,23 +970,23 @@ health-versions = Daemons laufen mit mehreren alten Ceph-Versionen
 health-capabilities = ein Schlüssel hat ungültige Rechte
 health-insecure-keys = Ceph nutzt einen unsicheren Schlüsseltyp
 health-osds-down = OSDs sind ausgefallen
-step-unpause = Falls die Arbeit am Cluster vorbei ist: ceph osd unpause
+step-unpause = Falls die Arbeit am Cluster vorbei ist: { $command }
 step-unset-others = Danach die anderen Flags dieser Arbeit aufheben:
-step-unfound = Jedes OSD starten, das die Objekte noch haben kann, und sie noch nicht als verloren markieren. Das nennt diese OSDs: ceph pg { $group } list_unfound
-step-slow-osds = Platten und Netzwerk der langsamsten OSDs prüfen (ceph osd perf). Ein OSD, das langsame Anfragen meldet, wartet vielleicht nur auf ein anderes.
+step-unfound = Jedes OSD starten, das die Objekte noch haben kann, und sie noch nicht als verloren markieren. Das nennt diese OSDs: { $command }
+step-slow-osds = Platten und Netzwerk der langsamsten OSDs prüfen ({ $command }). Ein OSD, das langsame Anfragen meldet, wartet vielleicht nur auf ein anderes.
 step-slowest-osds = { $number ->
     [0] Das Netzwerk zwischen den OSDs prüfen, und das Kernel-Log derer, die Ceph unten nennt: Eine hängende Platte zeigt sich in keiner Zahl.
     [1] Die Platte von { $ids } prüfen. Ist sie in Ordnung, das Netzwerk zwischen den OSDs prüfen.
    *[other] Die Platten von { $ids } prüfen. Sind sie in Ordnung, das Netzwerk zwischen den OSDs prüfen.
 }
 step-slow-host = Den Platten-Controller von { $host } und seine Kabel prüfen: Die langsamsten OSDs sind alle auf diesem Host. Sein Kernel-Log sagt vielleicht mehr:
-step-osd-addresses = Die Adressen der OSDs mit public_network vergleichen. Mit IPv6 kann die Warnung falsch sein; dann: ceph health mute OSD_UNREACHABLE
-step-repair-failed = Die beschädigten Objekte suchen (rados list-inconsistent-obj { $group }) und ihre Daten aus einer Sicherung holen. Bis dahin alle Platten behalten.
-step-snaptrim = Die Placement Group prüfen lassen, um zu sehen, ob Daten beschädigt sind: ceph pg deep-scrub { $group }
-step-mds-damage = Das Log des Metadatenservers lesen und vor jeder Reparatur sein Journal sichern. Das zeigt den beschädigten Rang: ceph fs status
-step-damage = Vor jeder Reparatur sicherstellen, dass es eine Sicherung gibt. ceph health detail nennt, was beschädigt ist.
+step-osd-addresses = Die Adressen der OSDs mit public_network vergleichen. Mit IPv6 kann die Warnung falsch sein; dann: { $command }
+step-repair-failed = Die beschädigten Objekte suchen ({ $command }) und ihre Daten aus einer Sicherung holen. Bis dahin alle Platten behalten.
+step-snaptrim = Die Placement Group prüfen lassen, um zu sehen, ob Daten beschädigt sind: { $command }
+step-mds-damage = Das Log des Metadatenservers lesen und vor jeder Reparatur sein Journal sichern. Das zeigt den beschädigten Rang: { $command }
+step-damage = Vor jeder Reparatur sicherstellen, dass es eine Sicherung gibt. { $command } nennt, was beschädigt ist.
 step-not-restored = OSDs oder Hosts hinzufügen, bis jeder Pool einen Ort für alle Kopien hat, oder die Flags aufheben, die die Wiederherstellung anhalten.
-step-backfill-full = Auf den vollsten OSDs Platz schaffen: Daten löschen oder OSDs hinzufügen. Das zeigt, wie voll jedes ist: ceph osd df tree
+step-backfill-full = Auf den vollsten OSDs Platz schaffen: Daten löschen oder OSDs hinzufügen. Das zeigt, wie voll jedes ist: { $command }
 step-stretch = Strom und Netzwerk des anderen Standorts prüfen. Am verbliebenen Standort nichts neu starten.
 step-start-mds = Die Metadatenserver (ceph-mds) des Dateisystems starten. Fällt einer wieder aus, nennt sein Log den Grund.
 step-start-known-mds = { $number ->
@@ -997,8 +997,8 @@ step-start-mds-later = Wenn { $hosts } wieder { $number ->
     [one] läuft
    *[other] laufen
 }, dort den Metadatenserver starten, falls er nicht von selbst startet.
-step-laggy-mds = Wenn ein Metadatenserver läuft, aber „laggy“ bleibt, Last und Netzwerk seines Hosts prüfen. Cephs Zustand verrät diesen Fehler nicht. Dies zeigt ihn: ceph mds stat
-step-fs-degraded = Nachsehen, was die Metadatenserver tun: ceph fs status
+step-laggy-mds = Wenn ein Metadatenserver läuft, aber „laggy“ bleibt, Last und Netzwerk seines Hosts prüfen. Cephs Zustand verrät diesen Fehler nicht. Dies zeigt ihn: { $command }
+step-fs-degraded = Nachsehen, was die Metadatenserver tun: { $command }
 step-mds-patience = Ist einer in replay, reconnect oder rejoin, warten: Nach einem Neustart beginnt er von vorn. Bewegt sich nichts, sein Log lesen.
 step-start-mds-if-none = Läuft kein Metadatenserver, sie{ $number ->
     [0] { "" }
@@ -1007,10 +1007,10 @@ step-start-mds-if-none = Läuft kein Metadatenserver, sie{ $number ->
 step-fs-read-only = Nachlesen, warum der Metadatenserver{ $mds ->
     [NAME] { "" }
    *[other] { " " }mds.{ $mds }
-} nicht schreiben konnte: ceph log last 50 warn
+} nicht schreiben konnte: { $command }
 step-restart-mds = Den Fehler beheben. Dann diesen Metadatenserver neu starten (nur den Dienst).
-step-mds-requests = Nachsehen, welche Anfragen warten, und auf welchen Client: ceph tell mds.{ $mds } dump_blocked_ops
-step-mds-requests-locally = Auf der Maschine des Metadatenservers nachsehen, welche Anfragen warten, und auf welchen Client: ceph daemon mds.{ $mds } dump_blocked_ops
+step-mds-requests = Nachsehen, welche Anfragen warten, und auf welchen Client: { $command }
+step-mds-requests-locally = Auf der Maschine des Metadatenservers nachsehen, welche Anfragen warten, und auf welchen Client: { $command }
 step-late-clients = { $number ->
     [one] Den Client { $clients } prüfen und neu starten, falls er hängt: Der Metadatenserver wartet auf ihn.
    *[other] Die Clients { $clients } prüfen und hängende neu starten: Der Metadatenserver wartet auf sie.
@@ -1020,30 +1020,30 @@ step-mds-cache = Die Clients suchen, die die meisten Dateien offen halten, oder 
 step-root-squash = Diese Clients aktualisieren oder root_squash aus ihren Schlüsseln entfernen.
 step-old-snapshots = max_mds auf 1 setzen, bis die alten Snapshots gelöscht oder geprüft sind.
 step-start-monitor = Den Monitor (ceph-mon) starten, der im Quorum fehlt, oder seine Maschine.
-step-monitor-disk = Auf dem Host des Monitors { $monitor } alte Logs in /var/log löschen, um Platz zu schaffen. Nichts löschen in /var/lib/ceph. Das zeigt, was frei ist und wie groß die Logs sind: df -h /var/lib/ceph; du -sh /var/log/*
-step-clocks = Den Zeitdienst (chrony oder NTP) auf der Maschine des Monitors { $monitor } reparieren. Das zeigt seinen Zustand: timedatectl status
+step-monitor-disk = Auf dem Host des Monitors { $monitor } alte Logs in /var/log löschen, um Platz zu schaffen. Nichts löschen in /var/lib/ceph. Das zeigt, was frei ist und wie groß die Logs sind: { $command }
+step-clocks = Den Zeitdienst (chrony oder NTP) auf der Maschine des Monitors { $monitor } reparieren. Das zeigt seinen Zustand: { $command }
 step-netsplit = Switches und Firewalls zwischen den Monitoren prüfen.
 step-slow-network = Kabel, Switch-Ports und MTU zwischen den OSDs prüfen, die Ceph unten nennt.
 step-start-manager = Einen Manager (ceph-mgr) starten.
-step-manager-module = Den aktiven Manager neu starten. Kehrt der Fehler wieder, nennt sein Log den Grund: ceph mgr fail
+step-manager-module = Den aktiven Manager neu starten. Kehrt der Fehler wieder, nennt sein Log den Grund: { $command }
 step-manager-module-by-hand = Den aktiven Manager (ceph-mgr) neu starten. Kommt der Fehler wieder, nennt sein Log den Grund.
-step-crashes = Die Absturzberichte lesen. Ist die Ursache bekannt, sie archivieren (ceph crash archive-all). Das listet sie auf: ceph crash ls-new
+step-crashes = Die Absturzberichte lesen. Ist die Ursache bekannt, sie archivieren ({ $command }). Das listet sie auf: { $command2 }
 step-cache-pool = Den Cache-Pool früher leeren lassen (cache_target_dirty_ratio) oder sein target_max_bytes erhöhen.
 step-ratio-order = Die Grenzen so setzen, dass nearfull unter backfillfull liegt und backfillfull unter full.
-step-failing-disks = Die Platten einzeln tauschen, solange die anderen Kopien da sind. Das listet sie auf: ceph device ls
-step-check-disk = Die Platte von osd.{ $osd } (smartctl, Kernel-Log) und ihr Kabel prüfen. Ist sie defekt, sie tauschen, wenn alle Kopien da sind. Das nennt die Platte und ihren Host: ceph device ls-by-daemon osd.{ $osd }
+step-failing-disks = Die Platten einzeln tauschen, solange die anderen Kopien da sind. Das listet sie auf: { $command }
+step-check-disk = Die Platte von osd.{ $osd } (smartctl, Kernel-Log) und ihr Kabel prüfen. Ist sie defekt, sie tauschen, wenn alle Kopien da sind. Das nennt die Platte und ihren Host: { $command }
 step-rebuild-osd = Dieses OSD als out markieren, warten, bis seine Daten verschoben sind, und es neu einrichten. Immer nur ein OSD.
 step-hardware = Das Teil in der Management-Konsole der Maschine ansehen und tauschen, falls es defekt ist.
 step-nvmeof = Die ausgefallenen NVMe-oF-Gateways oder ihre Maschinen neu starten.
-step-failed-daemon = Den Daemon starten, den ceph orch ps als fehlerhaft zeigt: ceph orch daemon start NAME
-step-host-check = Prüfen, ob der Host läuft und den SSH-Schlüssel von cephadm annimmt: ceph cephadm check-host { $host }
-step-cephadm-log = Den Fehler beheben, den cephadm protokolliert hat (ceph log last cephadm). Es versucht es dann erneut.
-step-certificate = Das Zertifikat erneuern. ceph orch certmgr cert check nennt es.
-step-upgrade = Die Ursache beheben und dann fortfahren: ceph orch upgrade resume
-step-versions = Das Upgrade abschließen. ceph versions zeigt, welche Daemons zurückliegen.
-step-capabilities = Die Rechte dieses Schlüssels korrigieren: ceph auth caps NAME CAPABILITIES
+step-failed-daemon = Den Daemon starten, den { $command } als fehlerhaft zeigt: { $command2 }
+step-host-check = Prüfen, ob der Host läuft und den SSH-Schlüssel von cephadm annimmt: { $command }
+step-cephadm-log = Den Fehler beheben, den cephadm protokolliert hat ({ $command }). Es versucht es dann erneut.
+step-certificate = Das Zertifikat erneuern. { $command } nennt es.
+step-upgrade = Die Ursache beheben und dann fortfahren: { $command }
+step-versions = Das Upgrade abschließen. { $command } zeigt, welche Daemons zurückliegen.
+step-capabilities = Die Rechte dieses Schlüssels korrigieren: { $command }
 step-rotate-keys = Auf den neuen Schlüsseltyp umstellen, wie es die Release Notes Ihrer Ceph-Version beschreiben.
-step-start-osds = Die ausgefallenen OSDs (ceph osd tree down) oder ihre Maschinen starten.
+step-start-osds = Die ausgefallenen OSDs ({ $command }) oder ihre Maschinen starten.
 
 ## Wie voll der Speicher wird.
 

@@ -763,8 +763,10 @@ step-stopped = Start { $what }. If that fails, check { $number ->
     [one] its machine, disk and log
    *[other] their machines, disks and logs
 }.
-step-start-many-osds = Start the OSDs that are still down after that; ceph osd tree down lists them.
-step-consul-peers = Start the Consul servers that are down. This lists them: consul operator raft list-peers -stale
+# $command: ceph osd tree down
+step-start-many-osds = Start the OSDs that are still down after that; { $command } lists them.
+# $command: consul operator raft list-peers -stale
+step-consul-peers = Start the Consul servers that are down. This lists them: { $command }
 step-start-osd = { $stop ->
     [Needed] Start { $what } on { $host }, even if the stop was planned:
     [Orderly] If the stop was not planned, start { $what } on { $host }:
@@ -787,7 +789,8 @@ step-start-osds-of-hosts = { $stop ->
     [Looping] When that error is fixed, start { $number } OSDs on { $hosts } hosts, in this order:
    *[Unknown] Start { $number } OSDs on { $hosts } hosts, in this order. If one stops again, its log says why.
 }
-step-start-all-osds = Start the OSDs on each host where some are down; ceph osd tree down lists them.
+# $command: ceph osd tree down
+step-start-all-osds = Start the OSDs on each host where some are down; { $command } lists them.
 step-hangs-again = If { $number ->
     [one] { $ids }
    *[other] one of { $ids }
@@ -808,17 +811,21 @@ step-rescue-disk = Check the { $number ->
 }. If a disk is faulty, do not throw it away: its data may have to be rescued.
 step-all-osds-of-node = Check { $nodes }: console, memory, disk controller, storage network. The machine is on, but all its OSDs are down. To read its kernel log:
 step-replace-destroyed = Finish replacing { $ids }: a destroyed OSD cannot be started again.
-step-unset-noup = No OSD can come up while noup is set: ceph osd unset noup
-step-manager-or-network = All OSDs are up. Check the network between them; ceph osd blocked-by names those that hold others up. If it names none, restart the active manager (ceph-mgr), whose figures may be wrong.
+# $command: ceph osd unset noup
+step-unset-noup = No OSD can come up while noup is set: { $command }
+# $command: ceph osd blocked-by
+step-manager-or-network = All OSDs are up. Check the network between them; { $command } names those that hold others up. If it names none, restart the active manager (ceph-mgr), whose figures may be wrong.
 step-min-size = Unless Ceph is restoring the copies of pool { $pool }, give it more OSDs or hosts. Until then, this lets clients go on, with less safety:
 step-deaf-manager = Restart the active manager. If the next one hears of no OSD either, check the firewall between them (ports 6800-7568).
 step-lost-keys = See whether Consul has lost its data, or only hides it from petanotify's token. PetaSAN needs that data to serve its disks.
-step-query-groups = Bring back the disk of an OSD that was removed or replaced: the data waits for it. This names the OSD: ceph pg { $group } query
+# $command: ceph pg GROUP query
+step-query-groups = Bring back the disk of an OSD that was removed or replaced: the data waits for it. This names the OSD: { $command }
 step-removed-osds = Do not wipe or reuse the disks of { $ids }{ $number ->
     [0] { "" }
    *[other] { " " }in { $hosts }
 }. They may hold the only copies, which ceph-objectstore-tool can rescue. To list the disks of a host:
-step-find-group = See which placement groups these are, and use one for ID below: ceph health detail
+# $command: ceph health detail
+step-find-group = See which placement groups these are, and use one for ID below: { $command }
 step-start-gateways = Start the { $number ->
     [one] gateway { $names }. If it
    *[other] gateways { $names }. If one
@@ -827,7 +834,8 @@ step-start-gateways-later = When { $hosts } { $number ->
     [one] is
    *[other] are
 } up again, start the gateway there, unless it starts by itself.
-step-retire-gateways = Only if every missing gateway was removed on purpose, and all else is repaired, acknowledge the health alerts: petanotify ack health
+# $command: petanotify ack health
+step-retire-gateways = Only if every missing gateway was removed on purpose, and all else is repaired, acknowledge the health alerts: { $command }
 step-start-daemons = { $number ->
     [one] Start the daemon that has failed. If it stops again, its log says why.
    *[other] Start the daemons that have failed. If one stops again, its log says why.
@@ -846,9 +854,12 @@ step-restart-no-other = Do not reboot { $number ->
     [one] the remaining monitor
    *[other] all remaining monitors
 }.
-step-unset = Somebody has set { $flag }, which keeps Ceph from restoring copies. If it is no longer needed: ceph osd unset { $flag }
-step-unset-own-noout = If the maintenance is over: ceph osd unset-group noout { $name }
-step-make-room = Delete data or add OSDs. This shows what each pool uses: ceph df
+# $command: ceph osd unset FLAG
+step-unset = Somebody has set { $flag }, which keeps Ceph from restoring copies. If it is no longer needed: { $command }
+# $command: ceph osd unset-group noout NAME
+step-unset-own-noout = If the maintenance is over: { $command }
+# $command: ceph df
+step-make-room = Delete data or add OSDs. This shows what each pool uses: { $command }
 # A command follows. $kind is what the pool is for.
 step-stop-writer = Stop what writes to pool { $pool }. { $kind ->
     [rbd] This shows the busiest image:
@@ -857,39 +868,59 @@ step-stop-writer = Stop what writes to pool { $pool }. { $kind ->
    *[other] This shows whether the writes go on:
 }
 step-add-room = { $add }, or delete data, so that the missing copies fit.
-step-balance = Spread the data more evenly over the OSDs: ceph balancer on
-step-balancer-is-on = The balancer is on, but some OSDs are much fuller than others. Find out why: ceph balancer status
-step-balance-if-off = If the balancer is off, let it spread the data more evenly: ceph balancer on
-step-balancer-unknown = Let the balancer spread the data more evenly. It must be on and have a mode; this shows both: ceph balancer status
-step-osd-use = If the balancer cannot help, delete data or add OSDs. This shows how full each OSD is: ceph osd df tree
-step-full-ratio = Raising the limit by 0.01 (ceph osd set-full-ratio, by default 0.95) lets clients write again for a short time. Set it back later.
-step-raise-full-ratio = Raise the limit a little, so that clients can write again: ceph osd set-full-ratio { $raised }
-step-restore-full-ratio = When there is room again, set the limit back: ceph osd set-full-ratio { $ratio }
+# $command: ceph balancer on
+step-balance = Spread the data more evenly over the OSDs: { $command }
+# $command: ceph balancer status
+step-balancer-is-on = The balancer is on, but some OSDs are much fuller than others. Find out why: { $command }
+# $command: ceph balancer on
+step-balance-if-off = If the balancer is off, let it spread the data more evenly: { $command }
+# $command: ceph balancer status
+step-balancer-unknown = Let the balancer spread the data more evenly. It must be on and have a mode; this shows both: { $command }
+# $command: ceph osd df tree
+step-osd-use = If the balancer cannot help, delete data or add OSDs. This shows how full each OSD is: { $command }
+# $command: ceph osd set-full-ratio
+step-full-ratio = Raising the limit by 0.01 ({ $command }, by default 0.95) lets clients write again for a short time. Set it back later.
+# $command: ceph osd set-full-ratio RAISED
+step-raise-full-ratio = Raise the limit a little, so that clients can write again: { $command }
+# $command: ceph osd set-full-ratio RATIO
+step-restore-full-ratio = When there is room again, set the limit back: { $command }
 step-low-ratio = Ceph's limit is set to only { $limit }. Unless that is intended, restore the default:
-step-raise-quota = Delete data from the pool, or raise its quota. Replace LIMIT with the new quota, such as { $example }: ceph osd pool set-quota { $pool } { $kind } LIMIT
-step-quota-reached = Pool { $pool } has reached its quota. Raise the quota, or delete data from the pool. Replace LIMIT with the new quota, such as { $example }: ceph osd pool set-quota { $pool } { $kind } LIMIT
-step-quota = Delete data from the pool, or raise its quota (ceph osd pool set-quota). ceph df detail shows which pool it is.
-step-ask-ceph = See whether Ceph serves its clients: ceph status
-step-health-detail = See what Ceph reports: ceph health detail
-step-config-check = Find the fault on { $node }: petanotify config check
-step-missing-osds = Start the OSDs that the data waits for: see ceph health detail, then ceph pg { $group } query
+# $command: ceph osd pool set-quota POOL KIND LIMIT
+step-raise-quota = Delete data from the pool, or raise its quota. Replace LIMIT with the new quota, such as { $example }: { $command }
+# $command: ceph osd pool set-quota POOL KIND LIMIT
+step-quota-reached = Pool { $pool } has reached its quota. Raise the quota, or delete data from the pool. Replace LIMIT with the new quota, such as { $example }: { $command }
+# $command: ceph osd pool set-quota. $command2: ceph df detail
+step-quota = Delete data from the pool, or raise its quota ({ $command }). { $command2 } shows which pool it is.
+# $command: ceph status
+step-ask-ceph = See whether Ceph serves its clients: { $command }
+# $command: ceph health detail
+step-health-detail = See what Ceph reports: { $command }
+# $command: petanotify config check
+step-config-check = Find the fault on { $node }: { $command }
+# $command: ceph health detail. $command2: ceph pg GROUP query
+step-missing-osds = Start the OSDs that the data waits for: see { $command }, then { $command2 }
+# $command: rados list-inconsistent-obj GROUP
 step-repair = Check the disks of { $number ->
     [0] the damaged placement group
    *[other] { $osds }
-} for read errors. This shows which copy differs: rados list-inconsistent-obj { $group }
+} for read errors. This shows which copy differs: { $command }
 step-unreadable-copies = Check the { $number ->
     [one] disk
    *[other] disks
 } of { $ids }.
+# $command: petanotify ok-to-stop OSD
 step-replace-unreadable = Replace a faulty disk only after the repair, and when all copies are there. { $number ->
     [one] This says whether its OSD can stop
    *[other] Replace one at a time, and ask like this before each
-}: petanotify ok-to-stop { $osd }
-step-repair-copy = Then, if a good copy is left: ceph pg repair { $group }
-step-rewrite-copy = Let Ceph write the unreadable data again, from another copy: ceph pg repair { $group }
+}: { $command }
+# $command: ceph pg repair GROUP
+step-repair-copy = Then, if a good copy is left: { $command }
+# $command: ceph pg repair GROUP
+step-rewrite-copy = Let Ceph write the unreadable data again, from another copy: { $command }
+# $command: petanotify ok-to-stop OSDS
 step-replace-disk = Replace the disk while the other copies are there.{ $number ->
     [0] { "" }
-   *[other] { " " }This says whether you can stop it now: petanotify ok-to-stop { $osds }
+   *[other] { " " }This says whether you can stop it now: { $command }
 }
 step-petasan-jobs = Fix the error in the job's log, and run the job again, both in PetaSAN's web interface. Until then, the copy at the target is out of date.
 step-monitors = On each monitor host{ $number ->
@@ -913,7 +944,8 @@ step-known-manager = Start the manager (ceph-mgr) on { $number ->
     [one] { $names }
    *[other] one of { $names }
 }.
-step-consul-leader = Check the disk of Consul's leader. If it hangs, stop Consul there, so that another server leads. This names the leader: consul operator raft list-peers -stale
+# $command: consul operator raft list-peers -stale
+step-consul-leader = Check the disk of Consul's leader. If it hangs, stop Consul there, so that another server leads. This names the leader: { $command }
 step-consul-servers = Restart Consul on { $nodes }.{ $iscsi ->
     [true] { "" }
    *[false] { " " }Consul is read-only until then, but Ceph does not need it.
@@ -991,23 +1023,32 @@ health-versions = daemons run several old versions of Ceph
 health-capabilities = a key has invalid capabilities
 health-insecure-keys = Ceph uses an insecure type of key
 health-osds-down = OSDs are down
-step-unpause = Find out whether the pause is still needed. If not: ceph osd unpause
+# $command: ceph osd unpause
+step-unpause = Find out whether the pause is still needed. If not: { $command }
 step-unset-others = Then lift the other flags of that work:
-step-unfound = Start every OSD that may still have the objects, and do not mark them lost yet. This names those OSDs: ceph pg { $group } list_unfound
-step-slow-osds = Check the disks and the network of the slowest OSDs (ceph osd perf). An OSD that reports slow requests may only be waiting for another.
+# $command: ceph pg GROUP list_unfound
+step-unfound = Start every OSD that may still have the objects, and do not mark them lost yet. This names those OSDs: { $command }
+# $command: ceph osd perf
+step-slow-osds = Check the disks and the network of the slowest OSDs ({ $command }). An OSD that reports slow requests may only be waiting for another.
 step-slowest-osds = { $number ->
     [0] Check the network between the OSDs, and the kernel log of those that Ceph names below: a disk that hangs shows in no figure.
     [1] Check the disk of { $ids }. If it is fine, check the network between the OSDs.
    *[other] Check the disks of { $ids }. If they are fine, check the network between the OSDs.
 }
 step-slow-host = Check the disk controller of { $host } and its cables: the slowest OSDs are all on this host. Its kernel log may say more:
-step-osd-addresses = Compare the addresses of the OSDs with public_network. With IPv6 the warning can be false; then: ceph health mute OSD_UNREACHABLE
-step-repair-failed = Find the damaged objects (rados list-inconsistent-obj { $group }), and restore their data from a backup. Keep all disks until then.
-step-snaptrim = Scrub the placement group to see whether data is damaged: ceph pg deep-scrub { $group }
-step-mds-damage = Read the log of the metadata server, and back up its journal before any repair. This shows which rank is damaged: ceph fs status
-step-damage = Make sure that you have a backup before any repair. ceph health detail says what is damaged.
+# $command: ceph health mute OSD_UNREACHABLE
+step-osd-addresses = Compare the addresses of the OSDs with public_network. With IPv6 the warning can be false; then: { $command }
+# $command: rados list-inconsistent-obj GROUP
+step-repair-failed = Find the damaged objects ({ $command }), and restore their data from a backup. Keep all disks until then.
+# $command: ceph pg deep-scrub GROUP
+step-snaptrim = Scrub the placement group to see whether data is damaged: { $command }
+# $command: ceph fs status
+step-mds-damage = Read the log of the metadata server, and back up its journal before any repair. This shows which rank is damaged: { $command }
+# $command: ceph health detail
+step-damage = Make sure that you have a backup before any repair. { $command } says what is damaged.
 step-not-restored = Add OSDs or hosts until every pool has a place for all its copies, or lift the flags that stop the recovery.
-step-backfill-full = Make room on the fullest OSDs: delete data, or add OSDs. This shows how full each is: ceph osd df tree
+# $command: ceph osd df tree
+step-backfill-full = Make room on the fullest OSDs: delete data, or add OSDs. This shows how full each is: { $command }
 step-stretch = Check the power and the network of the other site. Restart nothing on the site that is left.
 step-start-mds = Start the metadata servers (ceph-mds) of the file system. If one stops again, its log says why.
 step-start-known-mds = Start the metadata { $number ->
@@ -1018,20 +1059,25 @@ step-start-mds-later = When { $hosts } { $number ->
     [one] is
    *[other] are
 } up again, start the metadata server there, unless it starts by itself.
-step-laggy-mds = If a metadata server runs but stays laggy, check the load and the network of its host. Ceph's health does not show this fault. To see it, run: ceph mds stat
-step-fs-degraded = See what the metadata servers do: ceph fs status
+# $command: ceph mds stat
+step-laggy-mds = If a metadata server runs but stays laggy, check the load and the network of its host. Ceph's health does not show this fault. To see it, run: { $command }
+# $command: ceph fs status
+step-fs-degraded = See what the metadata servers do: { $command }
 step-mds-patience = If one is in replay, reconnect or rejoin, wait: a restart makes it begin again. If it makes no progress, read its log.
 step-start-mds-if-none = If no metadata server runs, start them{ $number ->
     [0] { "" }
    *[other] { " " }on { $hosts }
 }.
+# $command: ceph log last 50 warn
 step-fs-read-only = Find out why the metadata server{ $mds ->
     [NAME] { "" }
    *[other] { " " }mds.{ $mds }
-} could not write: ceph log last 50 warn
+} could not write: { $command }
 step-restart-mds = When that error is fixed, restart this metadata server.
-step-mds-requests = See which requests wait, and for which client: ceph tell mds.{ $mds } dump_blocked_ops
-step-mds-requests-locally = On the machine of the metadata server, see which requests wait, and for which client: ceph daemon mds.{ $mds } dump_blocked_ops
+# $command: ceph tell mds.MDS dump_blocked_ops
+step-mds-requests = See which requests wait, and for which client: { $command }
+# $command: ceph daemon mds.MDS dump_blocked_ops
+step-mds-requests-locally = On the machine of the metadata server, see which requests wait, and for which client: { $command }
 step-late-clients = { $number ->
     [one] Check the client { $clients }, and restart it if it hangs: the metadata server waits for it.
    *[other] Check the clients { $clients }, and restart those that hang: the metadata server waits for them.
@@ -1041,30 +1087,44 @@ step-mds-cache = Find the clients that hold the most files open, or raise mds_ca
 step-root-squash = Upgrade these clients, or remove root_squash from their keys.
 step-old-snapshots = Set max_mds to 1 until the old snapshots are deleted or scrubbed.
 step-start-monitor = Start the monitor (ceph-mon) that is missing in the quorum, or its machine.
-step-monitor-disk = Make room for monitor { $monitor }: delete old logs in /var/log on its host. Delete nothing in /var/lib/ceph. This shows what is free, and the size of the logs: df -h /var/lib/ceph; du -sh /var/log/*
-step-clocks = Repair the time service (chrony or NTP) on the machine of the monitor { $monitor }. This shows its state: timedatectl status
+# $command: df -h /var/lib/ceph; du -sh /var/log/*
+step-monitor-disk = Make room for monitor { $monitor }: delete old logs in /var/log on its host. Delete nothing in /var/lib/ceph. This shows what is free, and the size of the logs: { $command }
+# $command: timedatectl status
+step-clocks = Repair the time service (chrony or NTP) on the machine of the monitor { $monitor }. This shows its state: { $command }
 step-netsplit = Check the switches and firewalls between the monitors.
 step-slow-network = Check the cables, switch ports and MTU between the OSDs that Ceph names below.
 step-start-manager = Start a manager (ceph-mgr).
-step-manager-module = Restart the active manager, and read its log if the error returns: ceph mgr fail
+# $command: ceph mgr fail
+step-manager-module = Restart the active manager, and read its log if the error returns: { $command }
 step-manager-module-by-hand = Restart the active manager (ceph-mgr). If the error returns, its log says why.
-step-crashes = Read the crash reports. Once you know the cause, archive them (ceph crash archive-all). This lists them: ceph crash ls-new
+# $command: ceph crash archive-all. $command2: ceph crash ls-new
+step-crashes = Read the crash reports. Once you know the cause, archive them ({ $command }). This lists them: { $command2 }
 step-cache-pool = Let the cache pool flush earlier (cache_target_dirty_ratio), or raise its target_max_bytes.
 step-ratio-order = Set the ratios so that nearfull is below backfillfull, and backfillfull below full.
-step-failing-disks = Replace the disks one at a time, while the other copies are there. This lists them: ceph device ls
-step-check-disk = Check the disk of osd.{ $osd } (smartctl, kernel log) and its cable. If it is faulty, replace it when all copies are there. This names the disk and its host: ceph device ls-by-daemon osd.{ $osd }
+# $command: ceph device ls
+step-failing-disks = Replace the disks one at a time, while the other copies are there. This lists them: { $command }
+# $command: ceph device ls-by-daemon osd.OSD
+step-check-disk = Check the disk of osd.{ $osd } (smartctl, kernel log) and its cable. If it is faulty, replace it when all copies are there. This names the disk and its host: { $command }
 step-rebuild-osd = Mark that OSD out, wait until its data has moved, and set it up anew. Do one OSD at a time.
 step-hardware = Look at that part in the machine's management console, and replace it if it is faulty.
 step-nvmeof = Restart the NVMe-oF gateways that are down, or their machines.
-step-failed-daemon = Start the daemon that ceph orch ps shows in error: ceph orch daemon start NAME
-step-host-check = Check that the host runs and accepts cephadm's SSH key: ceph cephadm check-host { $host }
-step-cephadm-log = Fix the error that cephadm has logged (ceph log last cephadm). It then tries again.
-step-certificate = Renew the certificate. ceph orch certmgr cert check names it.
-step-upgrade = Fix the cause, and then go on: ceph orch upgrade resume
-step-versions = Finish the upgrade. ceph versions shows which daemons are behind.
-step-capabilities = Correct the capabilities of that key: ceph auth caps NAME CAPABILITIES
+# $command: ceph orch ps. $command2: ceph orch daemon start NAME
+step-failed-daemon = Start the daemon that { $command } shows in error: { $command2 }
+# $command: ceph cephadm check-host HOST
+step-host-check = Check that the host runs and accepts cephadm's SSH key: { $command }
+# $command: ceph log last cephadm
+step-cephadm-log = Fix the error that cephadm has logged ({ $command }). It then tries again.
+# $command: ceph orch certmgr cert check
+step-certificate = Renew the certificate. { $command } names it.
+# $command: ceph orch upgrade resume
+step-upgrade = Fix the cause, and then go on: { $command }
+# $command: ceph versions
+step-versions = Finish the upgrade. { $command } shows which daemons are behind.
+# $command: ceph auth caps NAME CAPABILITIES
+step-capabilities = Correct the capabilities of that key: { $command }
 step-rotate-keys = Change to the new type of key, as the release notes of your Ceph version describe.
-step-start-osds = Start the OSDs that are down (ceph osd tree down), or their machines.
+# $command: ceph osd tree down
+step-start-osds = Start the OSDs that are down ({ $command }), or their machines.
 
 ## How fast the storage fills up.
 

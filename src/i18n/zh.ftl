@@ -681,8 +681,8 @@ step-stopped = 启动 { $what }。如果失败，检查{ $number ->
     [1] 其
    *[other] 它们的
 }机器、磁盘和日志。
-step-start-many-osds = 启动之后仍然离线的 OSD；ceph osd tree down 会列出它们。
-step-consul-peers = 启动离线的 Consul 服务器。此命令会列出它们：consul operator raft list-peers -stale
+step-start-many-osds = 启动之后仍然离线的 OSD；{ $command } 会列出它们。
+step-consul-peers = 启动离线的 Consul 服务器。此命令会列出它们：{ $command }
 step-start-osd = { $stop ->
     [Needed] 即使是计划内停止，也请在 { $host } 上启动 { $what }：
     [Orderly] 如果不是计划内停止，请在 { $host } 上启动 { $what }：
@@ -705,7 +705,7 @@ step-start-osds-of-hosts = { $stop ->
     [Looping] 排除原因后，按此顺序启动 { $hosts } 台主机上的 { $number } 个 OSD：
    *[Unknown] 按此顺序启动 { $hosts } 台主机上的 { $number } 个 OSD。如果再次停止，其日志会说明原因。
 }
-step-start-all-osds = 在每台有 OSD 离线的主机上启动 OSD；ceph osd tree down 会列出它们。
+step-start-all-osds = 在每台有 OSD 离线的主机上启动 OSD；{ $command } 会列出它们。
 step-hangs-again = 如果 { $ids } { $number ->
     [1] 再次
    *[other] 中有 OSD 再次
@@ -726,17 +726,17 @@ step-rescue-disk = 检查 { $ids } 的{ $number ->
 }及其线缆。磁盘如有故障请保留：其中的数据可能需要抢救。
 step-all-osds-of-node = 检查 { $nodes }：控制台、内存、磁盘控制器、存储网络。其上所有 OSD 均已离线，尽管该机器仍有响应。
 step-replace-destroyed = 完成 { $ids } 的更换：已销毁的 OSD 无法再次启动。
-step-unset-noup = 设置 noup 期间任何 OSD 都无法上线：ceph osd unset noup
-step-manager-or-network = 所有 OSD 均在线。检查它们之间的网络；ceph osd blocked-by 会列出阻塞其他 OSD 的 OSD。如果没有列出，请重启活动的 Manager（ceph-mgr），其统计数据可能有误。
+step-unset-noup = 设置 noup 期间任何 OSD 都无法上线：{ $command }
+step-manager-or-network = 所有 OSD 均在线。检查它们之间的网络；{ $command } 会列出阻塞其他 OSD 的 OSD。如果没有列出，请重启活动的 Manager（ceph-mgr），其统计数据可能有误。
 step-min-size = 除非 Ceph 正在恢复 Pool { $pool } 的副本，否则请为其增加 OSD 或主机。在此之前，此命令可让客户端继续工作，但安全性降低：
 step-deaf-manager = 重启活动的 Manager。如果下一个仍收不到 OSD 的报告，请检查它们之间的防火墙（端口 6800-7568）。
 step-lost-keys = 查看 Consul 是丢失了数据，还是只对 petanotify 的 token 隐藏了数据。PetaSAN 需要这些数据来提供磁盘服务。
-step-query-groups = 重新接入已被移除或更换的 OSD 的磁盘：数据在等待它。此命令会给出该 OSD：ceph pg { $group } query
+step-query-groups = 重新接入已被移除或更换的 OSD 的磁盘：数据在等待它。此命令会给出该 OSD：{ $command }
 step-removed-osds = 保留{ $number ->
     [0] { " " }
    *[other] { " " }{ $hosts } 中{ " " }
 }{ $ids } 的磁盘。其中可能有仅存的副本，可用 ceph-objectstore-tool 抢救。在每台主机上用此命令查找：
-step-find-group = 查看涉及哪些放置组，并用其中一个替换下面的 ID：ceph health detail
+step-find-group = 查看涉及哪些放置组，并用其中一个替换下面的 ID：{ $command }
 step-start-gateways = 启动网关 { $names }。如果{ $number ->
     [1] 它
    *[other] 有网关
@@ -745,7 +745,7 @@ step-start-gateways-later = { $hosts } { $number ->
     [1] 恢复
    *[other] 中有主机恢复
 }运行后，如果其上的网关没有自动启动，请启动它。
-step-retire-gateways = 仅当缺失的网关都是有意移除的，且其他问题均已修复时，才确认健康告警：petanotify ack health
+step-retire-gateways = 仅当缺失的网关都是有意移除的，且其他问题均已修复时，才确认健康告警：{ $command }
 step-start-daemons = { $number ->
     [1] 启动故障的守护进程。如果再次停止，其日志会说明原因。
    *[other] 启动这些故障的守护进程。如果再次停止，其日志会说明原因。
@@ -761,9 +761,9 @@ step-restart-no-other = 不要重启 { $names }。{ $down } { $gone ->
     [1] 其
    *[other] 它们的
 } Monitor。重启会使集群停止。
-step-unset = 有人设置了 { $flag }，因此 Ceph 不会恢复副本。如果不再需要：ceph osd unset { $flag }
-step-unset-own-noout = 如果维护已结束：ceph osd unset-group noout { $name }
-step-make-room = 删除数据或添加 OSD。此命令会显示各 Pool 的用量：ceph df
+step-unset = 有人设置了 { $flag }，因此 Ceph 不会恢复副本。如果不再需要：{ $command }
+step-unset-own-noout = 如果维护已结束：{ $command }
+step-make-room = 删除数据或添加 OSD。此命令会显示各 Pool 的用量：{ $command }
 step-stop-writer = 停止向 Pool { $pool } 写入的程序。{ $kind ->
     [rbd] 以下命令显示正在被写入的镜像：
     [cephfs] 在客户端上运行两次，找出增长的目录：
@@ -771,26 +771,26 @@ step-stop-writer = 停止向 Pool { $pool } 写入的程序。{ $kind ->
    *[other] 以下命令显示写入是否仍在继续：
 }
 step-add-room = { $add }，或删除数据，以便容纳缺少的副本。
-step-balance = 让数据更均匀地分布到各 OSD：ceph balancer on
-step-balancer-is-on = balancer 已开启，但各 OSD 的用量不均。查看是什么阻碍了它：ceph balancer status
-step-balance-if-off = 如果 balancer 未开启，让它更均匀地分布数据：ceph balancer on
-step-balancer-unknown = 让 balancer 更均匀地分布数据。它必须已开启并设置了模式；此命令会显示这两项：ceph balancer status
-step-osd-use = 如果 balancer 无法解决，请删除数据或添加 OSD。此命令会显示各 OSD 的用量：ceph osd df tree
-step-full-ratio = 将上限提高 0.01（ceph osd set-full-ratio，默认为 0.95）可让客户端在短时间内恢复写入。之后请改回原值。
-step-raise-full-ratio = 略微提高上限，让客户端恢复写入：ceph osd set-full-ratio { $raised }
-step-restore-full-ratio = 有空间后，将上限改回：ceph osd set-full-ratio { $ratio }
+step-balance = 让数据更均匀地分布到各 OSD：{ $command }
+step-balancer-is-on = balancer 已开启，但各 OSD 的用量不均。查看是什么阻碍了它：{ $command }
+step-balance-if-off = 如果 balancer 未开启，让它更均匀地分布数据：{ $command }
+step-balancer-unknown = 让 balancer 更均匀地分布数据。它必须已开启并设置了模式；此命令会显示这两项：{ $command }
+step-osd-use = 如果 balancer 无法解决，请删除数据或添加 OSD。此命令会显示各 OSD 的用量：{ $command }
+step-full-ratio = 将上限提高 0.01（{ $command }，默认为 0.95）可让客户端在短时间内恢复写入。之后请改回原值。
+step-raise-full-ratio = 略微提高上限，让客户端恢复写入：{ $command }
+step-restore-full-ratio = 有空间后，将上限改回：{ $command }
 step-low-ratio = Ceph 的上限仅设为 { $limit }。如非有意，请恢复默认值：
-step-raise-quota = 删除该 Pool 的数据，或提高其配额（LIMIT 例如 { $example }）：ceph osd pool set-quota { $pool } { $kind } LIMIT
-step-quota-reached = Pool { $pool } 已达到配额。请提高配额（LIMIT 例如 { $example }），或从该 Pool 删除数据：ceph osd pool set-quota { $pool } { $kind } LIMIT
-step-quota = 删除该 Pool 的数据，或提高其配额（ceph osd pool set-quota）。ceph df detail 会显示是哪个 Pool。
-step-ask-ceph = 查看 Ceph 是否仍在为客户端服务：ceph status
-step-health-detail = 查看 Ceph 报告的内容：ceph health detail
-step-config-check = 在 { $node } 上查找故障：petanotify config check
-step-missing-osds = 启动数据所等待的 OSD：先看 ceph health detail，再看 ceph pg { $group } query
+step-raise-quota = 删除该 Pool 的数据，或提高其配额（LIMIT 例如 { $example }）：{ $command }
+step-quota-reached = Pool { $pool } 已达到配额。请提高配额（LIMIT 例如 { $example }），或从该 Pool 删除数据：{ $command }
+step-quota = 删除该 Pool 的数据，或提高其配额（{ $command }）。{ $command2 } 会显示是哪个 Pool。
+step-ask-ceph = 查看 Ceph 是否仍在为客户端服务：{ $command }
+step-health-detail = 查看 Ceph 报告的内容：{ $command }
+step-config-check = 在 { $node } 上查找故障：{ $command }
+step-missing-osds = 启动数据所等待的 OSD：先看 { $command }，再看 { $command2 }
 step-repair = 检查{ $number ->
     [0] 受损归置组
    *[other] { " " }{ $osds }{ " " }
-}的磁盘有无读取错误。此命令会显示哪个副本不一致：rados list-inconsistent-obj { $group }
+}的磁盘有无读取错误。此命令会显示哪个副本不一致：{ $command }
 step-unreadable-copies = 检查 { $ids } 的{ $number ->
     [1] 磁盘
    *[other] 各个磁盘
@@ -798,12 +798,12 @@ step-unreadable-copies = 检查 { $ids } 的{ $number ->
 step-replace-unreadable = 修复完成且所有副本齐全后，再更换有故障的磁盘。{ $number ->
     [1] 此命令会显示能否停止其 OSD
    *[other] 每次只更换一块，更换每块之前都这样询问
-}：petanotify ok-to-stop { $osd }
-step-repair-copy = 然后，如果还有完好的副本：ceph pg repair { $group }
-step-rewrite-copy = 让 Ceph 用其他副本重写无法读取的数据：ceph pg repair { $group }
+}：{ $command }
+step-repair-copy = 然后，如果还有完好的副本：{ $command }
+step-rewrite-copy = 让 Ceph 用其他副本重写无法读取的数据：{ $command }
 step-replace-disk = 趁其他副本完好时更换该磁盘。{ $number ->
     [0] { "" }
-   *[other] 此命令会告知现在能否停止它：petanotify ok-to-stop { $osds }
+   *[other] 此命令会告知现在能否停止它：{ $command }
 }
 step-petasan-jobs = 在 PetaSAN 的 Web 界面根据任务日志排除错误，然后重新运行该任务。在此之前，目标端的副本是过期的。
 step-monitors = 检查 Monitor{ $number ->
@@ -827,7 +827,7 @@ step-known-manager = 在 { $names } { $number ->
     [1] 上
    *[other] 之一上
 }启动 Manager（ceph-mgr）。
-step-consul-leader = 检查 Consul leader 的磁盘。如果磁盘卡住，请停止该节点上的 Consul，让其他服务器接任。此命令会显示 leader：consul operator raft list-peers -stale
+step-consul-leader = 检查 Consul leader 的磁盘。如果磁盘卡住，请停止该节点上的 Consul，让其他服务器接任。此命令会显示 leader：{ $command }
 step-consul-servers = 启动 { $nodes } 上的 Consul 服务器。{ $iscsi ->
     [true] { "" }
    *[false] 在此之前 Consul 无法保存更改；Ceph 不依赖于它。
@@ -905,22 +905,22 @@ health-versions = 守护进程运行着多个旧版本的 Ceph
 health-capabilities = 有密钥的权限无效
 health-insecure-keys = Ceph 使用了不安全的密钥类型
 health-osds-down = 有 OSD 离线
-step-unpause = 如果对集群的操作已结束：ceph osd unpause
+step-unpause = 如果对集群的操作已结束：{ $command }
 step-unset-others = 然后取消该操作的其他标志：
-step-unfound = 启动所有可能仍有这些对象的 OSD，暂时不要将其标记为丢失。此命令会列出这些 OSD：ceph pg { $group } list_unfound
-step-slow-osds = 检查最慢的 OSD 的磁盘和网络（ceph osd perf）。报告慢请求的 OSD 可能只是在等待其他 OSD。
+step-unfound = 启动所有可能仍有这些对象的 OSD，暂时不要将其标记为丢失。此命令会列出这些 OSD：{ $command }
+step-slow-osds = 检查最慢的 OSD 的磁盘和网络（{ $command }）。报告慢请求的 OSD 可能只是在等待其他 OSD。
 step-slowest-osds = { $number ->
     [0] 检查 OSD 之间的网络，以及 Ceph 在下面列出的 OSD 的内核日志：挂起的磁盘不会体现在统计数据中。
    *[other] 检查 { $ids } 的磁盘。如果正常，请检查 OSD 之间的网络。
 }
 step-slow-host = 检查 { $host } 的磁盘控制器及其线缆：最慢的 OSD 都在这台主机上。其内核日志可能有更多信息：
-step-osd-addresses = 将 OSD 的地址与 public_network 比对。使用 IPv6 时此警告可能有误；此时可运行：ceph health mute OSD_UNREACHABLE
-step-repair-failed = 找出损坏的对象（rados list-inconsistent-obj { $group }），并从备份恢复其数据。在此之前保留所有磁盘。
-step-snaptrim = 对该放置组执行清洗，查看数据是否损坏：ceph pg deep-scrub { $group }
-step-mds-damage = 查看元数据服务器的日志，并在任何修复之前备份其 journal。此命令会显示损坏的 rank：ceph fs status
-step-damage = 任何修复之前请确认已有备份。ceph health detail 会说明损坏的内容。
+step-osd-addresses = 将 OSD 的地址与 public_network 比对。使用 IPv6 时此警告可能有误；此时可运行：{ $command }
+step-repair-failed = 找出损坏的对象（{ $command }），并从备份恢复其数据。在此之前保留所有磁盘。
+step-snaptrim = 对该放置组执行清洗，查看数据是否损坏：{ $command }
+step-mds-damage = 查看元数据服务器的日志，并在任何修复之前备份其 journal。此命令会显示损坏的 rank：{ $command }
+step-damage = 任何修复之前请确认已有备份。{ $command } 会说明损坏的内容。
 step-not-restored = 添加 OSD 或主机，使每个 Pool 的所有副本都有位置，或取消阻止恢复的标志。
-step-backfill-full = 为最满的 OSD 腾出空间：删除数据或添加 OSD。此命令会显示各 OSD 的用量：ceph osd df tree
+step-backfill-full = 为最满的 OSD 腾出空间：删除数据或添加 OSD。此命令会显示各 OSD 的用量：{ $command }
 step-stretch = 检查另一站点的电源和网络。不要在剩余站点重启任何设备。
 step-start-mds = 启动该文件系统的元数据服务器（ceph-mds）。如果再次停止，其日志会说明原因。
 step-start-known-mds = 在 { $hosts } 上启动元数据服务器。如果{ $number ->
@@ -931,8 +931,8 @@ step-start-mds-later = { $hosts } { $number ->
     [1] 恢复
    *[other] 均恢复
 }运行后，如果元数据服务器没有自动启动，请启动它。
-step-laggy-mds = 如果元数据服务器在运行，但状态仍为 laggy，请检查其主机的负载和网络。Ceph 的健康状态不显示此故障，可用此命令查看：ceph mds stat
-step-fs-degraded = 查看元数据服务器的状态：ceph fs status
+step-laggy-mds = 如果元数据服务器在运行，但状态仍为 laggy，请检查其主机的负载和网络。Ceph 的健康状态不显示此故障，可用此命令查看：{ $command }
+step-fs-degraded = 查看元数据服务器的状态：{ $command }
 step-mds-patience = 如果有服务器处于 replay、reconnect 或 rejoin，请等待：重启会使其从头开始。如果没有进展，请查看其日志。
 step-start-mds-if-none = 如果没有元数据服务器在运行，请{ $number ->
     [0] { "" }
@@ -941,10 +941,10 @@ step-start-mds-if-none = 如果没有元数据服务器在运行，请{ $number 
 step-fs-read-only = 查看元数据服务器{ $mds ->
     [NAME] { "" }
    *[other] { " " }mds.{ $mds }{ " " }
-}写入失败的原因：ceph log last 50 warn
+}写入失败的原因：{ $command }
 step-restart-mds = 排除该错误，然后重启此元数据服务器（仅重启服务）。
-step-mds-requests = 查看哪些请求在等待，以及在等待哪个客户端：ceph tell mds.{ $mds } dump_blocked_ops
-step-mds-requests-locally = 在元数据服务器所在机器上查看哪些请求在等待，以及在等待哪个客户端：ceph daemon mds.{ $mds } dump_blocked_ops
+step-mds-requests = 查看哪些请求在等待，以及在等待哪个客户端：{ $command }
+step-mds-requests-locally = 在元数据服务器所在机器上查看哪些请求在等待，以及在等待哪个客户端：{ $command }
 step-late-clients = { $number ->
     [1] 检查客户端 { $clients }，如已挂起请重启：元数据服务器正在等待它。
    *[other] 检查客户端 { $clients }，重启已挂起的客户端：元数据服务器正在等待它们。
@@ -954,30 +954,30 @@ step-mds-cache = 找出打开文件最多的客户端；如果机器内存足够
 step-root-squash = 升级这些客户端，或从其密钥中移除 root_squash。
 step-old-snapshots = 在旧快照被删除或清洗之前，将 max_mds 设为 1。
 step-start-monitor = 启动仲裁中缺少的 Monitor（ceph-mon）或其所在的机器。
-step-monitor-disk = 在 Monitor { $monitor } 的主机上删除 /var/log 中的旧日志以释放空间。不要删除 Ceph 目录（/var/lib/ceph）中的任何内容。此命令会显示剩余空间和各日志的大小：df -h /var/lib/ceph; du -sh /var/log/*
-step-clocks = 修复 Monitor { $monitor } 所在机器的时间服务（chrony 或 NTP）。此命令会显示其状态：timedatectl status
+step-monitor-disk = 在 Monitor { $monitor } 的主机上删除 /var/log 中的旧日志以释放空间。不要删除 Ceph 目录（/var/lib/ceph）中的任何内容。此命令会显示剩余空间和各日志的大小：{ $command }
+step-clocks = 修复 Monitor { $monitor } 所在机器的时间服务（chrony 或 NTP）。此命令会显示其状态：{ $command }
 step-netsplit = 检查 Monitor 之间的交换机和防火墙。
 step-slow-network = 检查 Ceph 在下面列出的 OSD 之间的线缆、交换机端口和 MTU。
 step-start-manager = 启动一个 Manager（ceph-mgr）。
-step-manager-module = 重启活动的 Manager。如果错误再次出现，其日志会说明原因：ceph mgr fail
+step-manager-module = 重启活动的 Manager。如果错误再次出现，其日志会说明原因：{ $command }
 step-manager-module-by-hand = 重启活动的 Manager（ceph-mgr）。如果错误再次出现，其日志会说明原因。
-step-crashes = 阅读崩溃报告。查明原因后将其归档（ceph crash archive-all）。此命令会列出它们：ceph crash ls-new
+step-crashes = 阅读崩溃报告。查明原因后将其归档（{ $command }）。此命令会列出它们：{ $command2 }
 step-cache-pool = 让缓存 Pool 更早刷写（cache_target_dirty_ratio），或提高其 target_max_bytes。
 step-ratio-order = 调整各比例，使 nearfull 低于 backfillfull，backfillfull 低于 full。
-step-failing-disks = 趁其他副本完好时逐个更换磁盘。此命令会列出它们：ceph device ls
-step-check-disk = 检查 osd.{ $osd } 的磁盘（smartctl、内核日志）及其线缆。如有故障，请在所有副本齐全时更换。此命令会显示磁盘及其主机：ceph device ls-by-daemon osd.{ $osd }
+step-failing-disks = 趁其他副本完好时逐个更换磁盘。此命令会列出它们：{ $command }
+step-check-disk = 检查 osd.{ $osd } 的磁盘（smartctl、内核日志）及其线缆。如有故障，请在所有副本齐全时更换。此命令会显示磁盘及其主机：{ $command }
 step-rebuild-osd = 将该 OSD 标记为 out，等待其数据迁移完毕后重新创建。每次只处理一个 OSD。
 step-hardware = 在机器的管理控制台中查看该部件，如有故障请更换。
 step-nvmeof = 重启离线的 NVMe-oF 网关或其所在的机器。
-step-failed-daemon = 启动 ceph orch ps 显示为错误的守护进程：ceph orch daemon start NAME
-step-host-check = 确认主机在运行并接受 cephadm 的 SSH 密钥：ceph cephadm check-host { $host }
-step-cephadm-log = 排除 cephadm 记录的错误（ceph log last cephadm），之后它会重试。
-step-certificate = 更新该证书。ceph orch certmgr cert check 会列出它。
-step-upgrade = 排除原因后继续：ceph orch upgrade resume
-step-versions = 完成升级。ceph versions 会显示哪些守护进程版本落后。
-step-capabilities = 更正该密钥的权限：ceph auth caps NAME CAPABILITIES
+step-failed-daemon = 启动 { $command } 显示为错误的守护进程：{ $command2 }
+step-host-check = 确认主机在运行并接受 cephadm 的 SSH 密钥：{ $command }
+step-cephadm-log = 排除 cephadm 记录的错误（{ $command }），之后它会重试。
+step-certificate = 更新该证书。{ $command } 会列出它。
+step-upgrade = 排除原因后继续：{ $command }
+step-versions = 完成升级。{ $command } 会显示哪些守护进程版本落后。
+step-capabilities = 更正该密钥的权限：{ $command }
 step-rotate-keys = 按照您所用 Ceph 版本的发行说明，改用新的密钥类型。
-step-start-osds = 启动离线的 OSD（ceph osd tree down）或其所在的机器。
+step-start-osds = 启动离线的 OSD（{ $command }）或其所在的机器。
 
 ## 存储空间将有多满。
 

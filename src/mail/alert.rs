@@ -1,153 +1,122 @@
-//! Writes the contents of an alert in the order in which they are needed: the answers, what to do
+//! Lays out the brief of an alert in the order in which it is needed: the answers, what to do
 //! first, what is wrong, Ceph's evidence, what is over, and what stops further mails. Chat and push
 //! services cut a message at its end.
 
-mod cause;
 mod evidence;
-mod steps;
-mod suspects;
 mod top;
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use self::cause::Causes;
+use self::top::Causes;
 use super::pictures::{host_map, storage_chart};
-use super::render::blocks::{Block, Content, Step};
+use super::render::blocks::{Block, Content};
 use super::render::webhook_message::{WebhookMessage, to_plain_texts};
-use super::wording::agenda::Agenda;
-use super::wording::answers::AnswerWriter;
-use super::wording::causes::{CauseGroup, is_included, partition_active, pending_problems};
-use super::wording::down::{Mark, Marked, OsdNotes};
-use super::wording::filling::describe_speed;
-use super::wording::lines::LineWriter;
-use super::wording::maintenance::{
-    SilencedOutage, describe_maintenance, describe_silence, describe_silence_briefly,
-};
-use super::wording::osd_causes::{SuspectDisk, describe_suspects};
-use super::wording::phrases::{self, MAX_LISTED};
-use super::wording::titles::{format_subject, name_taker, title};
-
-use super::{MailSource, Notification, SenderSettings, delay_notes, footer};
-use crate::monitor::assessment::statement::Data;
-use crate::monitor::harm::{HarmKind, Urgency};
-use crate::monitor::problems::entity::{ContactKind, Entity, Name};
+use super::{Notification, SenderSettings, delay_notes, footer};
+use crate::monitor::problems::entity::{ContactKind, Entity};
 use crate::monitor::problems::incident::Ack;
 use crate::monitor::problems::osd_cause::Reason;
 use crate::monitor::problems::problem::ProblemDetail;
-use crate::monitor::problems::silence::Silence;
 use crate::monitor::timing::{LONG_REST, UNREACHED_FOR};
 use crate::monitor::{Category, Topic, age};
-use crate::notify::diff::{ProblemRef, Subscription};
+use crate::notify::diff::ProblemRef;
 use crate::notify::log::recipient_key;
-use crate::notify::queue::{MailKind, QueuedMail};
-use crate::text::{format_clock_time, format_time, is_same_machine, one_line, sanitize_name};
+use crate::notify::queue::MailKind;
+use crate::text::{format_clock_time, format_time, one_line, sanitize_name};
 use crate::tr;
+use crate::triage::brief::Brief;
+use crate::triage::disks::SuspectDisk;
+use crate::triage::groups::CauseGroup;
+use crate::triage::outline::Outline;
+use crate::triage::shell::{Command, Word};
+use crate::triage::silences::ProblemLabel;
+use crate::wording::down::{Labelled, OsdNotes};
+use crate::wording::filling::describe_speed;
+use crate::wording::lines::LineWriter;
+use crate::wording::maintenance::{describe_maintenance, describe_silence};
+use crate::wording::osd_causes::{describe_suspect_briefly, describe_suspects};
+use crate::wording::phrases::{self, MAX_LISTED};
+use crate::wording::steps::{StepText, describe_steps};
+use crate::wording::subjects::{fit_subject, format_subject, headlines, name_taker};
 
-pub(super) fn build_content(notice: &Notification<'_>, sender: &SenderSettings) -> Content {
-    let (_, headline) = title(notice, &sender.catalog);
-    content_below(&headline, notice, sender)
+pub(super) struct Alert {
+    pub subject: String,
+    /// The subject without the cluster's name.
+    pub headline: String,
+    pub content: Content,
 }
 
-/// The answers do not repeat `headline`, which is the subject without the cluster's name.
-fn content_below(headline: &str, notice: &Notification<'_>, sender: &SenderSettings) -> Content {
-    let writer = ContentBuilder::new(notice, sender);
-    let steps = Block::Steps(tr!(sender.catalog, "heading-steps"), writer.steps());
-    let (cause, [answers, further_answers]) = writer.top(headline, !steps.is_empty());
-    let mut view = vec![
-        writer.takeover_block(),
-        answers,
-        steps,
-        writer.call_block(),
-        further_answers,
-    ];
-    view.extend(
-        delay_notes(notice, sender)
-            .into_iter()
-            .map(|it| Block::Lines(vec![it])),
-    );
-    writer.add_what_is_wrong(&mut view, &cause);
-    view.push(writer.evidence_block(&cause));
-    writer.add_what_is_over(&mut view);
-    writer.add_suppressions(&mut view);
-    view.retain(|block| !block.is_empty());
-    let number = notice.last_notified.number.saturating_add(1);
-    let incident = sanitize_name(notice.incident_id());
-    let node = sanitize_name(&sender.node);
-    let last = tr!(sender.catalog, "mail-of-incident", incident, number, node);
-    view.extend(footer(sender, last));
-    view
-}
-
-/// Returns the first step of the mail that somebody would get who has heard nothing yet. Of two
-/// incidents, the more urgent one counts.
-pub(crate) fn first_step(source: MailSource<'_>, sender: &SenderSettings) -> Option<Step> {
-    let mut topics = Topic::ALL;
-    topics.sort_by_key(|it| {
-        Reverse((
-            source.cluster.assessment().urgency_from(*it),
-            *it == Topic::Outage,
-        ))
-    });
-    topics.into_iter().find_map(|topic| {
-        let mail = QueuedMail::new(
-            None,
-            topic,
-            Subscription::default(),
-            MailKind::Raised,
-            source.now,
-        );
-        let notice =
-            Notification::new(source, &mail).filter(|it| it.diff.active().next().is_some())?;
-        ContentBuilder::new(&notice, sender)
-            .steps()
-            .into_iter()
-            .next()
-    })
-}
-
-struct ContentBuilder<'a> {
-    notification: &'a Notification<'a>,
-    sender: &'a SenderSettings,
-    lines: LineWriter<'a>,
-    agenda: Agenda<'a>,
-    /// The problems that exist now: those that are news, those that are known, and those that are no
-    /// longer critical.
-    new: Vec<ProblemRef<'a>>,
-    still: Vec<ProblemRef<'a>>,
-    eased: Vec<ProblemRef<'a>>,
-    /// The problems that have disappeared only minutes ago.
-    resting: Vec<ProblemRef<'a>>,
-}
-
-impl<'a> ContentBuilder<'a> {
-    fn new(notification: &'a Notification<'a>, sender: &'a SenderSettings) -> Self {
-        let diff = &notification.diff;
-        let (new, mut resting) = partition_active(&diff.new);
-        let (mut still, others) = partition_active(&diff.unchanged);
-        still.retain(|(entity, _)| !is_included(entity, &diff.new));
-        let (eased, resting_eased) = partition_active(&diff.eased);
-        resting.extend(others.into_iter().chain(resting_eased));
+impl Alert {
+    pub(super) fn new(notification: &Notification<'_>, sender: &SenderSettings) -> Self {
+        let (catalog, brief) = (&*sender.catalog, &notification.brief(sender.watcher()));
+        let (cluster, headline) =
+            fit_subject(notification.name, headlines(&brief.outline, catalog));
         let lines = LineWriter {
             cluster: notification.cluster,
-            catalog: &sender.catalog,
+            catalog,
             zone: &sender.zone,
             now: notification.now,
         };
-        ContentBuilder {
+        let layout = Layout {
             notification,
             sender,
+            brief,
+            outline: &brief.outline,
             lines,
-            agenda: Agenda::of(notification),
-            new,
-            still,
-            eased,
-            resting,
+        };
+        Alert {
+            subject: format_subject(&cluster, &headline),
+            content: layout.content(&headline),
+            headline,
         }
     }
+}
 
-    fn is_all_clear(&self) -> bool {
-        self.notification.queued.kind == MailKind::Cleared
+struct Layout<'a> {
+    notification: &'a Notification<'a>,
+    sender: &'a SenderSettings,
+    brief: &'a Brief<'a>,
+    outline: &'a Outline<'a>,
+    lines: LineWriter<'a>,
+}
+
+impl Layout<'_> {
+    fn content(&self, headline: &str) -> Content {
+        let Layout {
+            notification,
+            sender,
+            brief,
+            lines,
+            ..
+        } = *self;
+        let catalog = lines.catalog;
+        let steps = Block::Steps(
+            tr!(catalog, "heading-steps"),
+            describe_steps(catalog, &brief.steps),
+        );
+        let (causes, [answers, further_answers]) = top::arrange(lines, brief, headline);
+        let mut view = vec![
+            self.takeover_block(),
+            answers,
+            steps,
+            self.call_block(),
+            further_answers,
+        ];
+        view.extend(
+            delay_notes(notification, sender)
+                .into_iter()
+                .map(|it| Block::Lines(vec![it])),
+        );
+        self.add_what_is_wrong(&mut view, &causes);
+        view.push(evidence::block(lines, &brief.evidence, &causes));
+        self.add_what_is_over(&mut view);
+        self.add_suppressions(&mut view);
+        view.retain(|block| !block.is_empty());
+        let number = notification.last_notified.number.saturating_add(1);
+        let incident = sanitize_name(notification.incident_id());
+        let node = sanitize_name(&sender.node);
+        let last = tr!(catalog, "mail-of-incident", incident, number, node);
+        view.extend(footer(sender, last));
+        view
     }
 
     fn takeover_block(&self) -> Block {
@@ -167,150 +136,44 @@ impl<'a> ContentBuilder<'a> {
 
     fn call_block(&self) -> Block {
         let catalog = &*self.sender.catalog;
-        let step = self.notification.is_call().then(|| Step {
-            text: tr!(catalog, "step-take-over"),
-            commands: vec![format!(
-                "petanotify ack {} --why 'on my way'",
-                sanitize_name(&self.notification.incident.id)
-            )],
+        let step = self.notification.is_call().then(|| {
+            let command = Command::TakeOver(Word::new(&self.notification.incident.id));
+            StepText::with_command(&tr!(catalog, "step-take-over"), command)
         });
         Block::Steps(tr!(catalog, "heading-unanswered"), Vec::from_iter(step))
-    }
-
-    fn answers(&self) -> AnswerWriter<'_> {
-        AnswerWriter {
-            cluster: self.notification.cluster,
-            catalog: &self.sender.catalog,
-            zone: &self.sender.zone,
-        }
-    }
-
-    fn are_copies_missing(&self) -> bool {
-        let mut data = self.notification.cluster.assessment().data();
-        data.any(|it| {
-            !matches!(
-                it,
-                Data::Complete | Data::Unknown | Data::Damaged | Data::Unrepaired(_)
-            )
-        })
-    }
-
-    /// Returns the first silence that names a node, an OSD or a monitor which is down.
-    fn silence_of_failure(&self) -> Option<&'a Silence> {
-        let cluster = self.notification.cluster;
-        let down = || {
-            cluster
-                .active(Category::Nodes)
-                .chain(cluster.active(Category::Osds))
-        };
-        let monitors = cluster
-            .topology
-            .monitors_down
-            .keys()
-            .chain(&cluster.clues.silenced_monitors);
-        let machines: BTreeSet<_> = down()
-            .filter_map(|(_, it)| it.machine.as_ref())
-            .chain(monitors)
-            .collect();
-        cluster.silences.iter().find(|Silence { scope, .. }| {
-            let mut osds = down().filter_map(|(it, _)| it.osd());
-            machines.iter().any(|it| scope.names_host(&it.0))
-                || osds.any(|id| scope.osds.iter().any(|it| it.covers(id)))
-        })
-    }
-
-    fn note_on_silence(&self) -> Option<String> {
-        let (catalog, silence) = (&self.sender.catalog, self.silence_of_failure()?);
-        let (now, zone) = (self.notification.now, &self.sender.zone);
-        let note =
-            describe_silence_briefly(catalog, silence, self.outage_under(silence), now, zone);
-        if self.is_spare_monitor_silenced() {
-            return Some(tr!(catalog, "silenced-spare-monitor", note));
-        }
-        Some(note)
-    }
-
-    /// Returns whether Ceph has no spare monitor, and nothing is more urgent than that.
-    fn is_quorum_thin(&self) -> bool {
-        let assessment = self.notification.cluster.assessment();
-        assessment.has_harm(HarmKind::LastMonitor) && assessment.urgency() < Urgency::Now
-    }
-
-    /// Returns whether the quorum is thin only because silenced nodes are down.
-    fn is_spare_monitor_silenced(&self) -> bool {
-        let is_to_blame = |silence: &Silence| {
-            let missing = self.notification.cluster.missing_monitors();
-            matches!(self.outage_under(silence), Some(SilencedOutage::Nodes))
-                && !missing.is_empty()
-                && missing.iter().all(|it| silence.scope.names_host(&it.0))
-        };
-        self.is_quorum_thin() && self.silence_of_failure().is_some_and(is_to_blame)
-    }
-
-    /// Returns what is down on all the nodes that a silence names.
-    fn outage_under(&self, Silence { scope, .. }: &Silence) -> Option<SilencedOutage> {
-        let cluster = self.notification.cluster;
-        let are_all_among = |machines: Vec<&Name>| {
-            let is_there = |node: &Name| machines.iter().any(|it| is_same_machine(&it.0, &node.0));
-            scope.osds.is_empty() && scope.nodes.iter().all(is_there)
-        };
-        let nodes = cluster
-            .active(Category::Nodes)
-            .filter_map(|(it, _)| it.node());
-        let dark = cluster.topology.machines_without_osds_up();
-        // Without Consul, a machine counts as down if its OSDs and its monitor are down.
-        let has_lost_monitor = |machine: &&Name| {
-            let mut monitors = cluster.topology.monitors_down.keys();
-            monitors.any(|it| is_same_machine(&it.0, &machine.0))
-                && !cluster.does_machine_answer(machine)
-        };
-        if are_all_among(
-            nodes
-                .chain(dark.iter().copied().filter(has_lost_monitor))
-                .collect(),
-        ) {
-            return Some(SilencedOutage::Nodes);
-        }
-        are_all_among(Vec::from_iter(dark)).then_some(SilencedOutage::Osds)
-    }
-
-    /// Returns the OSDs that are down and can still be started.
-    fn startable_osds(&self) -> Vec<ProblemRef<'a>> {
-        let osds = self.notification.cluster.active(Category::Osds);
-        osds.filter(|(_, it)| it.detail.osd().is_some_and(|osd| !osd.is_destroyed()))
-            .collect()
-    }
-
-    /// Returns the problems that no mail reports, where this one would mislead without them: in an
-    /// all-clear, and for nodes and OSDs also if there is a reason to act.
-    fn withheld(&self) -> Vec<Marked<'a>> {
-        let is_pressing = self.notification.queued.topic() == Topic::Outage
-            && self.notification.urgency() > Urgency::No;
-        let pending = pending_problems(self.notification.cluster).into_iter();
-        let marked = pending.map(|it| (it, Mark::of_withheld(it.1)));
-        marked
-            .filter(|((entity, _), mark)| {
-                let is_planned = *mark != Some(Mark::Unreported);
-                self.is_all_clear() || (is_pressing && is_planned && entity.is_node_or_osd())
-            })
-            .collect()
     }
 
     fn down_block(&self, cause: &Causes<'_>, suspects: &[SuspectDisk<'_>]) -> Block {
         let known = &self.notification.last_notified.listed;
         let is_any_known = known.iter().any(|(it, _)| it.is_node_or_osd());
-        let new = self.new.iter().map(|it| {
+        let new = self.outline.new.iter().map(|it| {
             let is_new = is_any_known && !known.contains(it.0);
-            (*it, is_new.then_some(Mark::New))
+            (*it, is_new.then_some(ProblemLabel::New))
         });
-        let listed: Vec<Marked<'_>> = new
-            .chain(self.still.iter().map(|it| (*it, None)))
-            .chain(self.eased.iter().map(|it| (*it, Some(Mark::Eased))))
-            .chain(self.withheld())
+        let listed: Vec<Labelled<'_>> = new
+            .chain(self.outline.known.iter().map(|it| (*it, None)))
+            .chain(
+                self.outline
+                    .eased
+                    .iter()
+                    .map(|it| (*it, Some(ProblemLabel::Eased))),
+            )
+            .chain(
+                self.brief
+                    .notes
+                    .withheld
+                    .iter()
+                    .map(|(it, label)| (*it, Some(*label))),
+            )
             .collect();
         let disks = suspects.iter().flat_map(|suspect| {
             let osds = suspect.osds.iter();
-            osds.map(|(osd, _)| (*osd, suspect.note(&self.sender.catalog)))
+            osds.map(|(osd, _)| {
+                (
+                    *osd,
+                    describe_suspect_briefly(&self.sender.catalog, suspect),
+                )
+            })
         });
         // Beside rows with a reason, one without would look harmless.
         let mut osds = listed
@@ -356,23 +219,23 @@ impl<'a> ContentBuilder<'a> {
 
     fn add_what_is_wrong(&self, view: &mut Content, cause: &Causes<'_>) {
         let (catalog, lines) = (&*self.sender.catalog, &self.lines);
-        let unsaid = |mut texts: Vec<String>| {
-            texts.retain(|it| !cause.lines.contains(it));
-            texts
-        };
-        let (shared, own): (Vec<_>, Vec<_>) = lines
-            .suspects(&self.subjects())
-            .into_iter()
+        let unsaid = |texts: Vec<String>| cause.without_repeats(texts);
+        let (shared, own): (Vec<_>, Vec<_>) = self
+            .brief
+            .notes
+            .suspect_disks
+            .iter()
+            .cloned()
             .partition(|it| it.is_shared);
         view.push(self.down_block(cause, &own));
-        if self.notification.queued.topic() == Topic::Outage && !self.is_all_clear() {
+        if self.outline.is_about_open_outage() {
             let mut notes = unsaid(describe_suspects(catalog, &shared));
-            notes.extend(lines.describe_failed_maintenance(&[&self.new[..], &self.still].concat()));
+            notes.extend(lines.describe_failed_maintenance(&self.outline.active()));
             notes.extend(lines.describe_awaited_osds());
             notes.extend(lines.describe_outdated_requests());
             view.push(Block::Lines(notes));
         }
-        let mut new = CauseGroup::group(&self.new);
+        let mut new = CauseGroup::group(&self.outline.new);
         new.retain(|it| !it.is_quoted());
         view.push(Block::Lines(unsaid(lines.describe_causes(&new))));
         view.push(Block::Lines(cause.remainders.clone()));
@@ -382,20 +245,17 @@ impl<'a> ContentBuilder<'a> {
         view.push(Block::Lines(unsaid(
             lines.describe_active(&self.related_problems()),
         )));
-        let still = unsaid(lines.describe_active(&self.still));
+        let still = unsaid(lines.describe_active(&self.outline.known));
         view.push(Block::Section(tr!(catalog, "heading-still"), still));
-        let returns = lines.describe_returns(&[&self.new[..], &self.still].concat());
+        let returns = lines.describe_returns(&self.outline.active());
         view.push(Block::Section(tr!(catalog, "heading-back"), returns));
         view.push(Block::Section(
             tr!(catalog, "heading-eased"),
-            lines.describe_active(&self.eased),
+            lines.describe_active(&self.outline.eased),
         ));
-        let mut withheld: BTreeMap<Mark, Vec<ProblemRef<'_>>> = BTreeMap::new();
-        for (problem, mark) in self.withheld() {
-            withheld
-                .entry(mark.unwrap_or(Mark::Unreported))
-                .or_default()
-                .push(problem);
+        let mut withheld: BTreeMap<ProblemLabel, Vec<ProblemRef<'_>>> = BTreeMap::new();
+        for &(problem, label) in &self.brief.notes.withheld {
+            withheld.entry(label).or_default().push(problem);
         }
         for (mark, problems) in withheld {
             let heading = tr!(
@@ -407,29 +267,17 @@ impl<'a> ContentBuilder<'a> {
         }
     }
 
-    /// Returns the problems that the mail is about. One without new problems is about those that
-    /// last, and blocked data may wait for any.
-    fn subjects(&self) -> Vec<ProblemRef<'a>> {
-        let mut subjects = self.new.clone();
-        let is_about_all = subjects.is_empty() || self.are_pools_blocked();
-        // Name each disk that a step says to replace, or the reader may pull the wrong one.
-        subjects.extend(
-            self.still
-                .iter()
-                .filter(|(_, it)| is_about_all || it.cause.blames_disk()),
-        );
-        subjects.sort_by_key(|(entity, _)| *entity);
-        subjects
-    }
-
-    fn are_pools_blocked(&self) -> bool {
-        self.notification.cluster.assessment().are_pools_blocked()
-    }
-
     fn add_space(&self, view: &mut Content) {
         let (catalog, cluster) = (&*self.sender.catalog, self.notification.cluster);
         let is_of_osds = |(_, it): &ProblemRef<'_>| matches!(&it.detail, ProblemDetail::Full(full) if !full.is_quota);
-        if !self.new.is_empty() && self.new.iter().chain(&self.still).all(is_of_osds) {
+        if !self.outline.new.is_empty()
+            && self
+                .outline
+                .new
+                .iter()
+                .chain(&self.outline.known)
+                .all(is_of_osds)
+        {
             view.push(Block::Lines(vec![tr!(catalog, "fullest-osd-line")]));
         }
         let storages = cluster.storages().into_iter();
@@ -457,14 +305,14 @@ impl<'a> ContentBuilder<'a> {
             .iter()
             .partition(|(_, it)| it.is_removed());
         for (heading, problems) in [
-            (tr!(catalog, "heading-resting"), &self.resting),
+            (tr!(catalog, "heading-resting"), &self.outline.recovering),
             (tr!(catalog, "heading-over"), &solved),
             (tr!(catalog, "heading-gone"), &gone),
         ] {
             view.push(Block::Section(heading, lines.describe_resolved(problems)));
         }
         // Above the section "Solved", an old crash would look like a new one.
-        let back = self.osds_back_after_disk_errors();
+        let back = self.outline.osds_back_after_disk_errors();
         view.push(Block::Lines(
             [
                 lines.describe_reasons(&back),
@@ -472,18 +320,10 @@ impl<'a> ContentBuilder<'a> {
             ]
             .concat(),
         ));
-        if !self.is_all_clear() && notification.topic_state.is_flapping(notification.now) {
+        if !self.outline.is_all_clear() && notification.topic_state.is_flapping(notification.now) {
             let calm = phrases::format_duration(catalog, LONG_REST);
             view.push(Block::Lines(vec![tr!(catalog, "restless", calm)]));
         }
-    }
-
-    /// An OSD that runs again still has the disk that made it crash.
-    fn osds_back_after_disk_errors(&self) -> Vec<ProblemRef<'_>> {
-        let resolved = self.notification.diff.resolved.iter().copied();
-        resolved
-            .filter(|(_, it)| it.cause.disk_error.is_some() && !it.is_removed())
-            .collect()
     }
 
     /// Returns problems that every mail mentions, even a mail about something else.
@@ -515,7 +355,7 @@ impl<'a> ContentBuilder<'a> {
         let catalog = &self.sender.catalog;
         let zone = &self.sender.zone;
         let cluster = self.notification.cluster;
-        let at_the_top = self.silence_of_failure();
+        let at_the_top = self.brief.notes.silence.map(|it| it.silence);
         let others = cluster.silences.iter().filter(|it| Some(*it) != at_the_top);
         let silences = (others.clone())
             .take(MAX_LISTED)
@@ -542,7 +382,7 @@ impl<'a> ContentBuilder<'a> {
         let mut acks: Vec<&Ack> = incident
             .acks
             .values()
-            .filter(|_| !self.is_all_clear())
+            .filter(|_| !self.outline.is_all_clear())
             .collect();
         acks.sort_by_key(|it| it.at);
         acks.dedup();
@@ -582,16 +422,15 @@ impl<'a> ContentBuilder<'a> {
 impl WebhookMessage {
     pub fn new(notification: &Notification<'_>, sender: &SenderSettings) -> WebhookMessage {
         let catalog = &*sender.catalog;
-        let (name, headline) = title(notification, catalog);
-        let [text, flowing_text] =
-            to_plain_texts(content_below(&headline, notification, sender), catalog);
+        let alert = Alert::new(notification, sender);
+        let [text, flowing_text] = to_plain_texts(alert.content, catalog);
         WebhookMessage {
             cluster: sanitize_name(notification.name),
             check: Some(notification.queued.category),
             incident: sanitize_name(notification.incident_id()),
             kind: Some(notification.queued.kind),
             severity: notification.severity(),
-            subject: format_subject(&name, &headline),
+            subject: alert.subject,
             text,
             flowing_text,
             id: notification.message_id(),

@@ -9,11 +9,11 @@ use super::render::html::Banner;
 use super::render::html::look::Tone;
 use super::render::mime::{Body, Headers};
 use super::render::webhook_message::{WebhookMessage, to_plain_texts};
-use super::wording::titles::format_subject;
 use super::{SenderSettings, render_content};
 use crate::config::Severity;
 use crate::monitor::harm::Urgency;
 use crate::text::sanitize_name;
+use crate::wording::subjects::format_subject;
 
 pub(crate) struct Bulletin<'a> {
     pub(super) cluster: &'a str,

@@ -1,17 +1,19 @@
 //! Writes the mail about disks whose damage grows.
 
 use super::bulletin::Bulletin;
-use super::render::blocks::{Block, Step};
-use super::wording::damage::describe_growth;
-use super::wording::phrases::list;
-use super::wording::selector::Selector as _;
-use super::wording::titles::{fit_subject, format_subject, message_id_domain};
+use super::render::blocks::Block;
 use super::{MailSource, SenderSettings, footer};
 use crate::history::damage_log::{Growth, MIN_FURTHER_GROWTH};
 use crate::i18n::Catalog;
 use crate::monitor::harm::Urgency;
-use crate::text::{fnv1a, one_line, sanitize_name, shell_word};
+use crate::text::{fnv1a, one_line, sanitize_name};
 use crate::tr;
+use crate::triage::shell::{Command, Word};
+use crate::wording::damage::describe_growth;
+use crate::wording::phrases::list;
+use crate::wording::selector::Selector as _;
+use crate::wording::steps::StepText;
+use crate::wording::subjects::{fit_subject, format_subject, message_id_domain};
 
 /// A mail describes at most this many disks.
 const MAX_DISKS: usize = 20;
@@ -36,13 +38,8 @@ pub(crate) fn write<'a>(
             command = "petanotify risks"
         ));
     }
-    let ask = |it: &Growth| {
-        format!(
-            "ceph device query-daemon-health-metrics {}",
-            shell_word(&it.osd)
-        )
-    };
-    let step = Step {
+    let ask = |it: &Growth| Command::SmartReport(Word::new(&it.osd)).to_string();
+    let step = StepText {
         text: tr!(catalog, "step-growing-damage", number),
         commands: growths.first().map(ask).into_iter().collect(),
     };

@@ -1,7 +1,6 @@
 //! Turns blocks into plain text, HTML, a MIME message or the message for a webhook.
 
 pub(crate) mod blocks;
-pub(crate) mod commands;
 pub(crate) mod html;
 pub(crate) mod mime;
 pub(crate) mod table;

@@ -1,17 +1,19 @@
 //! Writes the mail about new risks.
 
 use super::bulletin::Bulletin;
-use super::render::blocks::{Block, Step};
-use super::wording::phrases;
-use super::wording::risks::RiskGroup;
-use super::wording::selector::Selector as _;
-use super::wording::titles::{fit_subject, message_id_domain};
+use super::render::blocks::Block;
 use super::{MailSource, SenderSettings, footer};
 use crate::i18n::Catalog;
 use crate::monitor::foresight::risks::Risk;
 use crate::monitor::harm::Urgency;
-use crate::text::{fnv1a, sanitize_name, shell_quote};
+use crate::text::{fnv1a, sanitize_name};
 use crate::tr;
+use crate::triage::shell::{Command, Word};
+use crate::wording::phrases;
+use crate::wording::risks::RiskGroup;
+use crate::wording::selector::Selector as _;
+use crate::wording::steps::StepText;
+use crate::wording::subjects::{fit_subject, message_id_domain};
 
 /// A mail describes at most this many groups of risks.
 const MAX_GROUPS: usize = 12;
@@ -78,10 +80,10 @@ fn headlines(catalog: &Catalog, groups: &[RiskGroup<'_>], number: usize) -> Vec<
     named.chain([what.clone()]).collect()
 }
 
-fn describe(catalog: &Catalog, groups: &[RiskGroup<'_>]) -> Vec<Step> {
+fn describe(catalog: &Catalog, groups: &[RiskGroup<'_>]) -> Vec<StepText> {
     let shown = groups.iter().take(MAX_GROUPS).map(|group| {
         let remedy = group.remedy(catalog);
-        Step {
+        StepText {
             text: tr!(
                 catalog,
                 "risk-and-remedy",
@@ -98,20 +100,17 @@ fn describe(catalog: &Catalog, groups: &[RiskGroup<'_>]) -> Vec<Step> {
         .sum();
     let rest =
         (number > 0).then(|| tr!(catalog, "report-more", number, command = "petanotify risks"));
-    shown.chain(rest.map(Step::from)).collect()
+    shown.chain(rest.map(StepText::from)).collect()
 }
 
-fn step_to_accept(catalog: &Catalog, risks: &[&Risk]) -> Step {
-    let accept = |id: &str| format!("petanotify risks accept {id}");
+fn step_to_accept(catalog: &Catalog, risks: &[&Risk]) -> StepText {
+    let accept = |id: &str| Command::AcceptRisk(Word::of_id(id)).to_string();
     let commands = if risks.len() <= MAX_COMMANDS {
-        risks
-            .iter()
-            .map(|it| accept(&shell_quote(&it.id())))
-            .collect()
+        risks.iter().map(|it| accept(&it.id())).collect()
     } else {
-        vec!["petanotify risks  # shows each ID".to_owned(), accept("ID")]
+        vec![Command::ListRiskIds.to_string(), accept("ID")]
     };
-    Step {
+    StepText {
         text: tr!(catalog, "risks-accept"),
         commands,
     }

@@ -12,14 +12,14 @@ use super::render::html::Banner;
 use super::render::html::look::Tone;
 use super::render::mime::{Body, Headers};
 use super::render::webhook_message::{WebhookMessage, to_plain_texts};
-use super::wording::phrases;
-use super::wording::titles::{fit_subject, format_subject};
 use super::{SenderSettings, footer, render_content};
 use crate::config::{CheckName, Checks, Recipient, Severity};
 use crate::monitor::harm::Urgency;
 use crate::notify::log::recipient_key;
 use crate::text::{fnv1a, format_time, sanitize_name};
 use crate::tr;
+use crate::wording::phrases;
+use crate::wording::subjects::{fit_subject, format_subject};
 
 /// A test mail. Each mail server, sendmail command and webhook is tested with its own mail.
 #[derive(Debug, Clone, Copy)]

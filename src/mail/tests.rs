@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod agenda;
+pub(crate) mod mixtures;
 mod order;
 mod outside;
 mod overlaps;

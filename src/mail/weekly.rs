@@ -10,19 +10,19 @@ use jiff::Timestamp;
 use super::bulletin::Bulletin;
 use super::render::blocks::{Block, Content};
 
-use super::wording::maintenance::{describe_maintenance, describe_silence};
-use super::wording::phrases;
-use super::wording::risks::RiskGroup;
-use super::wording::summary::{describe_causes, describe_effect};
-use super::wording::titles::{fit_subject, message_id_domain};
 use super::{MailSource, SenderSettings, footer};
+use crate::wording::maintenance::{describe_maintenance, describe_silence};
+use crate::wording::phrases;
+use crate::wording::risks::RiskGroup;
+use crate::wording::subjects::{fit_subject, message_id_domain};
+use crate::wording::summary::{describe_causes, describe_effect};
 
 use crate::history::History;
 use crate::history::entry::Entry;
 use crate::i18n::Catalog;
 
 use crate::monitor::problems::incident::TopicState;
-use crate::monitor::problems::problem::{Problem, Suppression};
+use crate::monitor::problems::problem::Problem;
 use crate::monitor::{Topic, age};
 use crate::notify::diff::ProblemRef;
 use crate::text::{fnv1a, format_clock_time, format_time, one_line, sanitize_name};
@@ -257,9 +257,7 @@ impl<'a> WeeklyReport<'a> {
             .collect();
         let accepted = self.describe_problems(Problem::is_acknowledged).into_iter();
         lines.extend(accepted.map(|it| labelled(&acknowledged, it + &why)));
-        let covered = self.describe_problems(|it| {
-            !it.is_announced() && it.suppressed == Some(Suppression::Silenced)
-        });
+        let covered = self.describe_problems(|it| !it.is_announced() && it.is_silenced());
         let silences = cluster.silences.iter();
         let silences = silences
             .filter(|it| !it.has_expired(self.source.now))
@@ -290,9 +288,7 @@ impl<'a> WeeklyReport<'a> {
     }
 
     fn describe_unmailed(&self) -> Vec<String> {
-        let mut lines = self.describe_problems(|it| {
-            !it.is_announced() && it.suppressed != Some(Suppression::Silenced)
-        });
+        let mut lines = self.describe_problems(|it| !it.is_announced() && !it.is_silenced());
         let warnings = self.source.cluster.unmailed_warnings.iter();
         lines.extend(warnings.map(|(code, summary)| {
             let (what, names) = (sanitize_name(code), one_line(summary));

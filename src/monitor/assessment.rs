@@ -163,6 +163,16 @@ impl Assessment {
         self.clients().any(Clients::waits_for_osds)
     }
 
+    /// Returns whether no monitor answers, and an election is no longer a likely reason.
+    pub(crate) fn has_no_monitor(&self) -> bool {
+        self.pool_access() == ClientAccess::NoMonitor
+    }
+
+    /// Returns whether Ceph has no spare monitor, and nothing is more urgent than that.
+    pub(crate) fn is_quorum_thin(&self) -> bool {
+        self.has_harm(HarmKind::LastMonitor) && self.urgency() < Urgency::Now
+    }
+
     pub(crate) fn pool_access(&self) -> ClientAccess {
         self.pool_access.unwrap_or(ClientAccess::Unknown)
     }

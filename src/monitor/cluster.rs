@@ -1,6 +1,6 @@
 //! What petanotify remembers about the cluster from one pass to the next.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -24,15 +24,14 @@ use super::memory::topology::Topology;
 use super::memory::wear::WornDisks;
 use super::problems::entity::{Entity, Name, any_of};
 use super::problems::incident::{TopicState, stored};
-use super::problems::problem::{Problem, Suppression};
+use super::problems::problem::Problem;
 use super::problems::silence::{Holder, OsdRange, Silence, serialize_unplanned};
 use super::problems::usage::UsageReading;
-use super::{Category, Topic, age};
+use super::{Category, Topic};
 use crate::config::CheckName;
 use crate::facts::{GatewayKind, Maintenance, OsdId, Presence};
-use crate::monitor::timing::{MONITOR_MISSED_AFTER, SAME_FAILURE_WINDOW};
 use crate::stored::{deserialize_or_default, is_default};
-use crate::text::{MachineIndex, is_same_machine};
+use crate::text::MachineIndex;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 // `rating` wraps the derived functions, to make the assessment of a state that is loaded.
@@ -283,110 +282,9 @@ impl Cluster {
         self.problem(entity).is_some_and(Problem::is_active)
     }
 
-    pub(crate) fn has_no_manager(&self) -> bool {
-        self.active(Category::Other)
-            .any(|(_, it)| it.detail.is_of_missing_manager())
-    }
-
-    pub(crate) fn monitors_on_dead_machines(&self) -> Vec<&Name> {
-        self.topology
-            .monitors
-            .iter()
-            .filter(|it| self.is_monitor_machine_down(it))
-            .collect()
-    }
-
-    /// Returns whether the whole machine of a monitor is down, and not only the monitor.
-    ///
-    /// The machine counts as down if its node is down, or if all its OSDs failed at about the same
-    /// time as the monitor. Consul alone is not enough to judge this: its agent needs no disk, and
-    /// may still run on a broken machine.
-    pub(super) fn is_monitor_machine_down(&self, monitor: &Name) -> bool {
-        let is_there = |name: &str| is_same_machine(name, &monitor.0);
-        let mut nodes = self
-            .active(Category::Nodes)
-            .filter(|(node, _)| is_there(&node.key().0));
-        let Some(since) = self.topology.monitors_down.get(monitor) else {
-            return self.monitors_presumed_gone().contains(&monitor);
-        };
-        let is_dark = |osd: &Problem| {
-            let host = osd.detail.host().filter(|host| is_there(host));
-            let host = host.and_then(|host| self.topology.hosts.get(&Name::from(host)));
-            host.is_some_and(|host| host.up == 0)
-                && osd.suppressed != Some(Suppression::Silenced)
-                && age(osd.last_onset(), *since) < SAME_FAILURE_WINDOW
-        };
-        nodes.next().is_some() || self.active(Category::Osds).any(|(_, osd)| is_dark(osd))
-    }
-
-    /// Returns the monitors that Ceph does not report as down, but whose nodes failed only minutes
-    /// ago: the other monitors may not have noticed yet. Returns none if Ceph has answered, and could
-    /// not have done so without them.
-    fn monitors_presumed_gone(&self) -> Vec<&Name> {
-        let Topology {
-            monitors,
-            monitors_down,
-            ..
-        } = &self.topology;
-        let looked = self.last_evaluated.unwrap_or_default();
-        let has_just_failed = |monitor: &&Name| {
-            self.active(Category::Nodes).any(|(node, it)| {
-                is_same_machine(&node.key().0, &monitor.0)
-                    && age(it.last_onset(), looked) < MONITOR_MISSED_AFTER
-            })
-        };
-        let listed = monitors.iter().filter(|it| !monitors_down.contains_key(it));
-        let (gone, left): (Vec<_>, Vec<_>) = listed.partition(has_just_failed);
-        let is_refuted = self.is_current(CheckName::Health) && left.len() * 2 <= monitors.len();
-        if is_refuted { Vec::new() } else { gone }
-    }
-
     /// Returns whether a check got an answer in the last pass.
     pub(crate) fn is_current(&self, check: CheckName) -> bool {
         (self.checks.get(&check)).is_some_and(|it| it.state != CheckState::Unknown)
-    }
-
-    /// Returns whether something on a machine has answered in the last pass: its Consul agent, its
-    /// monitor or one of its OSDs.
-    pub(crate) fn does_machine_answer(&self, machine: &Name) -> bool {
-        let Topology {
-            nodes_up,
-            monitors,
-            monitors_down,
-            hosts,
-            ..
-        } = &self.topology;
-        let has_osd_up = hosts
-            .iter()
-            .any(|(name, host)| host.up > 0 && host.node.as_ref().unwrap_or(name) == machine);
-        let has_monitor = monitors
-            .iter()
-            .any(|it| is_same_machine(&it.0, &machine.0) && !monitors_down.contains_key(it));
-        let is_node_down = self.is_active(&Entity::Node(machine.clone()));
-        (nodes_up.contains(machine) && self.is_current(CheckName::Nodes))
-            || (!is_node_down && has_osd_up && self.is_current(CheckName::Osds))
-            || (!is_node_down && has_monitor && self.is_current(CheckName::Health))
-    }
-
-    /// Returns whether a check of the last pass has reached no monitor, even for the first time.
-    pub(crate) fn are_monitors_silent(&self) -> bool {
-        let mut problems = self.active(Category::Other);
-        problems.any(|(entity, it)| entity.is_check() && it.detail.is_symptom())
-    }
-
-    /// Returns the monitors that Ceph misses in its quorum, and the monitors whose machines are down.
-    pub(crate) fn missing_monitors(&self) -> BTreeSet<Name> {
-        // "mon.b (rank 1) addr [v2:192.0.2.2:3300/0] is down (out of quorum)"
-        let details = self.diagnosis.details.get("MON_DOWN").into_iter().flatten();
-        let named =
-            details.filter_map(|line| Some(line.strip_prefix("mon.")?.split(' ').next()?.into()));
-        let mut missing: BTreeSet<Name> = self.topology.monitors_down.keys().cloned().collect();
-        // The topology lacks a monitor that no pass has seen in the quorum.
-        if missing.is_empty() {
-            missing.extend(named);
-        }
-        missing.extend(self.monitors_on_dead_machines().into_iter().cloned());
-        missing
     }
 
     pub(crate) fn storage_of(&self, entity: &Entity) -> Option<Storage<'_>> {

@@ -1,7 +1,9 @@
 //! What Ceph's health checks mean. All knowledge about single codes is in [`TABLE`], from which the
 //! manual's list is generated. A code without a row is judged by Ceph's severity alone.
 
+pub(crate) mod details;
 pub(crate) mod laggy;
+mod step;
 pub(crate) mod subjects;
 mod table;
 #[cfg(test)]
@@ -9,6 +11,7 @@ mod tests;
 
 use std::time::Duration;
 
+pub(crate) use self::step::CodeStep;
 use self::table::TABLE;
 use super::effect::{Effect, Outlook, Restriction, spare_monitors};
 use super::harm::Urgency;
@@ -51,8 +54,7 @@ pub(crate) struct Row {
     pub title: Option<&'static str>,
     /// Set if Ceph's summary would only repeat the title.
     pub is_title_enough: bool,
-    /// The name of the message with the first step.
-    pub step: Option<&'static str>,
+    pub step: Option<CodeStep>,
 }
 
 /// Distinguishes the meanings of one code.
@@ -131,6 +133,11 @@ pub(crate) const SCRUB_CODES: [&str; 2] = ["PG_DAMAGED", "OSD_SCRUB_ERRORS"];
 
 pub(crate) fn is_of_file_systems(code: &str) -> bool {
     code.starts_with("MDS_") || code.starts_with("FS_")
+}
+
+/// Ceph says "1 mds daemon damaged" for a whole rank, and "1 MDSs report damaged metadata" for less.
+pub(crate) fn has_damaged_rank(code: &str, check: &HealthCheck) -> bool {
+    code == "MDS_DAMAGE" && check.summary.contains("daemon")
 }
 
 /// Requests that wait for at least this many seconds stop their clients. Ceph warns after 30.
@@ -268,4 +275,5 @@ pub(crate) const RECENT_CRASH: &str = "RECENT_CRASH";
 pub(crate) const PG_AVAILABILITY: &str = "PG_AVAILABILITY";
 /// The checks with which Ceph refuses writes for lack of room.
 pub(crate) const FULL: [&str; 2] = ["OSD_FULL", "POOL_FULL"];
+pub(crate) const MON_DOWN: &str = "MON_DOWN";
 pub(crate) const SLOW_OPS: &str = "SLOW_OPS";

@@ -23,6 +23,7 @@ use self::placement::Placement;
 use self::questions::{FirstAnswers, Inquiry, InquirySchedule};
 use self::room::{Room, Shortage};
 use self::writers::GrowingPool;
+use super::codes::details::FailedDaemon;
 use super::problems::entity::Name;
 use super::problems::finding::MAX_DETAILS;
 use crate::facts::{CrushMap, Deployment, Evidence, OsdId, OsdMap, OsdTree};
@@ -262,31 +263,4 @@ impl Diagnosis {
     pub(crate) fn full_percent(&self) -> f64 {
         self.full_percent.unwrap_or(DEFAULT_FULL_PERCENT)
     }
-}
-
-/// A daemon that cephadm reports as failed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct FailedDaemon<'a> {
-    /// For example, `rgw.s3.node1.abcdef`.
-    pub name: &'a str,
-    pub host: &'a str,
-}
-
-impl<'a> FailedDaemon<'a> {
-    /// Reads "daemon rgw.s3.node1.abcdef on node1 is in error state".
-    pub(crate) fn parse(line: &'a str) -> Option<Self> {
-        let (name, rest) = line.strip_prefix("daemon ")?.split_once(" on ")?;
-        let (host, _) = rest.split_once(" is in ")?;
-        Some(FailedDaemon { name, host })
-    }
-
-    /// Returns the type of the daemon and the rest of its name.
-    pub(crate) fn kind_and_id(self) -> (&'a str, &'a str) {
-        self.name.split_once('.').unwrap_or((self.name, ""))
-    }
-}
-
-/// Reads the name in "fs cephfs is degraded" or "fs cephfs has 1 failed mds".
-pub(crate) fn file_system_name(line: &str) -> Option<&str> {
-    line.strip_prefix("fs ")?.split(' ').next()
 }

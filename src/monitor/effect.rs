@@ -1,6 +1,7 @@
 //! What a problem can mean for clients and data.
 
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
 
 use super::harm::Harm;
 
@@ -8,7 +9,9 @@ use super::harm::Harm;
 ///
 /// If you add a variant, also add a text for it to the message `effect` in every language
 /// (src/i18n). Otherwise, mails use the default text, "alerts may not arrive".
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantNames,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum Effect {
     /// Clients wait, because they cannot reach part of the data.
@@ -125,11 +128,28 @@ impl Effect {
     }
 }
 
-pub(crate) fn spare_monitors(down: usize, all: usize) -> usize {
-    all.saturating_sub(down).saturating_sub(all / 2 + 1)
+/// Returns how many members a quorum needs.
+pub(crate) fn majority(members: usize) -> usize {
+    members / 2 + 1
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) fn spare_monitors(down: usize, all: usize) -> usize {
+    all.saturating_sub(down).saturating_sub(majority(all))
+}
+
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    IntoStaticStr,
+    VariantNames,
+)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Restriction {
     /// An administrator has stopped all reads and writes.
@@ -161,7 +181,9 @@ impl Restriction {
 
 /// Whether Ceph will restore missing copies by itself. The variants that begin with `Perhaps` are
 /// doubts, for when Ceph's maps could not be read.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantNames,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum Outlook {
     /// Every pool has a place for its copies, and nothing keeps the OSDs `in`.

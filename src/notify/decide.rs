@@ -268,7 +268,7 @@ impl<'a> DecisionInput<'a> {
                 (_, Some(HarmKind::LastCopy | HarmKind::LastMonitor)) => entity.is_node_or_osd(),
                 // Only this node may be cut off, so `notify.blind_after` counts.
                 (_, Some(HarmKind::NoMonitor)) => {
-                    entity.node().is_some() || (entity.is_check() && problem.detail.is_symptom())
+                    entity.node().is_some() || problem.detail.is_of_silent_monitors()
                 }
                 // These have problems of their own, which a silence or a hold keeps back.
                 (_, Some(HarmKind::Iscsi)) => {

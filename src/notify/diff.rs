@@ -152,6 +152,14 @@ impl<'a> ProblemDiff<'a> {
         diff
     }
 
+    /// Returns the diff for somebody who knows of none of these `problems`, which must be sorted.
+    pub(crate) fn all_new(problems: Vec<ProblemRef<'a>>) -> Self {
+        ProblemDiff {
+            new: problems,
+            ..ProblemDiff::default()
+        }
+    }
+
     pub(crate) fn is_all_clear(&self) -> bool {
         self.new.is_empty() && self.unchanged.is_empty()
     }

@@ -18,7 +18,7 @@ use crate::monitor::harm::{Harm, HarmKind, Urgency};
 use crate::monitor::memory::spells::HarmSpell;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::incident::TopicState;
-use crate::monitor::problems::problem::{Problem, Suppression};
+use crate::monitor::problems::problem::Problem;
 use crate::monitor::timing::{
     FOLLOW_UP_WINDOW, LONG_REST, LONG_STANDING, REST, SAME_FAILURE_WINDOW,
 };
@@ -269,7 +269,7 @@ impl<'a> Comparison<'a> {
             .flat_map(TopicState::active);
         // A silenced harm may last for days, so the all-clear does not wait for it.
         let is_harm_silenced = problems.any(|(_, it)| {
-            it.suppressed == Some(Suppression::Silenced)
+            it.is_silenced()
                 && (it.detail.is_symptom() || it.detail.severity() == Severity::Critical)
         });
         // Full storage has a thread of its own, and the subject of the all-clear names it.

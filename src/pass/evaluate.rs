@@ -9,7 +9,6 @@ use super::probe::unreachable_contacts;
 use super::risks;
 use super::routing::Routing;
 use crate::config::Severity;
-use crate::mail::wording::summary::describe_causes;
 use crate::monitor::Category;
 use crate::monitor::checks::EvaluationRules;
 use crate::monitor::evaluation::Observations;
@@ -21,6 +20,7 @@ use crate::notify::plan::Plan;
 use crate::report::waits;
 use crate::runtime::context::Context;
 use crate::state::State;
+use crate::wording::summary::describe_causes;
 
 pub(crate) struct PassEvaluation {
     pub routing: Routing,

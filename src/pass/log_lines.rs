@@ -1,12 +1,12 @@
 use crate::logging::Log;
 use crate::mail::Notification;
-use crate::mail::wording::summary::summarize_check;
 use crate::monitor::Category;
 use crate::notify::plan::recipient_name;
 use crate::notify::queue::{Queue, QueuedMail};
 use crate::runtime::context::Context;
 use crate::state::State;
 use crate::text::{count, one_line};
+use crate::wording::summary::summarize_check;
 
 /// Returns the subject that the mail would have if it were sent now.
 pub(crate) fn mail_subject(context: &Context, state: &State, mail: &QueuedMail) -> String {

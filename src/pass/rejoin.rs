@@ -6,7 +6,6 @@ use super::identify::end_old_cluster;
 use crate::config::locate;
 use crate::ha::merge::merge_unshared;
 use crate::ha::replica;
-use crate::mail::wording::maintenance::describe_silence;
 use crate::monitor::age;
 use crate::report::screen::STALE_AFTER;
 use crate::runtime::context::Context;
@@ -14,6 +13,7 @@ use crate::runtime::exit::CommandError;
 use crate::runtime::locked_state::{self, LockedState};
 use crate::state::State;
 use crate::state::file::{LOCK_TIMEOUT, LockError, StateStore};
+use crate::wording::maintenance::describe_silence;
 
 /// A state counts as a trial once its cluster has gone unchecked for this many times the period in
 /// which the cluster was checked. So a real cluster keeps its state through a pause.

@@ -3,11 +3,11 @@
 use crate::facts::Part;
 use crate::history::risk_log::RiskLog;
 use crate::i18n::Catalog;
-use crate::mail::wording::risks::RiskGroup;
 use crate::monitor::foresight::risks::{Findings, Risk, sort_worst_first};
 use crate::monitor::foresight::services::ServiceKind;
 use crate::terminal::Style;
 use crate::text::{count, sanitize_name, shell_quote};
+use crate::wording::risks::RiskGroup;
 
 pub(crate) struct Examination {
     pub findings: Findings,

@@ -12,22 +12,13 @@ use jiff::tz::TimeZone;
 
 use crate::config::CheckName;
 use crate::i18n::Catalog;
-use crate::mail::render::blocks::Step;
 use crate::mail::render::table;
-use crate::mail::wording::answers::AnswerWriter;
-use crate::mail::wording::causes::{CauseGroup, partition_active};
-use crate::mail::wording::down::{Mark, Marked, OsdNotes};
-use crate::mail::wording::lines::LineWriter;
-use crate::mail::wording::maintenance::{describe_maintenance, describe_silence};
-use crate::mail::wording::osd_causes::describe_crash_errors;
-use crate::mail::wording::risks::RiskGroup;
-use crate::mail::wording::summary::{headline, summarize_topic};
-use crate::monitor::cluster::{CheckResult, CheckState};
+use crate::monitor::cluster::{CheckResult, CheckState, Cluster};
 use crate::monitor::codes::RECENT_CRASH;
 use crate::monitor::harm::Urgency;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::incident::TopicState;
-use crate::monitor::problems::problem::{Problem, Suppression};
+use crate::monitor::problems::problem::Problem;
 use crate::monitor::{Category, Topic, age};
 use crate::notify::diff::ProblemRef;
 use crate::notify::queue::Queue;
@@ -38,6 +29,18 @@ use crate::text::{
     list_first, one_line, sanitize_name, truncate, wrap,
 };
 use crate::tr;
+use crate::triage::brief::Brief;
+use crate::triage::groups::{CauseGroup, partition_active};
+use crate::triage::reader::Watcher;
+use crate::triage::silences::ProblemLabel;
+use crate::wording::answers::AnswerWriter;
+use crate::wording::down::{Labelled, OsdNotes};
+use crate::wording::lines::LineWriter;
+use crate::wording::maintenance::{describe_maintenance, describe_silence};
+use crate::wording::osd_causes::describe_crash_errors;
+use crate::wording::risks::RiskGroup;
+use crate::wording::steps::{StepText, describe_step};
+use crate::wording::summary::{headline, summarize_topic};
 
 /// petanotify runs every minute. If the last pass is older than this, something is wrong with the
 /// timer.
@@ -80,7 +83,19 @@ pub struct ScreenView {
     pub shows_risks: bool,
     /// A line for each silence that has not begun.
     pub planned: Vec<String>,
-    pub first_step: Option<Step>,
+    pub first_step: Option<StepText>,
+}
+
+/// Returns the first step of the mail that somebody would get who has heard nothing yet.
+pub(crate) fn first_step(
+    cluster: &Cluster,
+    watcher: Watcher<'_>,
+    catalog: &Catalog,
+) -> Option<StepText> {
+    let step = Brief::of_open_incidents(cluster, watcher)
+        .flat_map(|it| it.steps)
+        .next()?;
+    Some(describe_step(catalog, &step))
 }
 
 /// Draws the screen. If the terminal has at least 40 columns, no line is wider than the terminal.
@@ -437,9 +452,7 @@ impl<'a> Screen<'a> {
         let (cluster, ScreenView { zone, now, .. }) = (&self.state.cluster, self.view);
         let active: Vec<&Problem> = cluster.active(category).map(|(_, it)| it).collect();
         let first = active.iter().map(|it| it.unbroken_since()).min();
-        let is_silenced = active
-            .iter()
-            .all(|it| it.suppressed == Some(Suppression::Silenced));
+        let is_silenced = active.iter().all(|it| it.is_silenced());
         let topic_state = cluster.topic(category.topic());
         let end =
             topic_state.and_then(|it| it.recovery_end(category, self.view.ignores_flapping, *now));
@@ -489,13 +502,10 @@ impl<'a> Screen<'a> {
     /// Draws the same table as a mail, and what is known about the OSDs in it.
     fn write_down(&mut self) {
         let (cluster, lines) = (&self.state.cluster, self.lines());
-        let down: Vec<ProblemRef<'_>> = cluster
-            .active(Category::Nodes)
-            .chain(cluster.active(Category::Osds))
-            .collect();
-        let marked: Vec<Marked<'_>> = down
+        let down: Vec<ProblemRef<'_>> = cluster.situation().nodes_and_osds_down().collect();
+        let marked: Vec<Labelled<'_>> = down
             .iter()
-            .map(|it| (*it, Mark::of_withheld(it.1)))
+            .map(|it| (*it, ProblemLabel::of_withheld(it.1)))
             .collect();
         let explained = down.iter().map(|(it, _)| *it).collect();
         let bare = OsdNotes {

@@ -3,8 +3,6 @@
 use super::risks::name_part;
 use crate::facts::Part;
 use crate::i18n::Catalog;
-use crate::mail::wording::phrases::{format_osd_ids, quote_word};
-use crate::mail::wording::risks::describe_service;
 use crate::monitor::diagnosis::margins::PoolMargin;
 use crate::monitor::foresight::services::ServiceKind;
 use crate::monitor::foresight::stopping::health::Complaint;
@@ -12,6 +10,8 @@ use crate::monitor::foresight::stopping::{Obstacle, Verdict};
 use crate::monitor::problems::entity::Name;
 use crate::terminal::Style;
 use crate::text::{count, format_duration, list_first, one_line, sanitize_name};
+use crate::wording::phrases::{format_osd_ids, quote_word};
+use crate::wording::risks::describe_service;
 
 const MAX_NAMES: usize = 8;
 

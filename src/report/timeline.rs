@@ -11,9 +11,9 @@ use crate::history::entry::Entry;
 use crate::history::event::{EventKind, MailOutcome};
 use crate::i18n::Catalog;
 use crate::mail::weekly::{NOTABLE_GAP, whole_minutes};
-use crate::mail::wording::summary::describe_effect;
 use crate::terminal::Style;
 use crate::text::{count, format_duration, format_time, one_line, sanitize_name};
+use crate::wording::summary::describe_effect;
 
 pub(crate) struct Timeline<'a> {
     pub catalog: &'a Catalog,

@@ -13,9 +13,6 @@ use serde::{Deserialize, Serialize};
 use super::screen::{STALE_AFTER, is_queue_stuck};
 use crate::config::CheckName;
 use crate::i18n::Catalog;
-use crate::mail::wording::answers::AnswerWriter;
-use crate::mail::wording::down::Mark;
-use crate::mail::wording::summary::{describe_causes, summarize_problems};
 use crate::monitor::cluster::{CheckState, Cluster};
 use crate::monitor::harm::Urgency;
 use crate::monitor::problems::incident::TopicState;
@@ -27,6 +24,9 @@ use crate::state::obstacle::{Obstacle, Obstacles};
 use crate::state::{LastPass, State};
 use crate::stored::is_default;
 use crate::text::{format_duration, one_line, sanitize_name, truncate};
+use crate::triage::silences::ProblemLabel;
+use crate::wording::answers::AnswerWriter;
+use crate::wording::summary::{describe_causes, summarize_problems};
 
 /// NRPE 2 passes on 1,024 bytes, and the performance data must fit as well.
 const MAX_TEXT_CHARS: usize = 300;
@@ -195,12 +195,10 @@ fn is_planned_reboot(cluster: &Cluster, now: Timestamp) -> bool {
         .filter(|it| it.statement.urgency() > Urgency::No)
         .filter_map(|it| it.since)
         .chain(cluster.lacks_copies_since);
-    let down = cluster
-        .active(Category::Nodes)
-        .chain(cluster.active(Category::Osds));
+    let down = cluster.situation().nodes_and_osds_down();
     let mut down = down.peekable();
     down.peek().is_some()
-        && down.all(|(_, it)| it.suppressed == Some(Suppression::Silenced))
+        && down.all(|(_, it)| it.is_silenced())
         && beginnings.all(|since| age(since, now) < RECOVERY_GRACE)
 }
 
@@ -261,8 +259,7 @@ fn describe_held_back(catalog: &Catalog, cluster: &Cluster) -> Vec<String> {
 }
 
 fn is_withheld(problem: &Problem) -> bool {
-    problem.is_active()
-        && (!problem.is_announced() || problem.suppressed == Some(Suppression::Silenced))
+    problem.is_active() && (!problem.is_announced() || problem.is_silenced())
 }
 
 /// Leaves out servers and recipients, whose names are addresses.
@@ -285,9 +282,9 @@ fn remarks(catalog: &Catalog, cluster: &Cluster) -> Vec<String> {
     for topic in Topic::ALL.into_iter().rev() {
         let mut withheld = problems(cluster, topic, is_withheld);
         withheld.retain(|it| !it.0.is_check() && !is_held_back(cluster, it));
-        let mut by_mark: BTreeMap<Mark, Vec<ProblemRef<'_>>> = BTreeMap::new();
+        let mut by_mark: BTreeMap<ProblemLabel, Vec<ProblemRef<'_>>> = BTreeMap::new();
         for problem in withheld {
-            let mark = Mark::of_withheld(problem.1).unwrap_or(Mark::Unreported);
+            let mark = ProblemLabel::of_withheld(problem.1).unwrap_or(ProblemLabel::Unreported);
             by_mark.entry(mark).or_default().push(problem);
         }
         for (mark, marked) in by_mark {

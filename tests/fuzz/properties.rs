@@ -14,7 +14,7 @@ use petanotify::facts::{
     Absence, DownOsd, Health, HealthCheck, HealthSeverity, Membership, OsdId, OsdTree, Presence,
     Usage,
 };
-use petanotify::mail::wording::summary::summarize_check;
+use petanotify::wording::summary::summarize_check;
 use petanotify::i18n::Catalog;
 use petanotify::mail::{Composer, Notification, SenderSettings, MailSource};
 use petanotify::monitor::evaluation::Observations;

@@ -1,17 +1,23 @@
 //! Arranges the answers at the top of a mail, so that the first step stays in sight.
 
-use super::ContentBuilder;
-use super::cause::{Causes, Detail, UrgentReason};
+use std::collections::BTreeSet;
+
 use crate::mail::render::blocks::Block;
 use crate::mail::render::text::render_text;
-use crate::mail::wording::causes::CauseGroup;
-use crate::mail::wording::phrases;
-use crate::mail::wording::titles::cause_titles;
-use crate::monitor::assessment::statement::{Answer, Data};
-use crate::monitor::harm::Urgency;
-use crate::monitor::problems::problem::Problem;
-use crate::monitor::{Category, Topic};
+use crate::monitor::problems::entity::Entity;
+use crate::text::display_width;
 use crate::tr;
+use crate::triage::brief::Brief;
+use crate::triage::causes::{Cause, UrgencyNote};
+use crate::triage::notes::OtherIncident;
+use crate::wording::answers::AnswerWriter;
+use crate::wording::causes::{CauseText, describe_culprit, describe_fault, longest_title};
+use crate::wording::lines::LineWriter;
+use crate::wording::maintenance::describe_silenced_failure;
+use crate::wording::phrases::{self, MAX_LISTED};
+
+/// The room in one line, between a label and a full stop.
+const ANSWER_COLUMNS: usize = 62;
 
 /// With an empty line and the heading below them, the first step begins in line 12 at the latest.
 const MAX_ANSWER_LINES: usize = 9;
@@ -43,148 +49,238 @@ fn to_block<'r>(rows: impl IntoIterator<Item = &'r Row>) -> Block {
     )
 }
 
-impl<'a> ContentBuilder<'a> {
-    /// Returns the causes, the answers above the steps, and those for which there is no room there.
-    pub(super) fn top(&self, subject: &str, has_steps: bool) -> (Causes<'a>, [Block; 2]) {
-        let fits = |block: Block| {
-            !has_steps
-                || render_text(&[block], &self.sender.catalog).lines().count() <= MAX_ANSWER_LINES
-        };
-        let full = self.causes(subject, Detail::Full);
-        let all = to_block(&self.rows(&full));
-        if fits(all.clone()) {
-            return (full, [all, to_block([])]);
-        }
-        let mut causes = self.causes(subject, Detail::Brief);
-        let mut rows = self.rows(&causes);
-        // The cause that gives the urgency may have to follow the steps.
-        if !fits(to_block(rows.iter().filter(|it| {
-            it.weight != Weight::Background || causes.texts.len() > 2
-        }))) {
-            causes.urgent = UrgentReason::Usual;
-            rows = self.rows(&causes);
-        }
-        let mut above: Vec<usize> = (0..rows.len()).collect();
-        above.sort_by_key(|it| rows[*it].weight);
-        while above.len() > 1 && !fits(to_block(above.iter().map(|it| &rows[*it]))) {
-            above.pop();
-        }
-        let blocks = [true, false].map(|is_above| {
-            let places = (0..rows.len()).filter(|it| above.contains(it) == is_above);
-            to_block(places.map(|it| &rows[it]))
-        });
-        (causes, blocks)
+/// The words for all faults that the answers name. [`CauseText`] describes the fields.
+#[derive(Default)]
+pub(super) struct Causes<'a> {
+    /// Empty if the subject or another answer already gives the only cause.
+    texts: Vec<String>,
+    pub explained: BTreeSet<&'a Entity>,
+    lines: Vec<String>,
+    pub remainders: Vec<String>,
+    /// What the answer "Urgent" gives as its reason.
+    reason: Option<String>,
+}
+
+impl<'a> Causes<'a> {
+    fn push(&mut self, cause: CauseText<'a>) {
+        let text = cause.text.filter(|it| !self.texts.contains(it));
+        self.texts.extend(text);
+        self.explained.extend(cause.explained);
+        self.lines.extend(cause.lines);
+        self.remainders.extend(cause.remainder);
     }
 
-    fn rows(&self, causes: &Causes<'_>) -> Vec<Row> {
-        let (catalog, writer) = (&*self.sender.catalog, self.answers());
-        let row = |label: String, answer: &str, weight| Row {
-            label,
-            text: tr!(catalog, "answer", answer),
-            weight,
-        };
-        let urgent = writer.urgency(self.is_all_clear());
-        let urgent = match &causes.urgent {
-            UrgentReason::Usual => writer.urgent(self.is_all_clear()),
-            UrgentReason::LeftToCause => urgent,
-            UrgentReason::Reworded(reason) => tr!(catalog, "urgent-because", urgent, reason),
-        };
-        let mut rows = vec![row(tr!(catalog, "answer-urgent"), &urgent, Weight::Urgency)];
-        let silence = self.note_on_silence();
-        rows.extend(causes.texts.iter().enumerate().map(|(place, text)| {
-            let label = match place {
-                0 => tr!(catalog, "answer-cause"),
-                _ => tr!(catalog, "answer-also"),
-            };
-            let is_aside = place > 1 && silence.as_ref() != Some(text);
-            row(
-                label,
-                text,
-                if is_aside {
-                    Weight::Aside
-                } else {
-                    Weight::Cause
-                },
-            )
-        }));
-
-        let mut impact = writer
-            .impact_lines()
+    /// Leaves out the lines that the answers have replaced.
+    pub(super) fn without_repeats(&self, lines: impl IntoIterator<Item = String>) -> Vec<String> {
+        lines
             .into_iter()
-            .map(|(label, it)| row(label, &it, Weight::Harm));
-        rows.extend(impact.next());
-        // The notes explain "Data", so they precede it.
-        let silence = silence.filter(|it| !causes.texts.contains(it));
-        let notes = [
-            silence,
-            self.note_on_past_disk_errors(),
-            self.note_on_other_thread(),
-        ];
-        rows.extend(
-            notes
-                .iter()
-                .flatten()
-                .map(|it| row(tr!(catalog, "answer-note"), it, Weight::Cause)),
-        );
-        rows.extend(impact.map(|data| match self.warning_to_keep_osds() {
-            Some(warning) => Row {
+            .filter(|it| !self.lines.contains(it))
+            .collect()
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Detail {
+    Full,
+    /// After the first fault, the title replaces any text that needs several lines.
+    Short,
+}
+
+/// Returns the causes, the answers above the steps, and those for which there is no room there.
+pub(super) fn arrange<'a>(
+    writer: LineWriter<'_>,
+    brief: &Brief<'a>,
+    subject: &str,
+) -> (Causes<'a>, [Block; 2]) {
+    let fits = |block: Block| {
+        brief.steps.is_empty()
+            || render_text(&[block], writer.catalog).lines().count() <= MAX_ANSWER_LINES
+    };
+    let full = describe_causes(writer, brief, subject, Detail::Full);
+    let all = to_block(&to_rows(writer, brief, &full));
+    if fits(all.clone()) {
+        return (full, [all, to_block([])]);
+    }
+    let mut causes = describe_causes(writer, brief, subject, Detail::Short);
+    let mut rows = to_rows(writer, brief, &causes);
+    // The cause that gives the urgency may have to follow the steps.
+    if !fits(to_block(rows.iter().filter(|row| {
+        row.weight != Weight::Background || causes.texts.len() > 2
+    }))) {
+        causes.reason = answers(writer).hidden_reason();
+        rows = to_rows(writer, brief, &causes);
+    }
+    let mut above: Vec<usize> = (0..rows.len()).collect();
+    above.sort_by_key(|it| rows[*it].weight);
+    while above.len() > 1 && !fits(to_block(above.iter().map(|it| &rows[*it]))) {
+        above.pop();
+    }
+    let blocks = [true, false].map(|is_above| {
+        let places = (0..rows.len()).filter(|it| above.contains(it) == is_above);
+        to_block(places.map(|it| &rows[it]))
+    });
+    (causes, blocks)
+}
+
+fn answers(writer: LineWriter<'_>) -> AnswerWriter<'_> {
+    AnswerWriter {
+        cluster: writer.cluster,
+        catalog: writer.catalog,
+        zone: writer.zone,
+    }
+}
+
+fn describe_causes<'a>(
+    writer: LineWriter<'_>,
+    brief: &Brief<'a>,
+    subject: &str,
+    detail: Detail,
+) -> Causes<'a> {
+    let (catalog, explanation) = (writer.catalog, &brief.explanation);
+    let mut causes = Causes::default();
+    causes.texts.extend(
+        explanation
+            .lost_quorum
+            .as_ref()
+            .map(|it| describe_culprit(catalog, it)),
+    );
+    for (place, fault) in explanation.faults.iter().enumerate() {
+        if fault.lacks_hosts {
+            causes.push(note_on_silence(writer, brief).into());
+        }
+        let mut cause = describe_fault(writer, fault, subject);
+        // A title would lack the planned work, or that no further monitor may fail.
+        let is_essential = place == 0
+            || matches!(
+                fault.cause,
+                Cause::Silence(_) | Cause::SilencedOsds | Cause::LastMonitors
+            );
+        if detail == Detail::Short
+            && !is_essential
+            && cause.text.as_deref().map(display_width) > Some(ANSWER_COLUMNS)
+        {
+            cause = CauseText::default();
+        }
+        if !fault.is_sole {
+            cause.text = cause.text.or_else(|| longest_title(writer, &fault.group));
+        }
+        causes.push(cause);
+    }
+    if let number @ 1.. = explanation.omitted {
+        causes.texts.push(tr!(catalog, "cause-more", number));
+    }
+    let reason = answers(writer).hidden_reason();
+    if let [only] = &causes.texts[..] {
+        let separator = tr!(catalog, "note-separator");
+        if subject
+            .split(&separator)
+            .chain([subject])
+            .chain(reason.as_deref())
+            .any(|it| it == only)
+        {
+            causes.texts.clear();
+        }
+    }
+    let has_texts = !causes.texts.is_empty();
+    causes.reason = match (explanation.urgency_note, reason) {
+        _ if has_texts && explanation.gives_the_urgency => None,
+        (Some(UrgencyNote::StorageOutlook), _) => Some(tr!(catalog, "storage-outlook")),
+        (Some(UrgencyNote::OtherIncident), Some(what)) => {
+            Some(tr!(catalog, "reason-elsewhere", what))
+        }
+        // "Reason" above "Cause" would read like two answers to one question.
+        (_, reason) if has_texts => {
+            let thin_quorum = explanation.thin_quorum.as_ref().map(|missing| {
+                let (number, names) = phrases::count_and_list(catalog, missing, MAX_LISTED);
+                tr!(catalog, "cause-thin-quorum", number, names)
+            });
+            causes.push(thin_quorum.or(reason).into());
+            None
+        }
+        (_, reason) => reason,
+    };
+    causes
+}
+
+fn to_rows(writer: LineWriter<'_>, brief: &Brief<'_>, causes: &Causes<'_>) -> Vec<Row> {
+    let catalog = writer.catalog;
+    let row = |label: String, answer: &str, weight| Row {
+        label,
+        text: tr!(catalog, "answer", answer),
+        weight,
+    };
+    let urgent =
+        answers(writer).urgent_because(brief.outline.is_all_clear(), causes.reason.clone());
+    let mut rows = vec![row(tr!(catalog, "answer-urgent"), &urgent, Weight::Urgency)];
+    let silence = note_on_silence(writer, brief);
+    rows.extend(
+        causes
+            .texts
+            .iter()
+            .enumerate()
+            .map(|(place, text)| match place {
+                0 => row(tr!(catalog, "answer-cause"), text, Weight::Cause),
+                2.. if silence.as_ref() != Some(text) => {
+                    row(tr!(catalog, "answer-also"), text, Weight::Aside)
+                }
+                _ => row(tr!(catalog, "answer-also"), text, Weight::Cause),
+            }),
+    );
+
+    let mut impact = answers(writer)
+        .impact_lines()
+        .into_iter()
+        .map(|(label, it)| row(label, &it, Weight::Harm));
+    rows.extend(impact.next());
+    // The notes explain "Data", so they precede it.
+    let notes = [
+        silence.filter(|it| !causes.texts.contains(it)),
+        note_on_past_disk_errors(writer, brief),
+        note_on_other_incident(writer, brief),
+    ];
+    rows.extend(
+        notes
+            .iter()
+            .flatten()
+            .map(|it| row(tr!(catalog, "answer-note"), it, Weight::Cause)),
+    );
+    rows.extend(impact.map(|data| match brief.notes.osds_to_keep {
+        Some(number) => {
+            let warning = tr!(catalog, "keep-osds", number);
+            Row {
                 text: tr!(catalog, "answer-and-warning", answer = data.text, warning),
                 ..data
-            },
-            None if self.is_data_reason_to_get_up() => data,
-            None => Row {
-                weight: Weight::Background,
-                ..data
-            },
-        }));
-        rows
-    }
-
-    fn is_data_reason_to_get_up(&self) -> bool {
-        let reasons = self.notification.cluster.assessment().reasons();
-        reasons.first().is_some_and(|it| {
-            it.statement.answer() == Answer::Data && it.statement.urgency() == Urgency::Now
-        })
-    }
-
-    /// Says why good news has a step for a disk.
-    fn note_on_past_disk_errors(&self) -> Option<String> {
-        let (catalog, back) = (&*self.sender.catalog, self.osds_back_after_disk_errors());
-        let ids = phrases::format_osd_ranges(catalog, &back);
-        (!back.is_empty()).then(|| tr!(catalog, "past-disk-errors", ids))
-    }
-
-    /// Names the problem that "Data" is about, in a mail about space.
-    fn note_on_other_thread(&self) -> Option<String> {
-        let (catalog, cluster) = (&*self.sender.catalog, self.notification.cluster);
-        if self.notification.queued.topic() == Topic::Outage {
-            return None;
+            }
         }
-        let faults = || self.agenda.faults.iter();
-        let is_damaged = cluster.assessment().data().any(|it| *it == Data::Damaged);
-        let what = if is_damaged && !faults().any(CauseGroup::is_of_damage) {
-            tr!(catalog, "effect", effect = "Damaged")
-        } else {
-            let is_reported = |it: &Problem| it.is_announced() && !it.is_silenced();
-            let down = cluster
-                .active(Category::Nodes)
-                .chain(cluster.active(Category::Osds));
-            let down =
-                CauseGroup::group(&down.filter(|(_, it)| is_reported(it)).collect::<Vec<_>>());
-            let unnamed = down
-                .iter()
-                .find(|group| !faults().any(|it| it.overlaps(group)))?;
-            cause_titles(catalog, cluster, unnamed).into_iter().next()?
-        };
-        Some(tr!(catalog, "separate-alert", what))
-    }
+        None => Row {
+            weight: Weight::Background,
+            ..data
+        },
+    }));
+    rows
+}
 
-    /// Warns against the step that would turn an outage into a loss of data.
-    fn warning_to_keep_osds(&self) -> Option<String> {
-        let cluster = self.notification.cluster;
-        let has_removed = cluster.clues.stranded.waits_for_removed_osds();
-        let is_stranded = cluster.assessment().consequences.is_data_stranded() || has_removed;
-        let number = self.startable_osds().len();
-        is_stranded.then(|| tr!(self.sender.catalog, "keep-osds", number))
-    }
+fn note_on_silence(writer: LineWriter<'_>, brief: &Brief<'_>) -> Option<String> {
+    let failure = brief.notes.silence?;
+    Some(describe_silenced_failure(
+        writer.catalog,
+        failure,
+        writer.now,
+        writer.zone,
+    ))
+}
+
+/// Says why good news has a step for a disk.
+fn note_on_past_disk_errors(writer: LineWriter<'_>, brief: &Brief<'_>) -> Option<String> {
+    let back = brief.outline.osds_back_after_disk_errors();
+    let ids = phrases::format_osd_ranges(writer.catalog, &back);
+    (!back.is_empty()).then(|| tr!(writer.catalog, "past-disk-errors", ids))
+}
+
+fn note_on_other_incident(writer: LineWriter<'_>, brief: &Brief<'_>) -> Option<String> {
+    let what = match brief.notes.outage.as_ref()? {
+        OtherIncident::Damage => tr!(writer.catalog, "effect", effect = "Damaged"),
+        OtherIncident::Down(group) => longest_title(writer, group)?,
+    };
+    Some(tr!(writer.catalog, "separate-alert", what))
 }

@@ -4,22 +4,16 @@ use std::collections::BTreeMap;
 
 use crate::config::CheckName;
 use crate::i18n::Catalog;
-use crate::mail::render::blocks::{DownTable, OsdCells};
-use crate::mail::wording::summary::headline;
 use crate::monitor::Category;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::problems::entity::Name;
+use crate::monitor::situation::AffectedMachine;
 use crate::tr;
+use crate::wording::down::{DownTable, OsdCells};
+use crate::wording::summary::headline;
 
 /// On a machine with more OSDs, a cell stands for several of them.
 const MAX_CELLS: usize = 36;
-
-#[derive(Debug, Clone, Copy, Default)]
-struct AffectedMachine {
-    osds_down: usize,
-    osds_up: usize,
-    is_node_down: bool,
-}
 
 /// Adds nothing if the last check has not seen the OSDs. `machines` are those of the rows.
 pub(crate) fn add_cells(
@@ -32,7 +26,7 @@ pub(crate) fn add_cells(
     let Some(check) = check.filter(|it| it.error.is_none()) else {
         return;
     };
-    let affected = affected_machines(cluster);
+    let affected = cluster.situation().affected_machines();
     for (row, name) in table.rows.iter_mut().zip(machines) {
         let machine = name.and_then(|it| affected.get(it));
         row.cells = machine.and_then(|it| cells(catalog, *it));
@@ -60,28 +54,6 @@ fn totals(
     });
     let parts: Vec<String> = nodes.into_iter().chain(osds).collect();
     parts.join(&tr!(catalog, "note-separator"))
-}
-
-fn affected_machines(cluster: &Cluster) -> BTreeMap<&Name, AffectedMachine> {
-    let mut machines: BTreeMap<&Name, AffectedMachine> = BTreeMap::new();
-    for machine in cluster
-        .active(Category::Osds)
-        .filter_map(|(_, it)| it.machine.as_ref())
-    {
-        machines.entry(machine).or_default().osds_down += 1;
-    }
-    for node in cluster
-        .active(Category::Nodes)
-        .filter_map(|(it, _)| it.node())
-    {
-        machines.entry(node).or_default().is_node_down = true;
-    }
-    for (name, host) in &cluster.topology.hosts {
-        if let Some(machine) = machines.get_mut(&cluster.topology.machine_of(&name.0)) {
-            machine.osds_up += host.up as usize;
-        }
-    }
-    machines
 }
 
 /// The cells are only counted, and the crosses of the OSDs that are down are drawn first. So the
@@ -115,17 +87,17 @@ mod tests {
     use super::*;
     use crate::config::Language;
     use crate::mail::SenderSettings;
-    use crate::mail::alert::build_content;
-    use crate::mail::render::blocks::{Block, HostRow};
+    use crate::mail::alert::Alert;
+    use crate::mail::render::blocks::Block;
     use crate::mail::tests::play::Play;
-    use crate::mail::wording::down::MAX_ROWS;
+    use crate::wording::down::{HostRow, MAX_ROWS};
 
     fn map(play: &Play) -> Option<DownTable> {
         let sender = SenderSettings {
             html: true,
             ..play.sender(Language::English)
         };
-        let content = build_content(&play.notice(&play.due()[0]), &sender);
+        let content = Alert::new(&play.notice(&play.due()[0]), &sender).content;
         content.into_iter().find_map(|block| match block {
             Block::Down(table) if table.totals.is_some() => Some(table),
             _ => None,

@@ -6,12 +6,12 @@ use jiff::Timestamp;
 use crate::config::CheckName;
 use crate::i18n::Catalog;
 use crate::mail::render::blocks::{Block, Chart};
-use crate::mail::wording::phrases;
 use crate::monitor::Category;
 use crate::monitor::cluster::{Cluster, Storage};
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::problem::ProblemDetail;
 use crate::tr;
+use crate::wording::phrases;
 
 /// Only the fullest classes get a picture, because Gmail cuts large mails.
 const MAX_CHARTS: usize = 3;

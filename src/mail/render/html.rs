@@ -12,9 +12,10 @@ mod markup;
 
 use self::look::{STYLE, Tone};
 use self::markup::Markup;
-use super::blocks::{Block, Step};
-use super::commands::{self, Part};
+use super::blocks::Block;
 use crate::i18n::Catalog;
+use crate::wording::commands::{self, Part};
+use crate::wording::steps::StepText;
 
 /// Gmail shows only about the first 102,000 bytes of a mail, and hides the rest behind a link.
 pub(crate) const MAX_BYTES: usize = 100_000;
@@ -131,7 +132,7 @@ fn write_list<T>(out: &mut Markup, items: &[T], write: impl Fn(&mut Markup, &T, 
     out.raw("</table>\n");
 }
 
-fn write_step(out: &mut Markup, step: &Step, number: Option<usize>) {
+fn write_step(out: &mut Markup, step: &StepText, number: Option<usize>) {
     if let Some(number) = number {
         out.raw(&format!(
             "<td width=\"24\" style=\"padding: 5px 0; white-space: nowrap\"><b>{number}.</b></td>"

@@ -1,7 +1,7 @@
 //! Lays the table of what is down out as text, for mails and for `petanotify status`.
 
-use super::blocks::DownTable;
 use crate::text::{display_width, pad, wrap};
+use crate::wording::down::DownTable;
 
 /// With less room than this beside the host and the time, what is down goes below them.
 const MIN_LAST_COLUMN: usize = 20;
@@ -52,7 +52,7 @@ pub(crate) fn lay_out(table: &DownTable, columns: usize) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::mail::render::blocks::{DownLine, HostRow};
+    use crate::wording::down::{DownLine, HostRow};
 
     fn table(host: &str) -> DownTable {
         let line = |since: &str, what: &str| DownLine {

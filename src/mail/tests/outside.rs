@@ -14,7 +14,7 @@ use crate::config::{CheckName, Language};
 use crate::facts::{Absence, Domain, HealthSeverity, Presence};
 use crate::i18n::message_variables;
 use crate::i18n::{Catalog, builtin_source, find_mistakes};
-use crate::mail::alert::build_content;
+use crate::mail::alert::Alert;
 use crate::mail::render::blocks::Block;
 use crate::mail::render::html::look::Tone;
 use crate::mail::render::html::{Banner, MAX_BYTES, render_html};
@@ -362,7 +362,7 @@ fn pictures_go_before_the_html_part_does() {
         html: true,
         ..sender(Language::English)
     };
-    let mut view = build_content(&play.notice(&play.due()[0]), &drawing);
+    let mut view = Alert::new(&play.notice(&play.due()[0]), &drawing).content;
     view.retain(|it| matches!(it, Block::Down(_)));
     let size = render_html(&EMPTY_BANNER, &view, &catalog).unwrap().len();
     for (bytes, has_cells) in [(1000, true), (MAX_BYTES - size, false)] {

@@ -7,8 +7,8 @@ use super::play::{Play, at};
 use crate::config::{HealthRules, Language};
 use crate::facts::HealthSeverity;
 use crate::mail::weekly::{RouteKind, RouteStatus, WeeklyReport};
-use crate::mail::wording::summary::describe_causes;
 use crate::mail::{MailSource, SenderSettings};
+use crate::wording::summary::describe_causes;
 
 /// Checks once an hour for two weeks, and every minute while something fails.
 fn week(language: Language) -> Play {

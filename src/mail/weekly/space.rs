@@ -5,10 +5,10 @@ use jiff::Timestamp;
 use crate::i18n::Catalog;
 use crate::mail::pictures::storage_chart;
 use crate::mail::render::blocks::Block;
-use crate::mail::wording::phrases;
 use crate::monitor::cluster::{Cluster, Storage};
 use crate::text::sanitize_name;
 use crate::tr;
+use crate::wording::phrases;
 
 pub(super) fn blocks(catalog: &Catalog, cluster: &Cluster, now: Timestamp) -> Vec<Block> {
     let mut storages = cluster.storages();

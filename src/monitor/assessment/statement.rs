@@ -1,5 +1,5 @@
 //! What can be said about the cluster, and how urgent each of it is. Each statement becomes one
-//! clause in [`answers`](crate::mail::wording::answers).
+//! clause in [`answers`](crate::wording::answers).
 
 use std::time::Duration;
 

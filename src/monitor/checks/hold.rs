@@ -59,7 +59,7 @@ impl Evaluation<'_> {
         let hold = match &problem.detail {
             ProblemDetail::Health(finding) if finding.blocks_clients() => second_pass,
             ProblemDetail::Health(_) => after(self.hold_of_code(entity, problem)),
-            ProblemDetail::CheckFailed(_) if problem.detail.is_symptom() => second_pass,
+            _ if problem.detail.is_of_silent_monitors() => second_pass,
             ProblemDetail::CheckFailed(_) | ProblemDetail::Lost(_) => {
                 after(Some(*DEFAULT_BLIND_AFTER))
             }

@@ -166,8 +166,7 @@ impl Cluster {
     /// Remembers which silence keeps each problem out of mails, for the mail that follows its end.
     pub(in crate::monitor) fn record_holders(&mut self, hosts: &Hosts) {
         let problems = self.topics.values().flat_map(TopicState::active);
-        let held = problems
-            .filter(|(_, it)| it.suppressed == Some(Suppression::Silenced) && !it.is_announced());
+        let held = problems.filter(|(_, it)| it.is_silenced() && !it.is_announced());
         let holder = |(entity, problem): (&Entity, &Problem)| {
             let covers =
                 |it: &&Silence| self.is_silenced(slice::from_ref(it), entity, problem, hosts);

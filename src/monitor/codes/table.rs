@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use super::Concern::{self, Clients, Copies, FileSystem, Monitors, Osds, Space};
 use super::Source::{self, OsdFindings, OsdReports};
-use super::{Coverage, Form, Mailed, Row};
+use super::{CodeStep as Step, Coverage, Form, Mailed, Row};
 use crate::monitor::effect::{Effect, Outlook, Restriction};
 use crate::monitor::harm::Urgency::{self, No, Now, Today};
 use crate::monitor::timing::{CEPHADM_LAG, MDS_HANG, REBOOT, hours, minutes};
@@ -19,42 +19,42 @@ const MONITORS_DOWN: Effect = Effect::Monitors { down: 0, all: 0 };
 #[rustfmt::skip]
 pub(super) static TABLE: &[Row] = &[
     // Clients cannot use their data.
-    mail(&["OSDMAP_FLAGS"], Now, "step-unpause").when(Form::Flag("pauserd"))
+    mail(&["OSDMAP_FLAGS"], Now, Step::Unpause).when(Form::Flag("pauserd"))
         .means(Effect::Unreachable).restricts(Restriction::Paused).only_title("health-paused"),
-    mail(&["OSDMAP_FLAGS"], Now, "step-unpause").when(Form::Flag("pausewr"))
+    mail(&["OSDMAP_FLAGS"], Now, Step::Unpause).when(Form::Flag("pausewr"))
         .means(Effect::ReadOnly).restricts(Restriction::WritesPaused)
         .only_title("health-writes-paused"),
-    mail(&["OSDMAP_FLAGS"], Now, "step-make-room").when(Form::Flag("full"))
+    mail(&["OSDMAP_FLAGS"], Now, Step::MakeRoom).when(Form::Flag("full"))
         .means(Effect::ReadOnly).restricts(Restriction::Full),
-    mail(&["PG_AVAILABILITY"], Now, "step-missing-osds")
+    mail(&["PG_AVAILABILITY"], Now, Step::MissingOsds)
         .means(Effect::Unreachable).restricts(Restriction::Pools).from(OsdReports).transient(),
-    mail(&["OBJECT_UNFOUND"], Now, "step-unfound").title("health-unfound")
+    mail(&["OBJECT_UNFOUND"], Now, Step::Unfound).title("health-unfound")
         .means(Effect::Unreachable).restricts(Restriction::Pools).from(OsdFindings),
-    mail(&["SLOW_OPS", "REQUEST_*"], Now, "step-slow-osds").of_slow_osds().when(Form::Blocked)
+    mail(&["SLOW_OPS", "REQUEST_*"], Now, Step::SlowOsds).of_slow_osds().when(Form::Blocked)
         .means(Effect::Waiting).from(OsdReports),
     quote(&["SLOW_OPS"], &[Monitors, Osds]).when(Form::OfMonitors).from(OsdReports),
-    mail(&["SLOW_OPS"], Today, "step-slow-osds").of_slow_osds().title("health-slow-requests").after(minutes(30))
+    mail(&["SLOW_OPS"], Today, Step::SlowOsds).of_slow_osds().title("health-slow-requests").after(minutes(30))
         .restricts(Restriction::SlowRequests).explains(&[Osds, Clients]).from(OsdReports),
-    mail(&["OSD_UNREACHABLE"], Today, "step-osd-addresses").title("health-osd-unreachable")
+    mail(&["OSD_UNREACHABLE"], Today, Step::OsdAddresses).title("health-osd-unreachable")
         .restricts(Restriction::Unverified),
 
     // Damaged data and missing copies.
-    mail(&["PG_DAMAGED"], Now, "step-unfound").when(Form::Says("unfound"))
+    mail(&["PG_DAMAGED"], Now, Step::Unfound).when(Form::Says("unfound"))
         .means(Effect::Damaged).from(OsdFindings),
     // Ceph's summary never has this state. It is added from `pgs_by_state` when the answer is read.
-    mail(&["PG_DAMAGED"], Now, "step-repair-failed").when(Form::Says("failed_repair"))
+    mail(&["PG_DAMAGED"], Now, Step::RepairFailed).when(Form::Says("failed_repair"))
         .means(Effect::Damaged).from(OsdFindings).title("health-repair-failed"),
-    mail(&["PG_DAMAGED"], Today, "step-repair").when(Form::Says("inconsistent"))
+    mail(&["PG_DAMAGED"], Today, Step::Repair).when(Form::Says("inconsistent"))
         .means(Effect::Damaged).from(OsdFindings),
-    mail(&["PG_DAMAGED"], Today, "step-snaptrim").when(Form::Says("snaptrim_error"))
+    mail(&["PG_DAMAGED"], Today, Step::Snaptrim).when(Form::Says("snaptrim_error"))
         .means(Effect::Damaged).from(OsdFindings).title("health-snaptrim"),
-    mail(&["OSD_SCRUB_ERRORS"], Today, "step-repair")
+    mail(&["OSD_SCRUB_ERRORS"], Today, Step::Repair)
         .means(Effect::Damaged).from(OsdFindings).worse(&["PG_DAMAGED"]),
-    mail(&["MDS_DAMAGE"], Now, "step-mds-damage").means(Effect::Damaged).title("health-mds-damage"),
-    mail(&["*DAMAGE*"], Now, "step-damage").means(Effect::Damaged).from(OsdFindings),
-    mail(&["PG_DEGRADED"], Today, "step-not-restored").mailed(Mailed::OnceStuck)
+    mail(&["MDS_DAMAGE"], Now, Step::MdsDamage).means(Effect::Damaged).title("health-mds-damage"),
+    mail(&["*DAMAGE*"], Now, Step::Damage).means(Effect::Damaged).from(OsdFindings),
+    mail(&["PG_DEGRADED"], Today, Step::NotRestored).mailed(Mailed::OnceStuck)
         .means(Effect::Copies).covered_by(Coverage::OsdsDown).from(OsdReports),
-    mail(&["PG_BACKFILL_FULL"], No, "step-backfill-full").title("health-backfill-full")
+    mail(&["PG_BACKFILL_FULL"], No, Step::BackfillFull).title("health-backfill-full")
         .after(hours(6)).explains(&[Copies, Space]).from(OsdReports).hidden_by(&["PG_RECOVERY_FULL"]),
     quote(&["OSD_NO_DOWN_OUT_INTERVAL"], &[Copies]).foretells(Outlook::NeverOut),
     quote(&["POOL_NO_REDUNDANCY"], &[Osds, Copies]).foretells(Outlook::PerhapsSingleCopy),
@@ -62,124 +62,124 @@ pub(super) static TABLE: &[Row] = &[
     quote(&["TOO_FEW_OSDS", "RECOVERING_STRETCH_MODE"], &[Copies, Clients]),
     quote(&["TOO_MANY_PGS", "PENDING_CREATING_PGS"], &[Clients]),
     quote(&["OBJECT_MISPLACED"], &[Clients]).from(OsdFindings),
-    mail(&["DEGRADED_STRETCH_MODE"], Today, "step-stretch").title("health-stretch")
+    mail(&["DEGRADED_STRETCH_MODE"], Today, Step::Stretch).title("health-stretch")
         .explains(&[Osds, Monitors]),
 
     // File systems.
-    mail(&["MDS_ALL_DOWN"], Now, "step-start-mds").means(Effect::FileSystem)
+    mail(&["MDS_ALL_DOWN"], Now, Step::StartMds).means(Effect::FileSystem)
         .restricts(Restriction::FileSystemOffline).only_title("health-fs-offline"),
-    mail(&["FS_WITH_FAILED_MDS"], Now, "step-start-mds").means(Effect::FileSystem)
+    mail(&["FS_WITH_FAILED_MDS"], Now, Step::StartMds).means(Effect::FileSystem)
         .restricts(Restriction::FileSystemDegraded).only_title("health-fs-degraded")
         .worse(&["MDS_ALL_DOWN"]),
-    mail(&["FS_DEGRADED"], Now, "step-fs-degraded").means(Effect::FileSystem)
+    mail(&["FS_DEGRADED"], Now, Step::FsDegraded).means(Effect::FileSystem)
         .restricts(Restriction::FileSystemDegraded).only_title("health-fs-degraded").transient()
         .worse(&["MDS_ALL_DOWN", "FS_WITH_FAILED_MDS"]),
-    mail(&["MDS_READ_ONLY", "MDS_HEALTH_READ_ONLY"], Now, "step-fs-read-only").means(Effect::ReadOnly)
+    mail(&["MDS_READ_ONLY", "MDS_HEALTH_READ_ONLY"], Now, Step::FsReadOnly).means(Effect::ReadOnly)
         .restricts(Restriction::FileSystemReadOnly).only_title("health-fs-read-only"),
     // The details of the first always say "> 30 secs", which is `mds_op_complaint_time`
     // (Beacon.cc). Those of the second add the age of the oldest request, but Ceph may fail to give
     // details.
-    mail(&["MDS_SLOW_REQUEST"], Today, "step-mds-requests").title("health-fs-slow")
+    mail(&["MDS_SLOW_REQUEST"], Today, Step::MdsRequests).title("health-fs-slow")
         .restricts(Restriction::SlowRequests).hangs_after(MDS_HANG).explains(&[Clients, FileSystem]),
-    mail(&["MDS_SLOW_METADATA_IO"], Today, "step-slow-osds").of_slow_osds().title("health-fs-slow")
+    mail(&["MDS_SLOW_METADATA_IO"], Today, Step::SlowOsds).of_slow_osds().title("health-fs-slow")
         .restricts(Restriction::SlowRequests).hangs_after(MDS_HANG).explains(&[Clients, FileSystem]),
-    mail(&["MDS_INSUFFICIENT_STANDBY"], Today, "step-start-mds").only_title("health-no-standby")
+    mail(&["MDS_INSUFFICIENT_STANDBY"], Today, Step::StartMds).only_title("health-no-standby")
         .of_spare().after(REBOOT).explains(&[FileSystem]),
-    mail(&["MDS_UP_LESS_THAN_MAX"], No, "step-start-mds").only_title("health-few-mds")
+    mail(&["MDS_UP_LESS_THAN_MAX"], No, Step::StartMds).only_title("health-few-mds")
         .of_spare().after(REBOOT).explains(&[FileSystem]).worse(&["MDS_ALL_DOWN"]),
-    mail(&["MDS_TRIM"], No, "step-mds-trim").title("health-mds-trim")
+    mail(&["MDS_TRIM"], No, Step::MdsTrim).title("health-mds-trim")
         .after(hours(6)).explains(&[Clients, FileSystem]),
-    mail(&["MDS_CACHE_OVERSIZED"], No, "step-mds-cache").title("health-mds-cache")
+    mail(&["MDS_CACHE_OVERSIZED"], No, Step::MdsCache).title("health-mds-cache")
         .after(hours(1)).explains(&[Clients, FileSystem]),
-    mail(&["MDS_CLIENTS_BROKEN_ROOTSQUASH"], No, "step-root-squash").only_title("health-root-squash"),
-    mail(&["MULTIMDS_WITH_OLDSNAPS"], No, "step-old-snapshots").only_title("health-old-snapshots"),
+    mail(&["MDS_CLIENTS_BROKEN_ROOTSQUASH"], No, Step::RootSquash).only_title("health-root-squash"),
+    mail(&["MULTIMDS_WITH_OLDSNAPS"], No, Step::OldSnapshots).only_title("health-old-snapshots"),
     quote(&["MDS_*CLIENT_LATE_RELEASE*", "MDS_CLIENTS_LAGGY", "MDS_ESTIMATED_REPLAY_TIME"],
         &[Clients, FileSystem]),
 
     // Monitors, managers and the network.
-    mail(&["MON_DOWN"], Today, "step-start-monitor").when(Form::LastMonitor)
+    mail(&["MON_DOWN"], Today, Step::StartMonitor).when(Form::LastMonitor)
         .means(MONITORS_DOWN).only_title("health-last-monitor").covered_by(Coverage::MonitorMachines),
-    mail(&["MON_DOWN"], No, "step-start-monitor").counts_as_failure()
+    mail(&["MON_DOWN"], No, Step::StartMonitor).counts_as_failure()
         .means(MONITORS_DOWN).only_title("health-monitor-down").covered_by(Coverage::MonitorMachines),
-    mail(&["MON_DISK_CRIT"], Now, "step-monitor-disk").means(Effect::MonitorDisk).hidden_by(&["MON_DOWN"]),
-    mail(&["MON_DISK_LOW"], No, "step-monitor-disk").means(Effect::LowMonitorDisk).worse(&["MON_DISK_CRIT"]),
+    mail(&["MON_DISK_CRIT"], Now, Step::MonitorDisk).means(Effect::MonitorDisk).hidden_by(&["MON_DOWN"]),
+    mail(&["MON_DISK_LOW"], No, Step::MonitorDisk).means(Effect::LowMonitorDisk).worse(&["MON_DISK_CRIT"]),
     quote(&["MON_DISK_BIG"], &[Monitors]),
-    mail(&["MON_CLOCK_SKEW"], No, "step-clocks").title("health-clocks")
+    mail(&["MON_CLOCK_SKEW"], No, Step::Clocks).title("health-clocks")
         .after(hours(1)).explains(&[Monitors, Osds, Clients]),
-    mail(&["MON_NETSPLIT"], Today, "step-netsplit").only_title("health-netsplit").explains(&[Monitors]),
-    mail(&["OSD_SLOW_PING_TIME*"], No, "step-slow-network").title("health-slow-network")
+    mail(&["MON_NETSPLIT"], Today, Step::Netsplit).only_title("health-netsplit").explains(&[Monitors]),
+    mail(&["OSD_SLOW_PING_TIME*"], No, Step::SlowNetwork).title("health-slow-network")
         .after(hours(1)).explains(&[Osds, Monitors, Clients]),
-    mail(&["MGR_DOWN"], Today, "step-start-manager").only_title("no-manager-title")
+    mail(&["MGR_DOWN"], Today, Step::StartManager).only_title("no-manager-title")
         .mailed(Mailed::BySeverity).covered_by(Coverage::CapacityCheck),
-    mail(&["MGR_MODULE_ERROR"], No, "step-manager-module").title("health-manager-module"),
-    mail(&["RECENT_CRASH"], No, "step-crashes").when(Form::AtLeast(3)).only_title("health-crashes")
+    mail(&["MGR_MODULE_ERROR"], No, Step::ManagerModule).title("health-manager-module"),
+    mail(&["RECENT_CRASH"], No, Step::Crashes).when(Form::AtLeast(3)).only_title("health-crashes")
         .mailed(Mailed::OnGrowth(REBOOT)).explains(&[Osds, Monitors, FileSystem]),
     // One crash that has healed itself is no reason to write at night.
-    mail(&["RECENT_CRASH"], No, "step-crashes").only_title("health-crashes")
+    mail(&["RECENT_CRASH"], No, Step::Crashes).only_title("health-crashes")
         .mailed(Mailed::OnGrowth(hours(24))).explains(&[Osds, Monitors, FileSystem]),
     quote(&["RECENT_MGR_MODULE_CRASH"], &[Monitors]),
 
     // Space. The check `capacity` reports these unless it is off.
-    mail(&["OSD_FULL"], Now, "step-make-room").without_room()
+    mail(&["OSD_FULL"], Now, Step::MakeRoom).without_room()
         .means(Effect::ReadOnly).restricts(Restriction::Full).covered_by(Coverage::CapacityCheck),
     // Ceph writes "2 pools full" near a quota (`mon_pool_quota_crit_threshold`), and "2 pool(s)
     // full" when pools accept no more writes.
-    mail(&["POOL_FULL"], Today, "step-quota").when(Form::Says(" pools full")).title("health-near-quota")
+    mail(&["POOL_FULL"], Today, Step::Quota).when(Form::Says(" pools full")).title("health-near-quota")
         .mailed(Mailed::BySeverity).covered_by(Coverage::CapacityCheck),
-    mail(&["POOL_FULL"], Now, "step-quota")
+    mail(&["POOL_FULL"], Now, Step::Quota)
         .means(Effect::ReadOnly).restricts(Restriction::Full).covered_by(Coverage::CapacityCheck),
-    mail(&["OSD_BACKFILLFULL"], Today, "step-make-room").title("health-nearly-full").without_room()
+    mail(&["OSD_BACKFILLFULL"], Today, Step::MakeRoom).title("health-nearly-full").without_room()
         .mailed(Mailed::BySeverity).covered_by(Coverage::CapacityCheck).worse(&["OSD_FULL"]),
-    mail(&["OSD_NEARFULL", "POOL_NEAR_FULL", "POOL_NEARFULL", "POOL_BACKFILLFULL"], No, "step-make-room")
+    mail(&["OSD_NEARFULL", "POOL_NEAR_FULL", "POOL_NEARFULL", "POOL_BACKFILLFULL"], No, Step::MakeRoom)
         .title("health-nearly-full").mailed(Mailed::BySeverity).covered_by(Coverage::CapacityCheck)
         .worse(&["OSD_BACKFILLFULL", "OSD_FULL"]),
-    mail(&["PG_RECOVERY_FULL"], Today, "step-make-room").title("health-backfill-full")
+    mail(&["PG_RECOVERY_FULL"], Today, Step::MakeRoom).title("health-backfill-full")
         .mailed(Mailed::BySeverity).covered_by(Coverage::CapacityCheck).from(OsdReports),
-    mail(&["CACHE_POOL_NEAR_FULL"], No, "step-cache-pool").title("health-cache-pool").after(hours(1)),
-    mail(&["OSD_OUT_OF_ORDER_FULL"], No, "step-ratio-order").only_title("health-ratio-order"),
+    mail(&["CACHE_POOL_NEAR_FULL"], No, Step::CachePool).title("health-cache-pool").after(hours(1)),
+    mail(&["OSD_OUT_OF_ORDER_FULL"], No, Step::RatioOrder).only_title("health-ratio-order"),
     quote(&["MANY_OBJECTS_PER_PG"], &[Space]),
 
     // Disks and other hardware.
-    mail(&["DEVICE_HEALTH_TOOMANY"], Today, "step-failing-disks")
+    mail(&["DEVICE_HEALTH_TOOMANY"], Today, Step::FailingDisks)
         .means(Effect::Disk).only_title("health-many-disks"),
-    mail(&["DEVICE_HEALTH*"], No, "step-failing-disks").means(Effect::Disk).counts_as_failure()
+    mail(&["DEVICE_HEALTH*"], No, Step::FailingDisks).means(Effect::Disk).counts_as_failure()
         .hidden_by(&["DEVICE_HEALTH_IN_USE", "DEVICE_HEALTH_TOOMANY"]),
-    mail(&["OSD_TOO_MANY_REPAIRS", "*_READ_ERRORS"], No, "step-check-disk").means(Effect::Disk).counts_as_failure(),
+    mail(&["OSD_TOO_MANY_REPAIRS", "*_READ_ERRORS"], No, Step::CheckDisk).means(Effect::Disk).counts_as_failure(),
     // One slow write raises this for 24 hours (`bluestore_slow_ops_warn_lifetime`).
     quote(&["BLUESTORE_SLOW_OP_ALERT", "BLUEFS_SPILLOVER"], &[Clients]),
-    mail(&["*_ALERT"], No, "step-check-disk").means(Effect::SlowDisk).title("health-slow-disk"),
-    mail(&["BLUESTORE_DISK_SIZE_MISMATCH"], No, "step-rebuild-osd").only_title("health-size-mismatch"),
-    mail(&["HARDWARE_*"], No, "step-hardware").means(Effect::Hardware).title("health-hardware").counts_as_failure(),
+    mail(&["*_ALERT"], No, Step::CheckDisk).means(Effect::SlowDisk).title("health-slow-disk"),
+    mail(&["BLUESTORE_DISK_SIZE_MISMATCH"], No, Step::RebuildOsd).only_title("health-size-mismatch"),
+    mail(&["HARDWARE_*"], No, Step::Hardware).means(Effect::Hardware).title("health-hardware").counts_as_failure(),
 
     // cephadm and gateways.
-    mail(&["NVMEOF_GATEWAY_DOWN"], Today, "step-nvmeof").means(Effect::Daemon).only_title("health-nvmeof"),
-    mail(&["CEPHADM_FAILED_DAEMON"], Today, "step-failed-daemon").means(Effect::Daemon)
+    mail(&["NVMEOF_GATEWAY_DOWN"], Today, Step::Nvmeof).means(Effect::Daemon).only_title("health-nvmeof"),
+    mail(&["CEPHADM_FAILED_DAEMON"], Today, Step::FailedDaemon).means(Effect::Daemon)
         .only_title("health-failed-daemon").after(CEPHADM_LAG).covered_by(Coverage::DaemonsDown),
-    mail(&["CEPHADM_HOST_CHECK_FAILED"], No, "step-host-check").means(Effect::Daemon).counts_as_failure()
+    mail(&["CEPHADM_HOST_CHECK_FAILED"], No, Step::HostCheck).means(Effect::Daemon).counts_as_failure()
         .only_title("health-host-check").after(CEPHADM_LAG).covered_by(Coverage::HostsDown),
-    mail(&["CEPHADM_REFRESH_FAILED"], No, "step-host-check").only_title("health-refresh")
+    mail(&["CEPHADM_REFRESH_FAILED"], No, Step::HostCheck).only_title("health-refresh")
         .after(hours(1)).explains(&[Osds]),
-    mail(&["CEPHADM_DAEMON_PLACE_FAIL"], No, "step-cephadm-log").only_title("health-placement")
+    mail(&["CEPHADM_DAEMON_PLACE_FAIL"], No, Step::CephadmLog).only_title("health-placement")
         .after(CEPHADM_LAG),
-    mail(&["CEPHADM_CERT_ERROR"], Today, "step-certificate").when(Form::Error)
+    mail(&["CEPHADM_CERT_ERROR"], Today, Step::Certificate).when(Form::Error)
         .only_title("health-certificate-invalid"),
-    mail(&["CEPHADM_CERT_ERROR"], No, "step-certificate").only_title("health-certificate"),
-    mail(&["UPGRADE_*"], No, "step-upgrade").title("health-upgrade").counts_as_failure(),
-    mail(&["DAEMON_OLD_VERSION"], No, "step-versions").when(Form::Error).only_title("health-versions"),
+    mail(&["CEPHADM_CERT_ERROR"], No, Step::Certificate).only_title("health-certificate"),
+    mail(&["UPGRADE_*"], No, Step::Upgrade).title("health-upgrade").counts_as_failure(),
+    mail(&["DAEMON_OLD_VERSION"], No, Step::Versions).when(Form::Error).only_title("health-versions"),
     quote(&["HOST_IN_MAINTENANCE", "CEPHADM_PAUSED", "CEPHADM_AGENT_DOWN", "NVMEOF_SINGLE_GATEWAY"], &[Osds]),
     quote(&["CEPHADM_CHECK_MTU", "CEPHADM_CHECK_LINKSPEED", "CEPHADM_CHECK_PUBLIC_MEMBERSHIP"],
         &[Osds, Clients]),
 
     // Keys.
-    mail(&["AUTH_BAD_CAPS"], No, "step-capabilities").only_title("health-capabilities"),
-    mail(&["AUTH_INSECURE_*"], No, "step-rotate-keys").when(Form::Error).only_title("health-insecure-keys"),
+    mail(&["AUTH_BAD_CAPS"], No, Step::Capabilities).only_title("health-capabilities"),
+    mail(&["AUTH_INSECURE_*"], No, Step::RotateKeys).when(Form::Error).only_title("health-insecure-keys"),
 
     // Families.
-    mail(&["OSD_*DOWN"], No, "step-start-osds").title("health-osds-down").counts_as_failure()
+    mail(&["OSD_*DOWN"], No, Step::StartOsds).title("health-osds-down").counts_as_failure()
         .mailed(Mailed::BySeverity).covered_by(Coverage::OsdCheck),
     known(&["PG_*"]).from(OsdReports),
     known(&["OBJECT_*", "OSD_SCRUB_*"]).from(OsdFindings),
-    mail(&["*"], Now, "step-slow-osds").of_slow_osds().when(Form::Blocked).means(Effect::Waiting),
+    mail(&["*"], Now, Step::SlowOsds).of_slow_osds().when(Form::Blocked).means(Effect::Waiting),
 ];
 
 /// Returns a row that only Ceph's severity can turn into a mail.
@@ -213,7 +213,7 @@ const fn quote(codes: &'static [&'static str], concerns: &'static [Concern]) -> 
     known(codes).explains(concerns)
 }
 
-const fn mail(codes: &'static [&'static str], urgency: Urgency, step: &'static str) -> Row {
+const fn mail(codes: &'static [&'static str], urgency: Urgency, step: Step) -> Row {
     let mut row = known(codes).after(Duration::ZERO);
     row.urgency = urgency;
     row.step = Some(step);

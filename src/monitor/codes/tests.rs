@@ -6,10 +6,10 @@ use std::fs;
 use super::*;
 use crate::config::Language;
 use crate::i18n::Catalog;
-use crate::mail::wording::findings::fill_step;
-use crate::mail::wording::selector::Selector as _;
 use crate::text::format_duration;
 use crate::tr;
+use crate::wording::selector::Selector as _;
+use crate::wording::steps::sentence;
 
 fn check(severity: &str, summary: &str) -> HealthCheck {
     HealthCheck {
@@ -116,7 +116,7 @@ fn manual_list() -> String {
                 || tr!(catalog, "effect", effect = row.effect.unwrap().selector()),
                 |title| catalog.message(title, &[]),
             );
-            let step = fill_step(&catalog, step, &[]).replace(". ", ".\n");
+            let step = sentence(&catalog, &step.into()).replace(". ", ".\n");
             writeln!(text, "{}: {title}.\n{step}", describe_mail(row)).unwrap();
         }
         if !row.explains.is_empty() {

@@ -9,6 +9,7 @@ use super::machines::{MachineId, Machines};
 use crate::config::CheckName;
 use crate::facts::{Gateway, GatewayKind, Part, Presence, Rank, Survey};
 use crate::monitor::cluster::Cluster;
+use crate::monitor::effect::majority;
 use crate::monitor::memory::gateways::Zone;
 use crate::monitor::problems::entity::Name;
 
@@ -115,7 +116,11 @@ impl Service {
         Service {
             kind,
             subject: subject.into(),
-            needed: if is_quorum { members.len() / 2 + 1 } else { 1 },
+            needed: if is_quorum {
+                majority(members.len())
+            } else {
+                1
+            },
             members,
         }
     }

@@ -15,9 +15,9 @@ use crate::facts::{
     Membership, Part, Presence, Rank, Selection, Space,
 };
 use crate::i18n::Catalog;
-use crate::mail::wording::risks::RiskGroup;
 use crate::monitor::memory::gateways;
 use crate::report::stopping::describe;
+use crate::wording::risks::RiskGroup;
 
 const NOW: Timestamp = Timestamp::constant(1_800_000_000, 0);
 const BY_HOST: i64 = 0;

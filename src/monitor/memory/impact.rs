@@ -2,12 +2,25 @@
 //! pass has rated it.
 
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
 
 use crate::stored::is_default;
 
 /// Whether clients can read and write. Keep `Waiting`, `ReadOnly` and `Unreachable` in this order,
 /// from best to worst, because the code compares them.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    IntoStaticStr,
+    VariantNames,
+)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum ClientAccess {
     Fine,
@@ -31,7 +44,9 @@ impl ClientAccess {
     }
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantNames,
+)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum DataRedundancy {
     Complete,

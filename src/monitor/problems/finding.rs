@@ -5,10 +5,12 @@ use serde::{Deserialize, Serialize};
 use super::entity::Entity;
 use super::osd_cause::OsdCause;
 use crate::facts::{Disk, HealthCheck, HealthSeverity, OsdId, Quota};
+use crate::monitor::codes::details::FailedDaemon;
 use crate::monitor::codes::{self, Mailed, Row};
 use crate::monitor::effect::Effect;
 use crate::monitor::harm::{Harm, Urgency};
 use crate::stored::{deserialize_or_default, is_default};
+use crate::text::sanitize_name;
 
 /// The number of lines of `ceph health detail` that are kept for each check. Ceph prints up to 50.
 pub(crate) const MAX_DETAILS: usize = 10;
@@ -72,6 +74,12 @@ impl Finding {
     pub(crate) fn row(&self, entity: &Entity) -> Option<&'static Row> {
         let row = codes::find(entity.health_code()?, &self.check)?;
         (row.mailed != Mailed::OnceStuck || self.effect.is_some()).then_some(row)
+    }
+
+    /// Returns the names of the daemons that cephadm calls failed.
+    pub(crate) fn failed_daemons(&self) -> Vec<String> {
+        let daemons = self.details.iter().filter_map(|it| FailedDaemon::parse(it));
+        daemons.map(|it| sanitize_name(it.name)).collect()
     }
 
     pub(crate) fn urgency(&self) -> Urgency {

@@ -62,6 +62,15 @@ impl OsdCause {
         }
     }
 
+    /// Returns how the OSD went down. After a crash its process has ended, whatever Ceph has logged.
+    pub(crate) fn effective_stop(&self) -> Option<Stop> {
+        match self.reason() {
+            Reason::Unknown => None,
+            Reason::Stopped(stop) => Some(stop),
+            Reason::Crashed | Reason::DiskError(_) => Some(Stop::Ended),
+        }
+    }
+
     pub(crate) fn blames_disk(&self) -> bool {
         self.disk_error.is_some() || self.shared_disk.is_some()
     }

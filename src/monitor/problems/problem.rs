@@ -96,7 +96,7 @@ impl ProblemDetail {
     pub(crate) fn is_symptom(&self) -> bool {
         match self {
             ProblemDetail::Health(finding) => finding.effect.is_some_and(Effect::is_symptom),
-            ProblemDetail::CheckFailed(error) => error.kind() == CheckErrorKind::NoMonitor,
+            ProblemDetail::CheckFailed(_) => self.is_of_silent_monitors(),
             ProblemDetail::Storage(_)
             | ProblemDetail::Node(_)
             | ProblemDetail::Osd(_)
@@ -110,6 +110,13 @@ impl ProblemDetail {
     pub(crate) fn finding(&self) -> Option<&Finding> {
         match self {
             ProblemDetail::Health(finding) => Some(finding),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn fullness(&self) -> Option<&Fullness> {
+        match self {
+            ProblemDetail::Full(fullness) => Some(fullness),
             _ => None,
         }
     }
@@ -147,6 +154,11 @@ impl ProblemDetail {
     /// Returns whether this is a warning that can wait and that belongs to no failure.
     pub(crate) fn is_side_issue(&self) -> bool {
         self.finding().is_some_and(|it| it.is_side_issue)
+    }
+
+    /// Returns whether a check has failed because no monitor answers.
+    pub(crate) fn is_of_silent_monitors(&self) -> bool {
+        matches!(self, ProblemDetail::CheckFailed(why) if why.kind() == CheckErrorKind::NoMonitor)
     }
 
     pub(crate) fn is_of_missing_manager(&self) -> bool {

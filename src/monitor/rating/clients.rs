@@ -41,18 +41,16 @@ pub(super) fn pool_access(cluster: &Cluster) -> ClientAccess {
         .impact
         .map_or(ClientAccess::Unknown, |it| it.clients);
     // A first timeout may be due to an election, unless too few monitors are left for one.
-    if shown == ClientAccess::Pausing && cluster.are_monitors_silent() && lacks_majority(cluster) {
+    if shown == ClientAccess::Pausing
+        && cluster.situation().are_monitors_silent()
+        && cluster.situation().monitors().is_lost()
+    {
         return ClientAccess::NoMonitor;
     }
     // A symptom that has lasted is no passing state, and only its problem shows that a file system
     // hangs. Both values for "unknown" compare higher.
     let lasting = current_harms(cluster).filter_map(ClientAccess::from_harm);
     lasting.fold(shown, Ord::max)
-}
-
-fn lacks_majority(cluster: &Cluster) -> bool {
-    let all = cluster.topology.monitors.len();
-    all > 0 && cluster.missing_monitors().len() * 2 >= all
 }
 
 /// Returns the harm of each health check that has lasted, with its code.
@@ -129,7 +127,7 @@ fn is_monitor_outage_confirmed(cluster: &Cluster) -> bool {
     let mut blind = cluster.unresolved(Category::Other);
     let are_nodes_down = cluster.active(Category::Nodes).next().is_some();
     (are_nodes_down && last_known_harm(cluster).is_none())
-        || blind.any(|(_, problem)| problem.has_lasted() && problem.detail.is_symptom())
+        || blind.any(|(_, problem)| problem.has_lasted() && problem.detail.is_of_silent_monitors())
 }
 
 fn last_known_harm(cluster: &Cluster) -> Option<Harm> {
@@ -147,7 +145,7 @@ fn of_unknown_pools(cluster: &Cluster) -> Clients {
         Clients::WereBlocked(harm)
     } else if found.pools.in_doubt.count > 0 {
         Clients::InDoubt(found.pools.in_doubt.clone())
-    } else if cluster.has_no_manager() {
+    } else if cluster.situation().has_no_manager() {
         Clients::NoManager
     } else if found.has(Restriction::Unverified) {
         Clients::Unverified

@@ -32,7 +32,7 @@ pub(super) fn statements(cluster: &Cluster) -> Vec<Other> {
             harm: Harm::None,
         });
     }
-    let gone = cluster.monitors_on_dead_machines().len();
+    let gone = cluster.situation().monitors_on_dead_machines().len();
     let is_last_monitor = gone > 0 && spare_monitors(gone, cluster.topology.monitors.len()) == 0;
     let is_said = (found.iter()).any(|it| {
         matches!(

@@ -13,11 +13,11 @@ use crate::facts::{
 };
 use crate::mail::render::webhook_message::WebhookMessage;
 use crate::mail::tests::play::{Play, at};
-use crate::mail::wording::answers::AnswerWriter;
 use crate::monitor::Category;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::Urgency;
 use crate::report::verdict::{Level, Verdict};
+use crate::wording::answers::AnswerWriter;
 
 /// A cluster that was healthy at 02:00.
 struct Night(Play);

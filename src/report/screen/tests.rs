@@ -9,8 +9,6 @@ use super::*;
 use crate::config::{CheckName, Language};
 use crate::facts::HealthSeverity::Error;
 use crate::facts::{Absence, Flag, Maintenance, Presence, Usage};
-use crate::mail::MailSource;
-use crate::mail::alert::first_step;
 use crate::mail::tests::assert_golden;
 use crate::mail::tests::play::{Play, at, sender};
 use crate::monitor::Category;
@@ -38,15 +36,9 @@ fn view(width: usize, unicode: bool, color: bool) -> ScreenView {
 }
 
 fn drawn(state: &State, view: &ScreenView) -> String {
-    let source = MailSource {
-        name: "prod",
-        cluster: &state.cluster,
-        log: &state.notified,
-        now: view.now,
-    };
     let sender = sender(Language::English);
     let view = ScreenView {
-        first_step: first_step(source, &sender),
+        first_step: first_step(&state.cluster, sender.watcher(), &sender.catalog),
         ..view.clone()
     };
     render_status(state, &view, &[], &sender.catalog)

@@ -5,7 +5,7 @@ use std::iter::repeat_n;
 
 use super::markup::Markup;
 use super::write_list;
-use crate::mail::render::blocks::{DownTable, HostRow, OsdCells};
+use crate::wording::down::{DownTable, HostRow, OsdCells};
 
 /// More cells than this would be too wide for a phone, so they continue in another line.
 const MAX_COLUMNS: usize = 12;

@@ -6,8 +6,8 @@ use super::selection::OtherChecks;
 use crate::config::CheckName;
 use crate::facts::{GatewayKind, Health};
 use crate::monitor::checks::Evaluation;
+use crate::monitor::codes::details::FailedDaemon;
 use crate::monitor::codes::{Concern, leading_number};
-use crate::monitor::diagnosis::FailedDaemon;
 use crate::monitor::memory::gateways::GatewayService;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::problem::ProblemDetail;
@@ -56,7 +56,7 @@ impl Evaluation<'_> {
             osds_down: down().count(),
             hosts_down: hosts.len(),
             monitors: monitors.peek().is_some()
-                && monitors.all(|it| cluster.is_monitor_machine_down(it)),
+                && monitors.all(|it| cluster.situation().is_monitor_machine_down(it)),
             lack_copies: cluster.is_recovery_overdue(self.now),
         }
     }

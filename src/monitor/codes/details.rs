@@ -1,0 +1,102 @@
+//! Reads names from the lines of `ceph health detail`. Ceph has no fields for them.
+
+use crate::facts::OsdId;
+
+/// The first name of each kind in the details of one health check, as Ceph wrote it.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Names {
+    /// A placement group, such as `2.1f`.
+    pub group: Option<String>,
+    /// The acting set of that placement group.
+    pub acting: Vec<OsdId>,
+    pub metadata_server: Option<String>,
+    pub monitor: Option<String>,
+    /// Only the number.
+    pub osd: Option<String>,
+    pub host: Option<String>,
+}
+
+impl Names {
+    /// Reads "pg 2.0 is active+clean+inconsistent, acting \[3,14,27\]", "mds.a(mds.0): 5 slow
+    /// requests", "host node2 (192.0.2.2) failed check" and the like.
+    pub(crate) fn read(lines: &[String]) -> Self {
+        let name_after = |start: &str| {
+            let mut rests = lines
+                .iter()
+                .filter_map(|line| line.trim_start().strip_prefix(start));
+            rests
+                .find_map(|rest| rest.split([' ', '(', ':', ',']).next())
+                .map(str::to_owned)
+        };
+        let acting = lines
+            .iter()
+            .find_map(|line| line.split_once("acting [")?.1.split_once(']'));
+        let ids = acting.into_iter().flat_map(|(ids, _)| ids.split(','));
+        // Ceph writes the largest number for a shard that has no OSD.
+        let ids = ids
+            .filter_map(|id| id.parse::<i32>().ok())
+            .filter(|id| *id != i32::MAX);
+        let server = lines.iter().find_map(|line| metadata_server(line));
+        Names {
+            group: name_after("pg "),
+            acting: ids.map(|id| OsdId(id.into())).collect(),
+            metadata_server: server.map(str::to_owned).or_else(|| name_after("mds.")),
+            monitor: name_after("mon."),
+            osd: name_after("osd."),
+            host: name_after("host "),
+        }
+    }
+}
+
+/// Returns `a` for a line that begins with `mds.a(mds.0)`, or on Ceph 14 with `mdsa(mds.0)`.
+pub(crate) fn metadata_server(line: &str) -> Option<&str> {
+    let name = line.split_once("(mds.")?.0.strip_prefix("mds")?;
+    Some(name.trim_start_matches('.'))
+}
+
+/// Reads "pg 2.1f is active+clean+inconsistent".
+pub(crate) fn placement_group(line: &str) -> Option<&str> {
+    line.strip_prefix("pg ")?.split(' ').next()
+}
+
+/// Reads "mon.b (rank 1) addr … is down (out of quorum)".
+pub(crate) fn missing_monitor(line: &str) -> Option<&str> {
+    line.strip_prefix("mon.")?.split(' ').next()
+}
+
+/// Reads "fs cephfs is degraded" or "fs cephfs has 1 failed mds".
+pub(crate) fn file_system(line: &str) -> Option<&str> {
+    line.strip_prefix("fs ")?.split(' ').next()
+}
+
+/// Reads "osd.7 is near full".
+pub(crate) fn full_osd(line: &str) -> Option<OsdId> {
+    OsdId::from_name(line.split(' ').next()?)
+}
+
+/// Reads "pool 'vms' is full (no space)".
+pub(crate) fn full_pool(line: &str) -> Option<&str> {
+    Some(line.strip_prefix("pool '")?.rsplit_once("' ")?.0)
+}
+
+/// A daemon that cephadm reports as failed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct FailedDaemon<'a> {
+    /// For example, `rgw.s3.node1.abcdef`.
+    pub name: &'a str,
+    pub host: &'a str,
+}
+
+impl<'a> FailedDaemon<'a> {
+    /// Reads "daemon rgw.s3.node1.abcdef on node1 is in error state".
+    pub(crate) fn parse(line: &'a str) -> Option<Self> {
+        let (name, rest) = line.strip_prefix("daemon ")?.split_once(" on ")?;
+        let (host, _) = rest.split_once(" is in ")?;
+        Some(FailedDaemon { name, host })
+    }
+
+    /// Returns the type of the daemon and the rest of its name.
+    pub(crate) fn kind_and_id(self) -> (&'a str, &'a str) {
+        self.name.split_once('.').unwrap_or((self.name, ""))
+    }
+}

@@ -1,0 +1,248 @@
+//! What an alert can ask its reader to do. [`wording::steps`](crate::wording::steps) has the words
+//! for each action.
+
+use strum::{IntoStaticStr, VariantNames};
+
+use super::shell::{self, Command, Line, Needs, QuotaKind};
+use crate::facts::{Application, DiskRole, Domain, Flag, Gateway, OsdId};
+use crate::monitor::codes::CodeStep;
+use crate::monitor::codes::details::Names;
+use crate::monitor::diagnosis::room::Shortage;
+use crate::monitor::problems::entity::Name;
+
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Step {
+    pub action: Action,
+    /// The commands that the sentence itself names, as `$command` and `$command2`.
+    pub quoted: Vec<Command>,
+    /// The commands that are listed below the sentence.
+    pub lines: Vec<Line>,
+}
+
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum Action {
+    /// A step that the table of health codes prescribes.
+    OfCode(CodeStep, Box<Names>),
+    AskCeph,
+    ReadHealthDetail,
+    CheckConfiguration(Name),
+
+    // Machines.
+    PowerOn(Vec<Name>, Consent),
+    CheckFailureDomains(Vec<Domain>),
+    CheckSharedCause,
+    /// These machines run, but all their OSDs are down.
+    CheckRunningMachines(Vec<Name>),
+    CheckOwnNetwork(Name),
+
+    // Monitors and managers.
+    StartMonitors(Vec<Name>),
+    PowerOnMonitors(Vec<Name>),
+    PowerOnSilencedMonitors(Vec<Name>),
+    CheckMonitorHosts(Vec<Name>),
+    KeepMonitorsUp {
+        remaining: Vec<Name>,
+        missing: Vec<Name>,
+    },
+    StartManagerOn(Vec<Name>),
+    /// The hosts of the managers are unknown, so these monitors are the best guess.
+    StartManagerBeside(Vec<Name>),
+    RestartDeafManager,
+
+    // OSDs and their disks.
+    StartOsds {
+        on: Vec<(Name, Vec<OsdId>)>,
+        case: StartCase,
+    },
+    /// There is no certain command for these OSDs.
+    StartOsdsByHand(Vec<OsdId>),
+    StartAllOsds,
+    StartRemainingOsds,
+    WatchHungOsds(Vec<OsdId>),
+    LookUpCrash(OsdId),
+    ReplaceDestroyedOsds(Vec<OsdId>),
+    CheckDisks(FaultyDisks),
+    CheckSlowDisks(Vec<(OsdId, Option<Name>)>),
+    CheckDiskController(Name),
+    CheckUnreadableDisks(Vec<(OsdId, Option<Name>)>),
+    ReplaceUnreadableDisks(Vec<OsdId>),
+    /// The disk of these OSDs predicts its own failure.
+    ReplaceFailingDisk(Vec<OsdId>),
+    KeepDisksOfRemovedOsds {
+        osds: Vec<OsdId>,
+        hosts: Vec<Name>,
+    },
+
+    // Placement groups, recovery and flags.
+    FindGroups,
+    CheckNetworkThenManager,
+    LowerMinSize(Name),
+    MarkOut(Vec<OsdId>),
+    UnsetNoup,
+    UnsetRecoveryFlag(Flag),
+    UnsetNooutOf(Name),
+    UnsetOtherFlags,
+    AddRoomForRecovery(Shortage),
+
+    // Space.
+    StopWriter(Name, Option<Application>),
+    RaiseQuota {
+        pool: Name,
+        kind: QuotaKind,
+        example: String,
+        is_reached: bool,
+    },
+    /// The new ratio; `None` if the present one is unknown.
+    RaiseFullRatio(Option<f64>),
+    RestoreFullRatio(f64),
+    CorrectLowRatio {
+        percent: f64,
+    },
+    TurnBalancerOn,
+    TurnBalancerOnIfOff,
+    CheckRunningBalancer,
+    CheckBalancerMode,
+    MakeRoomIfBalancerFails,
+
+    // File systems, gateways and other daemons.
+    StartMetadataServers(Vec<Name>),
+    StartMetadataServersAfterBoot(Vec<Name>),
+    StartMetadataServersIfNone(Vec<Name>),
+    RestartMetadataServer,
+    WaitForReplay,
+    CheckLaggyMetadataServer,
+    CheckLateClients(Vec<Name>),
+    StartGateways(Vec<Gateway>),
+    StartGatewaysAfterBoot(Vec<Name>),
+    RetireGateways,
+    StartFailedDaemons(usize),
+
+    // Consul and PetaSAN.
+    StartConsul {
+        on: Vec<Name>,
+        case: ConsulCase,
+        is_on_petasan: bool,
+    },
+    FindConsulServers,
+    CheckConsulLeader,
+    CheckConsulKeys,
+    StartIscsiDisks(Vec<Name>),
+    StartIscsiService(Vec<Name>),
+    TurnFencingOn,
+    RerunReplicationJob,
+}
+
+/// Whom to ask before a machine is powered on. Somebody may have their hands in it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Consent {
+    /// Nothing suggests planned work.
+    NotNeeded,
+    /// Clients wait for the machine, so the work there must end as soon as that is safe.
+    CallNow,
+    /// The node is silenced, and clients do not need it.
+    AskFirst,
+    /// Its OSDs were stopped cleanly or are silenced, and clients do not need them.
+    UnlessPlanned,
+}
+
+/// What to keep in mind when starting OSDs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, IntoStaticStr, VariantNames)]
+pub(crate) enum StartCase {
+    Unknown,
+    /// They were stopped cleanly, perhaps on purpose.
+    Orderly,
+    /// They were stopped cleanly, but clients wait for them.
+    Needed,
+    /// Like `Needed`, and their machine may be off.
+    Off,
+    /// Like `Orderly`, and their machine may be off.
+    OffByPlan,
+    Ended,
+    /// They crash with the same error at each start.
+    Looping,
+    /// They have stopped answering, perhaps because of the network.
+    Silent,
+    /// They have stopped answering, although their machines answer.
+    Hangs,
+}
+
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct FaultyDisks {
+    pub osds: Vec<OsdId>,
+    /// The number of disks. Several OSDs may share one.
+    pub count: usize,
+    /// The role of the first disk.
+    pub role: DiskRole,
+    /// Set only for a single disk.
+    pub host: Option<Name>,
+    pub may_hold_last_copy: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ConsulCase {
+    Agents,
+    /// The nodes count as down, but perhaps only their agents are.
+    AgentsIfRunning,
+    Servers {
+        has_iscsi_disks: bool,
+    },
+    /// The machines of these servers must be powered on first.
+    ServersOff {
+        may_others_suffice: bool,
+        is_silenced: bool,
+    },
+}
+
+impl Action {
+    /// Returns a step whose sentence names this command.
+    pub(super) fn quoting(self, command: Command) -> Step {
+        Step {
+            quoted: vec![command],
+            ..self.into()
+        }
+    }
+
+    /// Returns a step that lists these commands below its sentence.
+    pub(super) fn running(self, lines: impl IntoIterator<Item: Into<Line>>) -> Step {
+        Step::from(self).running(lines)
+    }
+}
+
+impl Step {
+    pub(crate) fn of_code(step: CodeStep, names: Names) -> Step {
+        Step {
+            quoted: shell::of_code(step, &names),
+            ..Action::OfCode(step, Box::new(names)).into()
+        }
+    }
+
+    pub(super) fn running(mut self, lines: impl IntoIterator<Item: Into<Line>>) -> Step {
+        self.lines.extend(lines.into_iter().map(Into::into));
+        self
+    }
+
+    /// Returns the part of Ceph without which a command of this step would hang.
+    pub(super) fn needs(&self) -> Needs {
+        let commands = self
+            .quoted
+            .iter()
+            .chain(self.lines.iter().map(|it| &it.command));
+        commands.map(Command::needs).max().unwrap_or(Needs::Nothing)
+    }
+}
+
+impl From<Action> for Step {
+    fn from(action: Action) -> Step {
+        Step {
+            action,
+            quoted: Vec::new(),
+            lines: Vec::new(),
+        }
+    }
+}
+
+impl From<CodeStep> for Step {
+    fn from(step: CodeStep) -> Step {
+        Step::of_code(step, Names::default())
+    }
+}

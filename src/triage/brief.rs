@@ -1,0 +1,61 @@
+//! All that one alert tells its reader, as data.
+
+use std::cmp::Reverse;
+
+use super::action::Step;
+use super::causes::Explanation;
+use super::evidence::Evidence;
+use super::notes::Notes;
+use super::outline::Outline;
+use super::reader::{Occasion, Reader, Watcher};
+use super::steps;
+use crate::monitor::Topic;
+use crate::monitor::cluster::Cluster;
+use crate::notify::diff::ProblemDiff;
+
+pub(crate) struct Brief<'a> {
+    pub outline: Outline<'a>,
+    pub explanation: Explanation<'a>,
+    pub steps: Vec<Step>,
+    pub evidence: Evidence<'a>,
+    pub notes: Notes<'a>,
+}
+
+impl<'a> Brief<'a> {
+    pub(crate) fn new(outline: Outline<'a>, watcher: Watcher<'_>) -> Self {
+        Brief {
+            explanation: Explanation::of(&outline, watcher),
+            steps: steps::plan(&outline, watcher),
+            evidence: Evidence::of(&outline),
+            notes: Notes::of(&outline),
+            outline,
+        }
+    }
+
+    /// Returns a brief about each open incident for a reader who has heard nothing yet, the more
+    /// urgent one first.
+    pub(crate) fn of_open_incidents(
+        cluster: &'a Cluster,
+        watcher: Watcher<'_>,
+    ) -> impl Iterator<Item = Self> {
+        let mut topics = Topic::ALL;
+        topics.sort_by_key(|topic| {
+            Reverse((
+                cluster.assessment().urgency_from(*topic),
+                *topic == Topic::Outage,
+            ))
+        });
+        topics.into_iter().filter_map(move |topic| {
+            let diff = ProblemDiff::all_new(cluster.topic(topic)?.announced().collect());
+            let outline = Outline::new(
+                cluster,
+                Reader {
+                    topic,
+                    occasion: Occasion::News,
+                    diff,
+                },
+            );
+            (!outline.new.is_empty()).then(|| Brief::new(outline, watcher))
+        })
+    }
+}

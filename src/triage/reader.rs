@@ -1,0 +1,64 @@
+//! Who is told about the cluster, on which occasion, and by which node.
+
+use super::groups::evidence_of_harm;
+use crate::monitor::Topic;
+use crate::monitor::cluster::Cluster;
+use crate::monitor::problems::incident::Ack;
+use crate::notify::diff::{ProblemDiff, ProblemRef};
+
+#[derive(Debug, Clone)]
+pub(crate) struct Reader<'a> {
+    pub topic: Topic,
+    pub occasion: Occasion<'a>,
+    /// The problems of the topic, compared with the reader's last mail.
+    pub diff: ProblemDiff<'a>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(crate) enum Occasion<'a> {
+    News,
+    /// Problems last, and nothing is new but perhaps a recovery.
+    Reminder,
+    /// The incident goes on, but nobody has to get up any more.
+    Relief,
+    /// Only warnings remain that can wait and that belong to no failure.
+    FailureOver,
+    AllClear {
+        /// Cleared if the incident ended before the reader's first mail.
+        was_reported: bool,
+    },
+    TakenOver(&'a Ack),
+}
+
+/// The node that runs petanotify.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Watcher<'a> {
+    pub node: &'a str,
+    pub is_on_petasan: bool,
+}
+
+impl<'a> Reader<'a> {
+    pub(crate) fn gets_all_clear(&self) -> bool {
+        matches!(self.occasion, Occasion::AllClear { .. })
+    }
+
+    /// Returns the problems that the mail reports as lasting, and the health checks that show the
+    /// harm which it reports.
+    pub(super) fn lasting_problems(&self, cluster: &'a Cluster) -> Vec<ProblemRef<'a>> {
+        [self.diff.unresolved(), self.unannounced_harms(cluster)].concat()
+    }
+
+    /// Returns the problems that the last mail lacks, and the health checks that show a new harm.
+    pub(super) fn new_problems(&self, cluster: &'a Cluster) -> Vec<ProblemRef<'a>> {
+        [self.diff.new.clone(), self.unannounced_harms(cluster)].concat()
+    }
+
+    fn unannounced_harms(&self, cluster: &'a Cluster) -> Vec<ProblemRef<'a>> {
+        if self.topic != Topic::Outage {
+            return Vec::new();
+        }
+        let mut harms = evidence_of_harm(cluster);
+        harms.retain(|(_, it)| !it.is_announced() && !it.is_silenced());
+        harms
+    }
+}

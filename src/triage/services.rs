@@ -1,0 +1,134 @@
+//! Finds where the missing metadata servers and gateways run, and whether they can be started there.
+
+use std::collections::BTreeSet;
+
+use super::groups::CauseGroup;
+use super::outline::Outline;
+use super::suspects::may_have_lost_network;
+use crate::facts::{Gateway, GatewayKind};
+use crate::monitor::Category;
+use crate::monitor::cluster::Cluster;
+use crate::monitor::codes::{CodeStep, details, laggy};
+use crate::monitor::effect::Restriction;
+use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::finding::Finding;
+use crate::text::is_same_machine;
+
+/// The hosts on which to start a service. One that runs is quicker than one that must boot.
+pub(super) struct StartHosts {
+    pub names: Vec<Name>,
+    /// Set if no host runs. `names` then has all of them.
+    pub are_off: bool,
+}
+
+impl StartHosts {
+    pub(super) fn among(cluster: &Cluster, hosts: BTreeSet<Name>) -> Self {
+        let (off, running): (Vec<_>, Vec<_>) = hosts
+            .into_iter()
+            .partition(|it| cluster.situation().machine(it).seems_switched_off());
+        let are_off = running.is_empty();
+        StartHosts {
+            names: if are_off { off } else { running },
+            are_off,
+        }
+    }
+
+    /// While the file systems work, only the servers count that Ceph no longer lists.
+    pub(super) fn of_metadata_servers(cluster: &Cluster) -> Self {
+        let servers = || cluster.topology.daemons_of("mds").map(|(_, it)| it);
+        let are_all_needed = cluster.assessment().consequences.file_system().is_some()
+            || !servers().any(|it| it.is_missing);
+        let needed = servers().filter(|it| are_all_needed || it.is_missing);
+        StartHosts::among(cluster, needed.map(|it| it.host.clone()).collect())
+    }
+}
+
+pub(super) struct MissingGateways<'a> {
+    pub startable: Vec<&'a Gateway>,
+    /// The hosts of the other missing gateways.
+    pub hosts_off: BTreeSet<Name>,
+}
+
+impl<'a> MissingGateways<'a> {
+    pub(super) fn of(cluster: &'a Cluster, kind: GatewayKind) -> Self {
+        let situation = cluster.situation();
+        let host_of = |gateway: &Gateway| gateway.host.as_deref().map(Name::from);
+        let (off, startable): (Vec<_>, _) =
+            situation
+                .missing_gateways(kind)
+                .into_iter()
+                .partition(|gateway| {
+                    host_of(gateway)
+                        .is_some_and(|host| situation.machine(&host).seems_switched_off())
+                });
+        MissingGateways {
+            startable,
+            hosts_off: off.into_iter().filter_map(host_of).collect(),
+        }
+    }
+}
+
+/// If all hosts of a service that clients need are off, returns those that no other step powers on,
+/// for example because they are silenced.
+pub(super) fn hosts_to_power_on(
+    outline: &Outline<'_>,
+    fault: &CauseGroup<'_>,
+) -> Option<Vec<Name>> {
+    let cluster = outline.cluster;
+    let finding = fault
+        .problem
+        .detail
+        .finding()
+        .filter(|it| it.blocks_clients())?;
+    let mut hosts = match fault.entity {
+        Entity::Gateways(kind) => {
+            let gateways = MissingGateways::of(cluster, *kind);
+            gateways
+                .startable
+                .is_empty()
+                .then(|| Vec::from_iter(gateways.hosts_off))?
+        }
+        entity if finding.row(entity)?.step == Some(CodeStep::StartMds) => {
+            let hosts = StartHosts::of_metadata_servers(cluster);
+            hosts.are_off.then_some(hosts.names)?
+        }
+        _ => return None,
+    };
+    let problems = outline
+        .agenda
+        .items
+        .iter()
+        .flat_map(|it| &it.cause.entities);
+    let mut with_step: BTreeSet<&Name> = problems
+        .filter(|(it, _)| it.is_node_or_osd())
+        .filter_map(|(_, it)| it.machine.as_ref())
+        .collect();
+    if may_have_lost_network(cluster) {
+        with_step.extend(&cluster.clues.silenced_monitors);
+    }
+    hosts.retain(|host| !with_step.iter().any(|it| is_same_machine(&it.0, &host.0)));
+    (!hosts.is_empty()).then_some(hosts)
+}
+
+/// Returns the file systems that a finding names, and those whose metadata servers it names.
+pub(crate) fn file_systems_of(cluster: &Cluster, finding: &Finding) -> BTreeSet<Name> {
+    let lines = || finding.details.iter().map(String::as_str);
+    let served = lines()
+        .filter_map(details::metadata_server)
+        .chain(laggy::servers(&finding.check.summary))
+        .filter_map(|it| cluster.diagnosis.file_systems.get(&Name::from(it)));
+    let named = lines().filter_map(details::file_system).map(Name::from);
+    named.chain(served.cloned()).collect()
+}
+
+pub(crate) fn file_systems_in(cluster: &Cluster, state: Restriction) -> BTreeSet<Name> {
+    let findings = cluster
+        .active(Category::Health)
+        .filter_map(|(entity, problem)| {
+            let finding = problem.detail.finding()?;
+            (finding.row(entity)?.restriction == Some(state)).then_some(finding)
+        });
+    findings
+        .flat_map(|it| file_systems_of(cluster, it))
+        .collect()
+}

@@ -1,0 +1,94 @@
+//! The shell commands that steps advise. [`Command`] is the list of all of them, and [`Platform`]
+//! chooses among them by deployment and Ceph release.
+
+mod command;
+mod daemons;
+
+pub(crate) use self::command::{
+    COMMAND_COLUMNS, Command, Line, Needs, Place, PoolSetting, QuotaKind, Word,
+};
+pub(super) use self::daemons::{Platform, inspect_disks, kernel_logs, mark_out};
+use crate::facts::Application;
+use crate::monitor::codes::CodeStep;
+use crate::monitor::codes::details::Names;
+use crate::monitor::problems::entity::Name;
+
+/// The [`Names`] of a health check as words of a command. A word in capitals stands for a name that
+/// is unknown, and that the reader must fill in.
+pub(crate) struct Arguments {
+    pub group: Word,
+    pub metadata_server: Word,
+    pub monitor: Word,
+    pub osd: Word,
+    pub host: Word,
+}
+
+impl From<&Names> for Arguments {
+    fn from(names: &Names) -> Self {
+        let word =
+            |name: &Option<String>, placeholder| Word::new(name.as_deref().unwrap_or(placeholder));
+        Arguments {
+            group: word(&names.group, "ID"),
+            metadata_server: word(&names.metadata_server, "NAME"),
+            monitor: word(&names.monitor, "NAME"),
+            osd: word(&names.osd, "N"),
+            host: word(&names.host, "HOST"),
+        }
+    }
+}
+
+/// Returns the commands that the sentence of a step from the table of health codes names.
+pub(super) fn of_code(step: CodeStep, names: &Names) -> Vec<Command> {
+    use {CodeStep as Step, Command::*};
+    let Arguments {
+        group,
+        metadata_server,
+        osd,
+        host,
+        ..
+    } = names.into();
+    match step {
+        Step::BackfillFull => vec![OsdUsage],
+        Step::Capabilities => vec![SetCapabilities],
+        Step::CephadmLog => vec![CephadmLog],
+        Step::Certificate => vec![CheckCertificates],
+        Step::CheckDisk => vec![DevicesOfOsd(osd)],
+        Step::Clocks => vec![TimeStatus],
+        Step::Crashes => vec![ArchiveCrashes, NewCrashes],
+        Step::Damage => vec![HealthDetail],
+        Step::FailedDaemon => vec![ListDaemons, StartDaemon(Word::default())],
+        Step::FailingDisks => vec![ListDevices],
+        Step::FsDegraded | Step::MdsDamage => vec![FileSystemStatus],
+        Step::FsReadOnly => vec![ClusterLog],
+        Step::HostCheck => vec![CheckHost(host)],
+        Step::MakeRoom => vec![PoolUsage],
+        Step::ManagerModule => vec![FailManager],
+        Step::MdsRequests => vec![BlockedRequests(metadata_server)],
+        Step::MdsRequestsLocally => vec![BlockedRequestsLocally(metadata_server)],
+        Step::MissingOsds => vec![HealthDetail, QueryGroup(group)],
+        Step::MonitorDisk => vec![MonitorDiskUsage],
+        Step::OsdAddresses => vec![MuteUnreachableOsds],
+        Step::QueryGroups => vec![QueryGroup(group)],
+        Step::Quota => vec![SetAnyQuota, PoolQuotas],
+        Step::Repair | Step::RepairFailed => vec![InconsistentObjects(group)],
+        Step::RepairCopy | Step::RewriteCopy => vec![RepairGroup(group)],
+        Step::SlowOsds => vec![OsdLatencies],
+        Step::Snaptrim => vec![DeepScrub(group)],
+        Step::StartOsds => vec![OsdsDown],
+        Step::Unfound => vec![UnfoundObjects(group)],
+        Step::Unpause => vec![Unpause],
+        Step::Upgrade => vec![ResumeUpgrade],
+        Step::Versions => vec![Versions],
+        _ => Vec::new(),
+    }
+}
+
+/// Returns the command that shows who writes to a pool.
+pub(super) fn find_writer(pool: &Name, application: Option<Application>) -> Command {
+    match application {
+        Some(Application::Rbd) => Command::BusiestImages(pool.into()),
+        Some(Application::Cephfs) => Command::FolderSizes,
+        Some(Application::Rgw) => Command::BucketSizes,
+        None => Command::PoolActivity(pool.into()),
+    }
+}

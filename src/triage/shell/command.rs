@@ -1,0 +1,362 @@
+//! Every command that a step can advise, with its text and what it needs to run.
+
+use std::fmt;
+
+use strum::Display;
+
+use crate::facts::{Flag, OsdId};
+use crate::monitor::problems::entity::Name;
+use crate::text::{display_width, shell_quote, shell_word};
+
+/// The room for a command in a plain-text mail, after its indentation. Commands are never wrapped.
+pub(crate) const COMMAND_COLUMNS: usize = 65;
+
+/// The part of Ceph that must be up, or a command hangs. Each part needs those before it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Needs {
+    Nothing,
+    Monitors,
+    Manager,
+}
+
+#[derive(Debug, Clone, PartialEq)]
+#[cfg_attr(test, derive(strum::EnumIter))]
+pub(crate) enum Command {
+    // Ceph: questions.
+    Status,
+    HealthDetail,
+    ClusterLog,
+    Versions,
+    PoolUsage,
+    PoolQuotas,
+    PoolActivity(Word),
+    OsdsDown,
+    OsdUsage,
+    OsdLatencies,
+    BlockingOsds,
+    QueryGroup(Word),
+    UnfoundObjects(Word),
+    InconsistentObjects(Word),
+    BalancerStatus,
+    NewCrashes,
+    ListDevices,
+    DevicesOfOsd(Word),
+    SmartReport(Word),
+    FileSystemStatus,
+    MetadataServerStatus,
+    BlockedRequests(Word),
+    BlockedRequestsLocally(Word),
+    BusiestImages(Word),
+    BucketSizes,
+
+    // Ceph: changes.
+    Unpause,
+    UnsetFlag(Word),
+    UnsetNooutOf(Word),
+    MarkOut(OsdList),
+    SetFullRatio(f64),
+    SetAnyFullRatio,
+    SetBackfillFullRatio(f64),
+    SetQuota(Word, QuotaKind),
+    SetAnyQuota,
+    SetPool(Word, PoolSetting, Word),
+    CreateRule(Word, Word),
+    CreateClassRule(Word, Word, Word),
+    RepairGroup(Word),
+    DeepScrub(Word),
+    BalancerOn,
+    SetBalancerMode,
+    ArchiveCrashes,
+    FailManager,
+    MuteUnreachableOsds,
+    SetCapabilities,
+
+    // cephadm.
+    ListDaemons,
+    StartDaemon(Word),
+    RestartDaemon(Word),
+    StartOsdDaemons(OsdList),
+    RestartOsdDaemons(OsdList),
+    StartService(Word),
+    ResumeUpgrade,
+    CheckCertificates,
+    CheckHost(Word),
+    CephadmLog,
+    DaemonLog(Word),
+
+    // The operating system.
+    StartUnit(Word),
+    RestartUnit(Word),
+    ResetUnit(Word),
+    UnitLog(Word),
+    KernelLog,
+    NetworkLinks,
+    TimeStatus,
+    MonitorDiskUsage,
+    LocalOsdDisks,
+    FolderSizes,
+
+    // Consul and PetaSAN.
+    ConsulPeers,
+    ConsulKeys(Word),
+    ConsulSyslog,
+    RestartConsul,
+    StartIscsi,
+
+    // petanotify.
+    CheckConfiguration,
+    OkToStop(OsdList),
+    AcknowledgeHealth,
+    TakeOver(Word),
+    ListRiskIds,
+    AcceptRisk(Word),
+}
+
+impl Command {
+    #[rustfmt::skip]
+    fn definition(&self) -> (Needs, String) {
+        use Command::*;
+        use Needs::{Manager, Monitors, Nothing};
+        match self {
+            Status                      => (Monitors, "ceph status".into()),
+            HealthDetail                => (Monitors, "ceph health detail".into()),
+            ClusterLog                  => (Monitors, "ceph log last 50 warn".into()),
+            Versions                    => (Monitors, "ceph versions".into()),
+            PoolUsage                   => (Monitors, "ceph df".into()),
+            PoolQuotas                  => (Monitors, "ceph df detail".into()),
+            PoolActivity(pool)          => (Monitors, format!("ceph osd pool stats {pool}")),
+            OsdsDown                    => (Monitors, "ceph osd tree down".into()),
+            OsdUsage                    => (Manager,  "ceph osd df tree".into()),
+            OsdLatencies                => (Manager,  "ceph osd perf".into()),
+            BlockingOsds                => (Monitors, "ceph osd blocked-by".into()),
+            QueryGroup(group)           => (Monitors, format!("ceph pg {group} query")),
+            UnfoundObjects(group)       => (Monitors, format!("ceph pg {group} list_unfound")),
+            InconsistentObjects(group)  => (Nothing,  format!("rados list-inconsistent-obj {group}")),
+            BalancerStatus              => (Manager,  "ceph balancer status".into()),
+            NewCrashes                  => (Manager,  "ceph crash ls-new".into()),
+            ListDevices                 => (Manager,  "ceph device ls".into()),
+            DevicesOfOsd(id)            => (Manager,  format!("ceph device ls-by-daemon osd.{id}")),
+            SmartReport(daemon)         => (Manager,  format!("ceph device query-daemon-health-metrics {daemon}")),
+            FileSystemStatus            => (Manager,  "ceph fs status".into()),
+            MetadataServerStatus        => (Monitors, "ceph mds stat".into()),
+            BlockedRequests(id)         => (Monitors, format!("ceph tell mds.{id} dump_blocked_ops")),
+            BlockedRequestsLocally(id)  => (Monitors, format!("ceph daemon mds.{id} dump_blocked_ops")),
+            BusiestImages(pool)         => (Nothing,  format!("rbd perf image iotop --pool {pool}")),
+            BucketSizes                 => (Nothing,  "radosgw-admin bucket stats".into()),
+
+            Unpause                     => (Monitors, "ceph osd unpause".into()),
+            UnsetFlag(flag)             => (Monitors, format!("ceph osd unset {flag}")),
+            UnsetNooutOf(name)          => (Monitors, format!("ceph osd unset-group noout {name}")),
+            MarkOut(ids)                => (Monitors, format!("ceph osd out {ids}")),
+            SetFullRatio(ratio)         => (Monitors, format!("ceph osd set-full-ratio {ratio}")),
+            SetAnyFullRatio             => (Monitors, "ceph osd set-full-ratio".into()),
+            SetBackfillFullRatio(ratio) => (Monitors, format!("ceph osd set-backfillfull-ratio {ratio}")),
+            SetQuota(pool, kind)        => (Monitors, format!("ceph osd pool set-quota {pool} {kind} LIMIT")),
+            SetAnyQuota                 => (Monitors, "ceph osd pool set-quota".into()),
+            SetPool(pool, key, value)   => (Monitors, format!("ceph osd pool set {pool} {key} {value}")),
+            CreateRule(rule, root)      => (Monitors, format!("ceph osd crush rule create-replicated {rule} {root} host")),
+            CreateClassRule(rule, root, class) => (Monitors, format!("ceph osd crush rule create-replicated {rule} {root} host {class}")),
+            RepairGroup(group)          => (Manager,  format!("ceph pg repair {group}")),
+            DeepScrub(group)            => (Manager,  format!("ceph pg deep-scrub {group}")),
+            BalancerOn                  => (Manager,  "ceph balancer on".into()),
+            SetBalancerMode             => (Manager,  "ceph balancer mode crush-compat".into()),
+            ArchiveCrashes              => (Manager,  "ceph crash archive-all".into()),
+            FailManager                 => (Monitors, "ceph mgr fail".into()),
+            MuteUnreachableOsds         => (Monitors, "ceph health mute OSD_UNREACHABLE".into()),
+            SetCapabilities             => (Monitors, "ceph auth caps NAME CAPABILITIES".into()),
+
+            ListDaemons                 => (Manager,  "ceph orch ps".into()),
+            StartDaemon(name)           => (Manager,  format!("ceph orch daemon start {name}")),
+            RestartDaemon(name)         => (Manager,  format!("ceph orch daemon restart {name}")),
+            StartOsdDaemons(ids)        => (Manager,  format!("for i in {ids}; do ceph orch daemon start osd.$i; done")),
+            RestartOsdDaemons(ids)      => (Manager,  format!("for i in {ids}; do ceph orch daemon restart osd.$i; done")),
+            StartService(name)          => (Manager,  format!("ceph orch start {name}")),
+            ResumeUpgrade               => (Manager,  "ceph orch upgrade resume".into()),
+            CheckCertificates           => (Manager,  "ceph orch certmgr cert check".into()),
+            CheckHost(host)             => (Monitors, format!("ceph cephadm check-host {host}")),
+            CephadmLog                  => (Monitors, "ceph log last cephadm".into()),
+            DaemonLog(name)             => (Nothing,  format!("cephadm logs --name {name} -- -n 100")),
+
+            StartUnit(unit)             => (Nothing,  format!("systemctl start {unit}")),
+            RestartUnit(unit)           => (Nothing,  format!("systemctl restart {unit}")),
+            ResetUnit(unit)             => (Nothing,  format!("systemctl reset-failed {unit}")),
+            UnitLog(unit)               => (Nothing,  format!("journalctl -n 100 -u {unit}")),
+            KernelLog                   => (Nothing,  "dmesg -T -l err,warn".into()),
+            NetworkLinks                => (Nothing,  "ip -br address".into()),
+            TimeStatus                  => (Nothing,  "timedatectl status".into()),
+            MonitorDiskUsage            => (Nothing,  "df -h /var/lib/ceph; du -sh /var/log/*".into()),
+            LocalOsdDisks               => (Nothing,  "ceph-volume lvm list".into()),
+            FolderSizes                 => (Nothing,  "getfattr -n ceph.dir.rbytes FOLDER/*".into()),
+
+            ConsulPeers                 => (Nothing,  "consul operator raft list-peers -stale".into()),
+            ConsulKeys(prefix)          => (Nothing,  format!("consul kv get -recurse {prefix}")),
+            ConsulSyslog                => (Nothing,  "journalctl -n 50 -t consul".into()),
+            RestartConsul               => (Nothing,  "systemctl restart consul".into()),
+            StartIscsi                  => (Nothing,  "systemctl start petasan-iscsi".into()),
+
+            CheckConfiguration          => (Nothing,  "petanotify config check".into()),
+            OkToStop(osds)              => (Nothing,  format!("petanotify ok-to-stop {osds:#}")),
+            AcknowledgeHealth           => (Nothing,  "petanotify ack health".into()),
+            TakeOver(incident)          => (Nothing,  format!("petanotify ack {incident} --why 'on my way'")),
+            ListRiskIds                 => (Nothing,  "petanotify risks  # shows each ID".into()),
+            AcceptRisk(id)              => (Nothing,  format!("petanotify risks accept {id}")),
+        }
+    }
+
+    pub(crate) fn needs(&self) -> Needs {
+        self.definition().0
+    }
+
+    pub(crate) fn names_placement_group(&self) -> bool {
+        use Command::{DeepScrub, InconsistentObjects, QueryGroup, RepairGroup, UnfoundObjects};
+        matches!(
+            self,
+            QueryGroup(_)
+                | UnfoundObjects(_)
+                | InconsistentObjects(_)
+                | RepairGroup(_)
+                | DeepScrub(_)
+        )
+    }
+
+    pub(crate) fn unset(flag: Flag) -> Command {
+        Command::UnsetFlag(Word::new(flag.as_str()))
+    }
+
+    pub(crate) fn ok_to_stop(osds: &[OsdId]) -> Command {
+        Command::OkToStop(OsdList(osds.to_vec()))
+    }
+
+    pub(super) fn on(self, host: &Name) -> Line {
+        Line {
+            command: self,
+            place: Place::Host(host.clone()),
+        }
+    }
+
+    pub(super) fn on_each_host(self) -> Line {
+        Line {
+            command: self,
+            place: Place::EachHost,
+        }
+    }
+}
+
+impl fmt::Display for Command {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.definition().1)
+    }
+}
+
+/// A command, and where to run it.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Line {
+    pub command: Command,
+    pub place: Place,
+}
+
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum Place {
+    /// Any node will do, or the sentence of the step says where.
+    Implied,
+    Host(Name),
+    EachHost,
+}
+
+impl Line {
+    pub(crate) fn fits(&self) -> bool {
+        let comment = match &self.place {
+            Place::Host(host) => format!("  # {host}"),
+            Place::Implied | Place::EachHost => String::new(),
+        };
+        display_width(&format!("{}{comment}", self.command)) <= COMMAND_COLUMNS
+    }
+}
+
+impl From<Command> for Line {
+    fn from(command: Command) -> Line {
+        Line {
+            command,
+            place: Place::Implied,
+        }
+    }
+}
+
+/// One argument, quoted so that no name from outside can run as a command.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Word(String);
+
+impl Word {
+    pub(crate) fn new(text: impl ToString) -> Word {
+        Word(shell_word(&text.to_string()))
+    }
+
+    /// For an id that petanotify has built from sanitized names. It may be longer than a name.
+    pub(crate) fn of_id(id: &str) -> Word {
+        Word(shell_quote(id))
+    }
+
+    /// Returns the systemd units of these OSDs, for bash to expand: `ceph-osd@{3,4}`.
+    pub(super) fn osd_units(osds: &[OsdId]) -> Word {
+        let numbers: Vec<String> = osds.iter().map(|it| it.0.to_string()).collect();
+        Word(match &numbers[..] {
+            [number] => format!("ceph-osd@{number}"),
+            _ => format!("ceph-osd@{{{}}}", numbers.join(",")),
+        })
+    }
+}
+
+/// A placeholder that the reader must fill in.
+impl Default for Word {
+    fn default() -> Word {
+        Word::new("NAME")
+    }
+}
+
+impl From<&Name> for Word {
+    fn from(name: &Name) -> Word {
+        Word::new(name)
+    }
+}
+
+impl fmt::Display for Word {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+/// Prints as `3 4`, or with `{:#}` as `osd.3 osd.4`. An empty list prints as the placeholder `ID`.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct OsdList(pub(super) Vec<OsdId>);
+
+impl fmt::Display for OsdList {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let prefix = if f.alternate() { "osd." } else { "" };
+        if self.0.is_empty() {
+            return write!(f, "{prefix}ID");
+        }
+        let words: Vec<String> = self
+            .0
+            .iter()
+            .map(|it| format!("{prefix}{}", it.0))
+            .collect();
+        f.write_str(&words.join(" "))
+    }
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Display)]
+#[strum(serialize_all = "snake_case")]
+pub(crate) enum QuotaKind {
+    #[default]
+    MaxBytes,
+    MaxObjects,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Display)]
+#[strum(serialize_all = "snake_case")]
+pub(crate) enum PoolSetting {
+    #[default]
+    Size,
+    MinSize,
+    CrushRule,
+}

@@ -1,0 +1,329 @@
+//! Chooses the commands that start daemons and show why they fail, by deployment and Ceph release.
+
+use std::collections::BTreeSet;
+
+use super::command::{Command, Line, OsdList, Word};
+use crate::facts::{Deployment, OsdId, Stop};
+use crate::monitor::cluster::Cluster;
+use crate::monitor::codes::CodeStep;
+use crate::monitor::problems::entity::Name;
+use crate::triage::reader::Watcher;
+
+/// A step has at most this many commands: one for each of the 20 hosts that a mail lists, and one
+/// for all hosts.
+const MAX_COMMANDS: usize = 21;
+
+/// Up to this many daemons get a command each, and more a loop.
+const MAX_WITHOUT_LOOP: usize = 4;
+
+/// How the cluster is installed. A method returns no command if none is certain to work.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Platform {
+    /// Ceph tells this for OSDs that are down.
+    osds: Option<Deployment>,
+    other_daemons: Option<Deployment>,
+    lacks_manager: bool,
+    is_nautilus: bool,
+    pub is_petasan: bool,
+}
+
+impl Platform {
+    pub(crate) fn of(cluster: &Cluster, watcher: Watcher<'_>) -> Self {
+        let (diagnosis, monitors) = (&cluster.diagnosis, &cluster.topology.monitors);
+        // Rook gives its monitors letters as names, and all other tools name them after their machines.
+        let has_units = !monitors.is_empty() && monitors.iter().all(|name| name.0.len() > 2);
+        Platform {
+            osds: diagnosis.deployment,
+            other_daemons: diagnosis
+                .deployment
+                .filter(|it| *it == Deployment::Cephadm)
+                .or(has_units.then_some(Deployment::Systemd)),
+            lacks_manager: cluster.situation().has_no_manager(),
+            is_nautilus: diagnosis.is_nautilus,
+            is_petasan: watcher.is_on_petasan,
+        }
+    }
+
+    /// Returns the form of a step that works on this release of Ceph.
+    pub(crate) fn adapt(self, step: CodeStep) -> CodeStep {
+        match step {
+            CodeStep::MdsRequests if self.is_nautilus => CodeStep::MdsRequestsLocally,
+            CodeStep::ManagerModule if self.restart_manager().is_none() => {
+                CodeStep::ManagerModuleByHand
+            }
+            _ => step,
+        }
+    }
+
+    /// On Ceph 14, the command needs the name of the manager.
+    pub(crate) fn restart_manager(self) -> Option<Command> {
+        (!self.is_nautilus).then_some(Command::FailManager)
+    }
+
+    /// PetaSAN starts Consul by a script, so there is only its log to show.
+    pub(crate) fn restart_consul(self) -> Command {
+        if self.is_petasan {
+            Command::ConsulSyslog
+        } else {
+            Command::RestartConsul
+        }
+    }
+
+    pub(crate) fn start_managers(self) -> Vec<Line> {
+        start_all(self.other_daemons, "ceph-mgr")
+    }
+
+    pub(crate) fn start_s3_gateways(self) -> Vec<Line> {
+        start_all(self.other_daemons, "ceph-radosgw")
+    }
+
+    pub(crate) fn start_all_monitors(self) -> Vec<Line> {
+        start_all(self.other_daemons, "ceph-mon")
+    }
+
+    pub(crate) fn start_all_osds(self) -> Vec<Line> {
+        start_all(self.osds, "ceph-osd")
+    }
+
+    pub(crate) fn start_monitors(self, monitors: &[Name]) -> Vec<Line> {
+        if self.other_daemons != Some(Deployment::Cephadm) {
+            return self.start_monitors_without_quorum(monitors);
+        }
+        monitors
+            .iter()
+            .map(|it| Command::StartDaemon(Word::new(format!("mon.{it}"))).into())
+            .collect()
+    }
+
+    /// Returns nothing for cephadm, because `ceph orch` needs a quorum.
+    pub(crate) fn start_monitors_without_quorum(self, monitors: &[Name]) -> Vec<Line> {
+        let unit = |name: &Name| Word::new(format!("ceph-mon@{name}"));
+        match (self.other_daemons, monitors) {
+            (Some(Deployment::Cephadm) | None, _) | (_, []) => Vec::new(),
+            (_, [name]) => [Command::ResetUnit, Command::StartUnit, Command::UnitLog]
+                .map(|command| command(unit(name)).into())
+                .into(),
+            _ => {
+                let starts = monitors
+                    .iter()
+                    .map(|it| Command::StartUnit(unit(it)).on(it));
+                [reset_all("ceph-mon").on_each_host()]
+                    .into_iter()
+                    .chain(starts)
+                    .collect()
+            }
+        }
+    }
+
+    pub(crate) fn start_metadata_servers(self, file_systems: &BTreeSet<Name>) -> Vec<Line> {
+        if self.other_daemons != Some(Deployment::Cephadm) {
+            return start_all(self.other_daemons, "ceph-mds");
+        }
+        file_systems
+            .iter()
+            .map(|it| Command::StartService(Word::new(format!("mds.{it}"))).into())
+            .collect()
+    }
+
+    pub(crate) fn restart_metadata_server(self, name: &str, host: Option<&Name>) -> Option<Line> {
+        Some(match self.other_daemons? {
+            Deployment::Cephadm => Command::RestartDaemon(Word::new(format!("mds.{name}"))).into(),
+            Deployment::Systemd => {
+                Command::RestartUnit(Word::new(format!("ceph-mds@{name}"))).on(host?)
+            }
+        })
+        .filter(Line::fits)
+    }
+
+    /// Shows the end of an OSD's log. The command must run on the machine of the OSD.
+    pub(crate) fn osd_log(self, osd: OsdId) -> Option<Command> {
+        Some(match self.osds? {
+            Deployment::Systemd => Command::UnitLog(Word::osd_units(&[osd])),
+            Deployment::Cephadm => Command::DaemonLog(Word::new(osd)),
+        })
+    }
+
+    pub(crate) fn show_crash(self, osd: OsdId, host: Option<&Name>) -> Line {
+        let log = self
+            .osd_log(osd)
+            .zip(host)
+            .map(|(command, host)| command.on(host));
+        log.filter(Line::fits).unwrap_or(Command::NewCrashes.into())
+    }
+
+    /// Starts these OSDs in their order. Returns `None` if a mail has no room for all commands.
+    pub(crate) fn start_osds(
+        self,
+        machines: &[(Name, Vec<OsdId>)],
+        stop: Option<Stop>,
+    ) -> Option<Vec<Line>> {
+        // A process that hangs counts as running, so `start` would do nothing.
+        let may_hang = stop == Some(Stop::Silent);
+        let may_have_failed = matches!(stop, None | Some(Stop::Ended));
+        let all: Vec<OsdId> = machines.iter().flat_map(|(_, ids)| ids).copied().collect();
+        let start_unit = if may_hang {
+            Command::RestartUnit
+        } else {
+            Command::StartUnit
+        };
+        let start_units = |ids: &[OsdId]| start_unit(Word::osd_units(ids));
+        if_they_fit(match (self.osds?, machines) {
+            (Deployment::Cephadm, _) if self.lacks_manager => return None,
+            (Deployment::Cephadm, _) if all.len() <= MAX_WITHOUT_LOOP => {
+                let start = if may_hang {
+                    Command::RestartDaemon
+                } else {
+                    Command::StartDaemon
+                };
+                all.iter().map(|osd| start(Word::new(osd)).into()).collect()
+            }
+            (Deployment::Cephadm, _) => {
+                let start = if may_hang {
+                    Command::RestartOsdDaemons
+                } else {
+                    Command::StartOsdDaemons
+                };
+                in_lines(&all, |ids| start(OsdList(ids.to_vec())).into())
+            }
+            (Deployment::Systemd, [_]) => {
+                let reset =
+                    Some(Command::ResetUnit(Word::osd_units(&all)).into()).filter(Line::fits);
+                let reset =
+                    may_have_failed.then(|| reset.unwrap_or_else(|| reset_all("ceph-osd").into()));
+                reset
+                    .into_iter()
+                    .chain(in_lines(&all, |ids| start_units(ids).into()))
+                    .collect()
+            }
+            (Deployment::Systemd, _) => {
+                let reset = may_have_failed.then(|| reset_all("ceph-osd").on_each_host());
+                let starts = machines
+                    .iter()
+                    .flat_map(|(host, osds)| in_lines(osds, |ids| start_units(ids).on(host)));
+                reset.into_iter().chain(starts).collect()
+            }
+        })
+    }
+}
+
+/// Names the disks of a few OSDs, and shows what the kernels of their hosts say.
+pub(crate) fn inspect_disks(osds: &[(OsdId, Option<Name>)]) -> Vec<Line> {
+    let devices = osds
+        .iter()
+        .take(MAX_WITHOUT_LOOP)
+        .map(|(osd, _)| Command::DevicesOfOsd(Word::new(osd.0)).into());
+    devices
+        .chain(kernel_logs(
+            osds.iter().filter_map(|(_, host)| host.as_ref()),
+        ))
+        .collect()
+}
+
+pub(crate) fn kernel_logs<'a>(hosts: impl Iterator<Item = &'a Name>) -> Vec<Line> {
+    let hosts: BTreeSet<&Name> = hosts.collect();
+    hosts
+        .into_iter()
+        .take(MAX_WITHOUT_LOOP)
+        .map(|it| Command::KernelLog.on(it))
+        .filter(Line::fits)
+        .collect()
+}
+
+pub(crate) fn mark_out(osds: &[OsdId]) -> Vec<Line> {
+    let command = |ids: &[OsdId]| Command::MarkOut(OsdList(ids.to_vec())).into();
+    if_they_fit(in_lines(osds, command)).unwrap_or_else(|| vec![command(&[])])
+}
+
+/// After a few failures in half an hour, systemd refuses to start any daemon of Ceph.
+fn reset_all(service: &str) -> Command {
+    Command::ResetUnit(Word::new(format!("{service}@*")))
+}
+
+/// Starts all daemons of a `service`, such as `ceph-mgr`, on one machine, and shows their log.
+fn start_all(deployment: Option<Deployment>, service: &str) -> Vec<Line> {
+    if deployment != Some(Deployment::Systemd) {
+        return Vec::new();
+    }
+    vec![
+        reset_all(service).into(),
+        Command::StartUnit(Word::new(format!("{service}.target"))).into(),
+        Command::UnitLog(Word::new(format!("{service}@*"))).into(),
+    ]
+}
+
+fn if_they_fit(lines: Vec<Line>) -> Option<Vec<Line>> {
+    (lines.len() <= MAX_COMMANDS && lines.iter().all(Line::fits)).then_some(lines)
+}
+
+/// Divides the OSDs among as few commands as fit. Stops once there are too many for a step.
+fn in_lines(mut ids: &[OsdId], line: impl Fn(&[OsdId]) -> Line) -> Vec<Line> {
+    let mut lines = Vec::new();
+    while !ids.is_empty() && lines.len() <= MAX_COMMANDS {
+        let fitting = (2..=ids.len()).take_while(|it| line(&ids[..*it]).fits());
+        let (first, rest) = ids.split_at(fitting.last().unwrap_or(1));
+        lines.push(line(first));
+        ids = rest;
+    }
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use std::process;
+
+    use super::*;
+
+    fn start_osds(deployment: Deployment, machines: &[(Name, Vec<OsdId>)]) -> Option<Vec<Line>> {
+        Platform {
+            osds: Some(deployment),
+            ..Platform::default()
+        }
+        .start_osds(machines, None)
+    }
+
+    /// Returns the OSDs that bash would start, in their order.
+    fn started(lines: &[Line]) -> Vec<i64> {
+        let commands: Vec<String> = lines.iter().map(|it| it.command.to_string()).collect();
+        let script = format!(
+            "systemctl() {{ echo \"$@\"; }}; ceph() {{ echo \"$@\"; }}\n{}",
+            commands.join("\n")
+        );
+        let output = process::Command::new("bash")
+            .args(["-c", &script])
+            .output()
+            .unwrap();
+        let printed = String::from_utf8(output.stdout).unwrap();
+        let starts = printed.lines().filter(|it| !it.starts_with("reset-failed"));
+        let names = starts.flat_map(str::split_whitespace);
+        names
+            .filter_map(|it| it.rsplit_once(['@', '.'])?.1.parse().ok())
+            .collect()
+    }
+
+    #[test]
+    fn every_osd_is_started_once_and_in_order() {
+        let machines = [
+            ("node4".into(), (100..130).map(OsdId).collect()),
+            ("node1".into(), vec![OsdId(3)]),
+        ];
+        for deployment in [Deployment::Systemd, Deployment::Cephadm] {
+            for some in [&machines[..], &machines[..1], &machines[1..]] {
+                let lines = start_osds(deployment, some).unwrap();
+                let expected: Vec<i64> = some
+                    .iter()
+                    .flat_map(|(_, ids)| ids)
+                    .map(|it| it.0)
+                    .collect();
+                assert_eq!(started(&lines), expected, "{lines:#?}");
+            }
+        }
+    }
+
+    #[test]
+    fn thousands_of_osds_get_no_commands_rather_than_some() {
+        let machines = [("node1".into(), (0..3000).map(OsdId).collect())];
+        assert_eq!(start_osds(Deployment::Cephadm, &machines), None);
+    }
+}

@@ -1,0 +1,131 @@
+//! The steps that start monitors, managers, metadata servers and gateways.
+
+use std::collections::BTreeSet;
+
+use super::list::{Context, StepList};
+use crate::facts::GatewayKind;
+use crate::monitor::cluster::Cluster;
+use crate::monitor::codes::{CodeStep, details};
+use crate::monitor::problems::finding::Finding;
+use crate::triage::action::{Action, Step};
+use crate::triage::services::{MissingGateways, StartHosts, file_systems_of};
+use crate::triage::shell::Command;
+
+/// Monitors on machines that run are preferred. A machine that is down has a step of its own, unless
+/// it is silenced or acknowledged.
+pub(super) fn start_monitors(
+    Context {
+        cluster, platform, ..
+    }: Context<'_>,
+) -> Step {
+    let StartHosts { names, are_off } =
+        StartHosts::among(cluster, cluster.situation().monitors().missing);
+    let lines = platform.start_monitors(&names);
+    if names.is_empty() {
+        CodeStep::StartMonitor.into()
+    } else if are_off {
+        Action::PowerOnMonitors(names).running(lines)
+    } else {
+        Action::StartMonitors(names).running(lines)
+    }
+}
+
+pub(super) fn keep_monitors_up(cluster: &Cluster) -> Action {
+    let monitors = cluster.situation().monitors();
+    Action::KeepMonitorsUp {
+        remaining: monitors.remaining().cloned().collect(),
+        missing: Vec::from_iter(monitors.missing),
+    }
+}
+
+pub(super) fn start_manager(context: Context<'_>) -> Step {
+    let topology = &context.cluster.topology;
+    let hosts: BTreeSet<_> = topology
+        .daemons_of("mgr")
+        .map(|(_, it)| it.host.clone())
+        .collect();
+    let action = if hosts.is_empty() {
+        Action::StartManagerBeside(topology.monitors.iter().cloned().collect())
+    } else {
+        Action::StartManagerOn(Vec::from_iter(hosts))
+    };
+    action.running(context.platform.start_managers())
+}
+
+pub(super) fn start_metadata_servers(
+    Context {
+        cluster, platform, ..
+    }: Context<'_>,
+    finding: &Finding,
+) -> Step {
+    let StartHosts { names, are_off } = StartHosts::of_metadata_servers(cluster);
+    let step: Step = if names.is_empty() {
+        CodeStep::StartMds.into()
+    } else if are_off {
+        Action::StartMetadataServersAfterBoot(names).into()
+    } else {
+        Action::StartMetadataServers(names).into()
+    };
+    step.running(platform.start_metadata_servers(&file_systems_of(cluster, finding)))
+}
+
+pub(super) fn add_steps_for_degraded_file_system(
+    Context {
+        cluster, platform, ..
+    }: Context<'_>,
+    finding: &Finding,
+    steps: &mut StepList,
+) {
+    steps.extend([
+        Step::from(CodeStep::FsDegraded),
+        Action::WaitForReplay.into(),
+    ]);
+    let lines = platform.start_metadata_servers(&file_systems_of(cluster, finding));
+    // The step of a worse health check may already start the metadata servers.
+    if !steps.already_runs(&lines) {
+        steps.push(
+            Action::StartMetadataServersIfNone(StartHosts::of_metadata_servers(cluster).names)
+                .running(lines),
+        );
+    }
+}
+
+/// A metadata server stays read-only until it is restarted.
+pub(super) fn restart_metadata_server(context: Context<'_>, finding: &Finding) -> Step {
+    let name = finding
+        .details
+        .iter()
+        .find_map(|it| details::metadata_server(it));
+    let known = context
+        .cluster
+        .topology
+        .daemons_of("mds")
+        .find(|(id, _)| Some(*id) == name);
+    let host = known.map(|(_, server)| &server.host);
+    Action::RestartMetadataServer
+        .running(name.and_then(|it| context.platform.restart_metadata_server(it, host)))
+}
+
+pub(super) fn add_steps_for_gateways(
+    context: Context<'_>,
+    kind: GatewayKind,
+    steps: &mut StepList,
+) {
+    let MissingGateways {
+        startable,
+        hosts_off,
+    } = MissingGateways::of(context.cluster, kind);
+    // A gateway on a host that is off is missing for a known reason, and so was not retired.
+    steps.defer(
+        hosts_off
+            .is_empty()
+            .then(|| Action::RetireGateways.quoting(Command::AcknowledgeHealth)),
+    );
+    let action = if startable.is_empty() && !hosts_off.is_empty() {
+        Action::StartGatewaysAfterBoot(Vec::from_iter(hosts_off))
+    } else {
+        Action::StartGateways(startable.into_iter().cloned().collect())
+    };
+    let lines = (kind == GatewayKind::Rgw).then(|| context.platform.start_s3_gateways());
+    steps.push(action.running(lines.unwrap_or_default()));
+}

@@ -1,0 +1,72 @@
+//! The step against each [`Suspect`].
+
+use std::collections::BTreeSet;
+
+use super::list::Context;
+use crate::monitor::codes::CodeStep;
+use crate::monitor::problems::entity::Name;
+use crate::text::is_same_machine;
+use crate::triage::action::{Action, Step};
+use crate::triage::shell::{self, Command};
+use crate::triage::suspects::{Suspect, osds_with_read_errors, unsilenced_monitors};
+
+pub(super) fn step(context: Context<'_>, suspect: &Suspect<'_>) -> Step {
+    let Context {
+        cluster,
+        platform,
+        own_node,
+        ..
+    } = context;
+    let is_own_node = |machine: &&Name| is_same_machine(&machine.0, own_node);
+    let runs =
+        |machine: &&Name| is_own_node(machine) || cluster.situation().machine(machine).answers();
+    let for_monitors = |action: fn(Vec<Name>) -> Action, monitors: &[&Name]| {
+        let names: Vec<Name> = monitors.iter().copied().cloned().collect();
+        let lines = platform.start_monitors_without_quorum(&names);
+        action(names).running(lines)
+    };
+    match suspect {
+        Suspect::RemovedOsds(removed) => {
+            let osds = removed.iter().map(|(id, _)| *id).collect();
+            let hosts: BTreeSet<Name> = removed
+                .iter()
+                .filter_map(|(_, host)| host.clone())
+                .collect();
+            Action::KeepDisksOfRemovedOsds {
+                osds,
+                hosts: Vec::from_iter(hosts),
+            }
+            .running([Command::LocalOsdDisks])
+        }
+        // Whoever works on a silenced machine is asked first, unless that machine has sent this mail.
+        Suspect::SilencedMonitors(monitors) if monitors.iter().all(is_own_node) => {
+            for_monitors(Action::StartMonitors, monitors)
+        }
+        Suspect::SilencedMonitors(monitors) => {
+            for_monitors(Action::PowerOnSilencedMonitors, monitors)
+        }
+        Suspect::MissingMonitors(monitors) if monitors.iter().all(runs) => {
+            for_monitors(Action::StartMonitors, monitors)
+        }
+        Suspect::MissingMonitors(monitors) => for_monitors(Action::PowerOnMonitors, monitors),
+        Suspect::AnyMonitor => Action::CheckMonitorHosts(unsilenced_monitors(cluster))
+            .running(platform.start_all_monitors()),
+        Suspect::OwnNetwork => {
+            Action::CheckOwnNetwork(own_node.into()).running([Command::NetworkLinks])
+        }
+        Suspect::Network => CodeStep::SlowNetwork.into(),
+        Suspect::Host(host) => {
+            Action::CheckDiskController((*host).clone()).running([Command::KernelLog])
+        }
+        Suspect::SlowDisks(slowest) => {
+            let osds: Vec<_> = slowest.iter().map(|it| (it.osd, it.host.clone())).collect();
+            let lines = shell::inspect_disks(&osds);
+            Action::CheckSlowDisks(osds).running(lines)
+        }
+        Suspect::UnreadableCopies(errors) => {
+            let osds = osds_with_read_errors(errors);
+            let lines = shell::inspect_disks(&osds);
+            Action::CheckUnreadableDisks(osds).running(lines)
+        }
+    }
+}

@@ -1,0 +1,205 @@
+//! Ranks what may be to blame for a trouble that Ceph names without its cause. It draws on all that
+//! is known: Ceph's answers, Consul, silences, and the [clues](crate::monitor::memory::clues) of the
+//! incident. The answer "Cause" names the first suspect, and the steps follow this order.
+
+use std::collections::BTreeSet;
+
+use crate::config::CheckName;
+use crate::facts::OsdId;
+use crate::monitor::cluster::Cluster;
+use crate::monitor::codes::details;
+use crate::monitor::diagnosis::latency::SlowOsd;
+use crate::monitor::diagnosis::margins::PoolMargin;
+use crate::monitor::memory::clues::ReadError;
+use crate::monitor::memory::impact::ClientAccess;
+use crate::monitor::problems::entity::Name;
+use crate::monitor::problems::finding::Finding;
+use crate::text::is_same_machine;
+
+#[derive(Debug, Clone, PartialEq)]
+pub(super) enum Suspect<'a> {
+    /// OSDs that were removed while they may have had the last copies.
+    RemovedOsds(&'a [(OsdId, Option<Name>)]),
+    /// Monitors on machines that administrators were working on.
+    SilencedMonitors(Vec<&'a Name>),
+    /// Monitors that were already down when Ceph last answered.
+    MissingMonitors(Vec<&'a Name>),
+    AnyMonitor,
+    /// The network of the node that runs petanotify.
+    OwnNetwork,
+    /// The network between the OSDs.
+    Network,
+    /// What the slow disks of one host share, such as their controller.
+    Host(&'a Name),
+    SlowDisks(&'a [SlowOsd]),
+    UnreadableCopies(Vec<&'a ReadError>),
+}
+
+/// Returns whether the other nodes may only seem to be down, because this node has lost its
+/// network.
+pub(crate) fn may_be_isolated(cluster: &Cluster) -> bool {
+    cluster.leaderless.is_some() && may_have_lost_network(cluster)
+}
+
+/// Returns whether this node may have lost its network. The signs are that it reaches no monitor,
+/// or that neither Ceph nor a leader of Consul answers.
+pub(crate) fn may_have_lost_network(cluster: &Cluster) -> bool {
+    match cluster.assessment().pool_access() {
+        ClientAccess::NoMonitor => true,
+        // Only a monitor can have said that there is no manager.
+        ClientAccess::Unknown => {
+            cluster.leaderless.is_some() && !cluster.situation().has_no_manager()
+        }
+        _ => false,
+    }
+}
+
+/// Returns no suspect unless this node may be cut off from Ceph's monitors.
+pub(super) fn of_silent_monitors(cluster: &Cluster) -> Vec<Suspect<'_>> {
+    if !may_have_lost_network(cluster) {
+        return Vec::new();
+    }
+    let (topology, silenced) = (&cluster.topology, &cluster.clues.silenced_monitors);
+    // Nodes that are down have their own step, unless they are silenced. Other machines need one here.
+    let mut dead = cluster.situation().monitors_on_dead_machines();
+    dead.retain(|it| cluster.situation().failed_nodes_of(it).next().is_some());
+    let missing = topology.monitors_down.keys();
+    let missing: Vec<&Name> = missing
+        .filter(|it| !silenced.contains(it) && !dead.contains(it))
+        .collect();
+    let gone: BTreeSet<&Name> = silenced
+        .iter()
+        .chain(missing.iter().chain(&dead).copied())
+        .collect();
+    let has_no_majority =
+        !gone.is_empty() && !cluster.situation().monitors().survives_loss_of(gone.len());
+    let reaches_others = cluster.is_current(CheckName::Nodes)
+        && cluster.leaderless.is_none()
+        && topology.nodes_up.len() > 1;
+    let mut ranked = Vec::new();
+    ranked.extend(
+        (!silenced.is_empty()).then(|| Suspect::SilencedMonitors(silenced.iter().collect())),
+    );
+    ranked.extend((!missing.is_empty()).then_some(Suspect::MissingMonitors(missing)));
+    let is_unplanned = dead.iter().any(|it| !silenced.contains(it));
+    // If a monitor was already away, the failure of one more is likelier than a cut cable here.
+    let was_complete = silenced.is_empty() && topology.monitors_down.is_empty();
+    let is_explained = has_no_majority && !(is_unplanned && was_complete);
+    if may_be_isolated(cluster) && !is_explained {
+        ranked.insert(0, Suspect::OwnNetwork);
+        ranked.push(Suspect::AnyMonitor);
+    } else if has_no_majority {
+        ranked.extend(is_unplanned.then_some(Suspect::AnyMonitor));
+        ranked.extend((is_unplanned && may_be_isolated(cluster)).then_some(Suspect::OwnNetwork));
+    } else if !silenced.is_empty() {
+        // The maintenance is not enough to explain it, and need not end if the new failure is mended.
+        ranked.push(Suspect::AnyMonitor);
+        ranked.rotate_left(1);
+        ranked.push(Suspect::OwnNetwork);
+    } else if reaches_others {
+        ranked.extend([Suspect::AnyMonitor, Suspect::OwnNetwork]);
+    } else {
+        ranked.extend([Suspect::OwnNetwork, Suspect::AnyMonitor]);
+    }
+    ranked
+}
+
+/// Returns nothing if neither Ceph's warnings nor its figures tell.
+pub(super) fn of_slow_requests(cluster: &Cluster) -> Vec<Suspect<'_>> {
+    let mut codes = cluster.explanatory_checks.keys();
+    let is_network_slow = codes.any(|it| it.starts_with("OSD_SLOW_PING_TIME"));
+    let slowest = cluster.diagnosis.slowest.as_deref();
+    let host = match slowest {
+        Some([first, others @ ..]) if !others.is_empty() => {
+            (first.host.as_ref()).filter(|_| others.iter().all(|it| it.host == first.host))
+        }
+        _ => None,
+    };
+    let disks = host.map(Suspect::Host).or(slowest.map(Suspect::SlowDisks));
+    is_network_slow
+        .then_some(Suspect::Network)
+        .into_iter()
+        .chain(disks)
+        .collect()
+}
+
+impl Suspect<'_> {
+    /// Returns whether each damaged placement group has a copy that could not be read. Other damage
+    /// must be looked at before a repair, which may prefer the wrong copy.
+    pub(super) fn explains_all(&self, finding: &Finding) -> bool {
+        let Suspect::UnreadableCopies(errors) = self else {
+            return false;
+        };
+        let groups = damaged_groups(finding);
+        !groups.is_empty()
+            && groups
+                .iter()
+                .all(|group| errors.iter().any(|it| *it.group == **group))
+    }
+}
+
+fn damaged_groups(finding: &Finding) -> Vec<&str> {
+    finding
+        .details
+        .iter()
+        .filter_map(|it| details::placement_group(it))
+        .collect()
+}
+
+pub(super) fn of_damage<'a>(cluster: &'a Cluster, finding: &Finding) -> Option<Suspect<'a>> {
+    let groups = damaged_groups(finding);
+    let errors = cluster.clues.read_errors.iter();
+    let errors: Vec<&ReadError> = errors
+        .filter(|it| groups.is_empty() || groups.contains(&&*it.group))
+        .collect();
+    (!errors.is_empty()).then_some(Suspect::UnreadableCopies(errors))
+}
+
+pub(super) fn of_stranded_data(cluster: &Cluster) -> Option<Suspect<'_>> {
+    let stranded = &cluster.clues.stranded;
+    stranded
+        .waits_for_removed_osds()
+        .then_some(Suspect::RemovedOsds(&stranded.removed))
+}
+
+pub(super) fn unsilenced_monitors(cluster: &Cluster) -> Vec<Name> {
+    cluster
+        .topology
+        .monitors
+        .difference(&cluster.clues.silenced_monitors)
+        .cloned()
+        .collect()
+}
+
+/// Returns the monitors that have gone down together with these machines, or with all their OSDs.
+pub(super) fn monitors_lost_with(cluster: &Cluster, machines: &[&Name]) -> Vec<Name> {
+    let monitors = cluster.situation().monitors_on_dead_machines().into_iter();
+    monitors
+        .filter(|monitor| machines.iter().any(|it| is_same_machine(&it.0, &monitor.0)))
+        .cloned()
+        .collect()
+}
+
+/// Returns each OSD once, with its host.
+pub(super) fn osds_with_read_errors(errors: &[&ReadError]) -> Vec<(OsdId, Option<Name>)> {
+    let osds: BTreeSet<_> = errors.iter().map(|it| (it.osd, it.host.clone())).collect();
+    Vec::from_iter(osds)
+}
+
+/// Returns a pool that only its own `min_size` blocks, because no OSD is missing.
+pub(super) fn pool_below_min_size(cluster: &Cluster) -> Option<&PoolMargin> {
+    let found = &cluster.assessment().consequences;
+    found
+        .pools
+        .below_min_size
+        .as_ref()
+        .filter(|_| are_all_osds_up(cluster) && !found.is_data_stranded())
+}
+
+pub(super) fn are_all_osds_up(cluster: &Cluster) -> bool {
+    cluster
+        .assessment()
+        .impact
+        .is_some_and(|it| it.awaited_osds == 0)
+        && cluster.situation().startable_osds().is_empty()
+}

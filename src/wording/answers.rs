@@ -1,0 +1,416 @@
+//! Writes the answers "Urgent", "Clients" and "Data": one clause for each statement of the
+//! assessment.
+
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+
+use super::findings::{
+    describe_finding, describe_gateways, describe_last_monitors, list_zones, name_file_systems,
+};
+use super::phrases::{
+    format_duration, format_estimate, format_osd_ranges, list, list_iscsi_disks, quote_word,
+    storage_name,
+};
+use super::selector::Selector as _;
+use super::titles::cause_titles;
+use crate::facts::GatewayKind;
+use crate::i18n::Catalog;
+use crate::monitor::Category;
+use crate::monitor::assessment::statement::{Answer, Clients, Data, Other, Repair, Statement};
+use crate::monitor::cluster::Cluster;
+use crate::monitor::diagnosis::margins::{PoolList, PoolMargin};
+use crate::monitor::diagnosis::placement::Placement;
+use crate::monitor::harm::{Harm, Urgency};
+use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
+use crate::monitor::problems::entity::{Entity, Name};
+use crate::text::format_clock_time;
+use crate::tr;
+use crate::triage::groups::CauseGroup;
+
+/// The line "Clients" names at most this many pools.
+const MAX_POOLS: usize = 4;
+
+const MAX_ISCSI_DISKS: usize = 10;
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct AnswerWriter<'a> {
+    pub cluster: &'a Cluster,
+    pub catalog: &'a Catalog,
+    pub zone: &'a TimeZone,
+}
+
+impl AnswerWriter<'_> {
+    /// Returns the answer "Urgent" without a reason.
+    pub(crate) fn urgency(&self, is_all_clear: bool) -> String {
+        let urgency = match self.cluster.assessment().urgency() {
+            Urgency::No if is_all_clear => "Over",
+            urgency => urgency.selector(),
+        };
+        tr!(self.catalog, "urgent", urgency)
+    }
+
+    /// Returns the answer "Urgent", with its reason unless another answer shows that.
+    pub(crate) fn urgent(&self, is_all_clear: bool) -> String {
+        self.urgent_because(is_all_clear, self.hidden_reason())
+    }
+
+    pub(crate) fn urgent_because(&self, is_all_clear: bool, reason: Option<String>) -> String {
+        let urgent = self.urgency(is_all_clear);
+        match reason {
+            Some(reason) => tr!(self.catalog, "urgent-because", urgent, reason),
+            None => urgent,
+        }
+    }
+
+    pub(crate) fn hidden_reason(&self) -> Option<String> {
+        self.cluster
+            .assessment()
+            .hidden_reason()
+            .map(|it| self.describe(it))
+    }
+
+    /// Returns the one answer that gives the urgency, for a headline.
+    pub(crate) fn worst_answer(&self) -> Option<String> {
+        let worst = &self.cluster.assessment().reasons().first()?.statement;
+        let (label, answer) = match worst.answer() {
+            Answer::Clients => self.impact_lines().into_iter().next()?,
+            Answer::Data => self.impact_lines().pop()?,
+            Answer::Other => return Some(self.describe(worst)),
+        };
+        Some(format!("{label}: {answer}"))
+    }
+
+    /// Returns the lines "Clients" and "Data", each as its label and its text. Returns none if
+    /// petanotify does not ask Ceph.
+    pub(crate) fn impact_lines(&self) -> Vec<(String, String)> {
+        let (catalog, assessment) = (self.catalog, self.cluster.assessment());
+        let clients = (self.client_clauses().into_iter())
+            .reduce(|first, then| first + &tr!(catalog, "note-separator") + &then);
+        let data = (assessment
+            .data()
+            .map(|it| describe_data(catalog, self.cluster, it)))
+        .reduce(|first, then| tr!(catalog, "sentences", first, then = capitalize(&then)));
+        let clients = clients.map(|it| (tr!(catalog, "answer-clients"), it));
+        let data = data.map(|it| (tr!(catalog, "answer-data"), it));
+        clients.into_iter().chain(data).collect()
+    }
+
+    pub(crate) fn describe(&self, statement: &Statement) -> String {
+        let catalog = self.catalog;
+        match statement {
+            Statement::Clients(clients) => self.describe_clients(clients),
+            Statement::Data(data) => describe_data(catalog, self.cluster, data),
+            Statement::Other(
+                Other::LastMonitor
+                | Other::Problem {
+                    harm: Harm::LastMonitor,
+                    ..
+                },
+            ) => describe_last_monitors(catalog, self.cluster),
+            Statement::Other(Other::Problem { entity, .. }) => self.describe_problem(entity),
+            Statement::Other(Other::FullSoon(class)) => {
+                tr!(
+                    catalog,
+                    "full-soon",
+                    storage = storage_name(catalog, class.as_ref())
+                )
+            }
+        }
+    }
+
+    fn describe_problem(&self, entity: &Entity) -> String {
+        let (catalog, cluster) = (self.catalog, self.cluster);
+        let Some(problem) = cluster.problem(entity) else {
+            return entity.to_string();
+        };
+        if let Some(finding) = problem.detail.finding() {
+            return describe_finding(catalog, cluster, entity, finding);
+        }
+        let causes = CauseGroup::group(&[(entity, problem)]);
+        let mut titles = causes
+            .iter()
+            .flat_map(|it| cause_titles(catalog, cluster, it));
+        titles.next_back().unwrap_or_default()
+    }
+
+    /// Returns a clause for each statement about clients. The zones of one kind share a clause.
+    fn client_clauses(&self) -> Vec<String> {
+        let statements: Vec<&Clients> = self.cluster.assessment().clients().collect();
+        let kind_of = |it: &Clients| it.lost_zone().map(|(kind, _)| kind);
+        let groups = statements.chunk_by(|a, b| kind_of(a).is_some() && kind_of(a) == kind_of(b));
+        let clauses = groups.filter_map(|group| {
+            let first = group.first()?;
+            let zones = group.iter().filter_map(|it| Some(it.lost_zone()?.1));
+            Some(match kind_of(first) {
+                Some(kind) => self.describe_lost_gateways(kind, &zones.collect::<Vec<_>>()),
+                None => self.describe_clients(first),
+            })
+        });
+        // A gateway may only be restarting, so its loss is not urgent in the first pass.
+        let is_open = |it: &&Clients| {
+            matches!(
+                it,
+                Clients::NoGateway {
+                    is_confirmed: false,
+                    ..
+                }
+            )
+        };
+        let may_become_urgent =
+            statements.iter().any(is_open) && self.cluster.assessment().urgency() != Urgency::Now;
+        clauses
+            .chain(may_become_urgent.then(|| tr!(self.catalog, "clients-urgent-if-lasting")))
+            .collect()
+    }
+
+    fn describe_lost_gateways(&self, kind: GatewayKind, zones: &[&Name]) -> String {
+        let (number, names) = (zones.len(), list_zones(self.catalog, zones));
+        tr!(
+            self.catalog,
+            "clients-no-gateway",
+            kind = kind.as_str(),
+            number,
+            names
+        )
+    }
+
+    fn describe_clients(&self, clients: &Clients) -> String {
+        let (catalog, cluster) = (self.catalog, self.cluster);
+        let plain = |access: ClientAccess| tr!(catalog, "clients", clients = access.selector());
+        let disks = |ids: &[Name]| list_iscsi_disks(catalog, ids, MAX_ISCSI_DISKS);
+        match clients {
+            Clients::Paused => tr!(catalog, "clients-paused"),
+            Clients::WritesPaused => tr!(catalog, "clients-writes-paused"),
+            Clients::ReachNothing => tr!(catalog, "clients-reach-nothing"),
+            Clients::Blocked(pools) if pools.count == 0 => plain(ClientAccess::Unreachable),
+            Clients::Blocked(pools) => {
+                let (number, names) = list_pools(catalog, pools);
+                tr!(catalog, "clients-of-pools", number, names)
+            }
+            Clients::PoolsFull => plain(ClientAccess::ReadOnly),
+            Clients::Waiting => plain(ClientAccess::Waiting),
+            Clients::FileSystem(state) => {
+                let what = name_file_systems(catalog, cluster, *state);
+                tr!(
+                    catalog,
+                    "clients-file-system",
+                    state = state.selector(),
+                    what
+                )
+            }
+            Clients::NoGateway { kind, zone, .. } => {
+                self.describe_lost_gateways(*kind, zone.as_ref().map(|it| &it.name).as_slice())
+            }
+            Clients::IscsiUnreachable(ids) => {
+                tr!(catalog, "clients-iscsi-unreachable", disks = disks(ids))
+            }
+            Clients::IscsiEnding => tr!(catalog, "clients-iscsi-ending"),
+            Clients::NoMonitor { .. } => plain(ClientAccess::NoMonitor),
+            Clients::InDoubt(pools) => {
+                let (number, names) = list_pools(catalog, pools);
+                tr!(catalog, "clients-of-pools-in-doubt", number, names)
+            }
+            Clients::WereBlocked(harm) => {
+                tr!(catalog, "clients-were-blocked", harm = harm.selector())
+            }
+            Clients::DamagedData => tr!(catalog, "clients-damaged-data"),
+            Clients::NoManager => tr!(catalog, "clients", clients = "NoManager"),
+            Clients::Unverified => tr!(catalog, "clients-unverified"),
+            Clients::Unknown { were_fine: false } => plain(ClientAccess::Unknown),
+            Clients::Unknown { were_fine: true } | Clients::Lagging => {
+                plain(ClientAccess::WereFine)
+            }
+            Clients::Pausing => plain(ClientAccess::Pausing),
+            Clients::Muted => tr!(catalog, "clients-muted"),
+            Clients::Slow => tr!(catalog, "clients-slow"),
+            Clients::FewerGateways(kind) => {
+                let what = describe_gateways(catalog, cluster, *kind);
+                tr!(catalog, "clients-fewer-gateways", what)
+            }
+            Clients::GatewayOnDeadNode(kind, node) => {
+                let what = tr!(catalog, "gateways", kind = kind.as_str(), number = 1);
+                tr!(
+                    catalog,
+                    "clients-dead-gateway",
+                    what,
+                    node = quote_word(catalog, node)
+                )
+            }
+            Clients::FailedDaemon => tr!(catalog, "clients-failed-daemon"),
+            Clients::IscsiMoving(ids) => tr!(catalog, "clients-iscsi-moving", disks = disks(ids)),
+            Clients::IscsiUnknown => tr!(catalog, "clients-iscsi-unknown"),
+            Clients::OwnPoolBlocked(pools) => {
+                tr!(
+                    catalog,
+                    "clients-own-pool",
+                    pool = list_pools(catalog, pools).1
+                )
+            }
+            Clients::Fine {
+                again_since: Some(since),
+            } if self.is_of_open_incidents(*since) => {
+                let now = cluster.last_evaluated.unwrap_or(*since);
+                let time = format_clock_time(*since, now, self.zone);
+                tr!(
+                    catalog,
+                    "again-since",
+                    what = plain(ClientAccess::Fine),
+                    time
+                )
+            }
+            Clients::Fine { .. } => plain(ClientAccess::Fine),
+        }
+    }
+
+    /// Returns `false` if an incident has begun since `time`, which then belongs to an earlier one.
+    fn is_of_open_incidents(&self, time: Timestamp) -> bool {
+        let mut incidents = self
+            .cluster
+            .topics
+            .values()
+            .filter_map(|it| it.incident.as_ref());
+        incidents.all(|it| it.began < time)
+    }
+}
+
+/// Returns the number of these pools, and the names of the first.
+fn list_pools(catalog: &Catalog, pools: &PoolList) -> (usize, String) {
+    let shown = pools.names.iter().take(MAX_POOLS);
+    let named = list(catalog, shown.clone().map(|it| quote_word(catalog, it)));
+    let names = match pools.count.saturating_sub(shown.count()) {
+        0 => named,
+        number => tr!(catalog, "list-and-more", list = named, number),
+    };
+    (pools.count, names)
+}
+
+fn describe_data(catalog: &Catalog, cluster: &Cluster, data: &Data) -> String {
+    let plain = |it: DataRedundancy| tr!(catalog, "data", data = it.selector(), copies = "");
+    match *data {
+        Data::Stranded(number) => tr!(catalog, "data-stranded", number),
+        Data::Unfound(number) => tr!(catalog, "data-unfound", number),
+        Data::Unrepaired(number) => tr!(catalog, "data-unrepaired", number),
+        Data::Damaged => plain(DataRedundancy::Damaged),
+        Data::Margin(ref margin) => describe_margin(catalog, margin),
+        Data::Missing {
+            percent,
+            ref repair,
+        } => {
+            let copies = match percent {
+                None => tr!(catalog, "copies-some"),
+                Some(percent) => tr!(catalog, "copies-percent", percent),
+            };
+            describe_repair(catalog, repair, &copies)
+        }
+        Data::Unknown => plain(DataRedundancy::Unknown),
+        Data::Complete => despite_down_osds(catalog, cluster, plain(DataRedundancy::Complete)),
+    }
+}
+
+/// Without this addition, "all copies are there" seems to overlook the OSDs that are down.
+fn despite_down_osds(catalog: &Catalog, cluster: &Cluster, data: String) -> String {
+    let down: Vec<_> = cluster.active(Category::Osds).collect();
+    let number = down.len();
+    let ids = match number {
+        0 => return data,
+        1 => format_osd_ranges(catalog, &down),
+        _ => tr!(catalog, "counted-osds", number),
+    };
+    tr!(catalog, "data-complete-elsewhere", data, ids, number)
+}
+
+fn capitalize(text: &str) -> String {
+    let mut chars = text.chars();
+    let first = chars.next().into_iter().flat_map(char::to_uppercase);
+    first.chain(chars).collect()
+}
+
+/// Returns, for example, `pool vms has 1 of 3 copies left; one more failure can lose data`.
+fn describe_margin(catalog: &Catalog, margin: &PoolMargin) -> String {
+    let pool = quote_word(catalog, &margin.pool);
+    let (outlook, number) = match (margin.spare_for_data(), margin.spare_for_clients()) {
+        (None, _) => return tr!(catalog, "margin-none", pool),
+        (Some(0), _) => ("LastCopy", 0),
+        (Some(spare), None) => ("Blocked", spare),
+        (Some(_), Some(0)) => ("LastForClients", 0),
+        (Some(_), Some(spare)) => ("Spare", spare),
+    };
+    let PoolMargin { left, size, .. } = *margin;
+    let coded = margin.data_chunks.is_some().selector();
+    tr!(catalog, "margin", pool, left, size, coded, outlook, number)
+}
+
+/// Returns, for example, `16 % of the copies are missing; Ceph is restoring them`.
+fn describe_repair(catalog: &Catalog, repair: &Repair, copies: &str) -> String {
+    let plain = |data: DataRedundancy| tr!(catalog, "data", data = data.selector(), copies);
+    match repair {
+        Repair::DoneIn(time) => {
+            tr!(
+                catalog,
+                "data-restored-in",
+                copies,
+                range = format_estimate(catalog, *time)
+            )
+        }
+        Repair::Running => plain(DataRedundancy::Restoring),
+        Repair::PartlyRunning => tr!(catalog, "data-partly-restoring", copies),
+        Repair::Awaited => plain(DataRedundancy::Awaited),
+        Repair::Undecided => plain(DataRedundancy::Undecided),
+        Repair::PlaceUnknown => tr!(catalog, "data-place-unknown", copies),
+        Repair::InDoubt(doubt) => describe_obstacle(catalog, doubt, copies),
+        Repair::MayLackRoom => tr!(catalog, "data-may-lack-room", copies),
+        Repair::WillNotFit(shortage) => {
+            let place = super::risks::describe_shortage(catalog, shortage);
+            tr!(catalog, "data-will-not-fit", copies, place)
+        }
+        Repair::Overdue(time) => {
+            tr!(
+                catalog,
+                "data-overdue",
+                copies,
+                length = format_duration(catalog, *time)
+            )
+        }
+        Repair::NoRoom => plain(DataRedundancy::NoRoom),
+        Repair::Stuck { obstacle, flags } => {
+            let answer = match obstacle {
+                Some(obstacle) => describe_obstacle(catalog, obstacle, copies),
+                None => plain(DataRedundancy::Missing),
+            };
+            if flags.is_empty() {
+                return answer;
+            }
+            let flags = list(catalog, flags.iter().map(|it| it.as_str()));
+            match obstacle {
+                Some(_) => {
+                    tr!(catalog, "data-also-flagged", data = answer, flags)
+                }
+                None => tr!(catalog, "data-flagged", copies, flags),
+            }
+        }
+    }
+}
+
+/// Says that these `copies` are missing, and why Ceph will not restore them, or may not.
+fn describe_obstacle(catalog: &Catalog, placement: &Placement, copies: &str) -> String {
+    let [pool, flagged] = [&placement.pool, &placement.flagged].map(|name| {
+        name.as_ref()
+            .map(|it| quote_word(catalog, it))
+            .unwrap_or_default()
+    });
+    let domain = placement
+        .domain
+        .as_ref()
+        .map(ToString::to_string)
+        .unwrap_or_default();
+    let outlook = placement.outlook.selector();
+    tr!(
+        catalog,
+        "data-not-restored",
+        outlook,
+        copies,
+        pool,
+        domain,
+        flagged
+    )
+}

@@ -1,0 +1,269 @@
+//! Says in plain words what Ceph's health checks and missing gateways mean.
+
+use std::collections::BTreeSet;
+
+use super::phrases::{count_and_list, list_first, quote_word};
+use super::selector::Selector as _;
+use crate::facts::{Gateway, GatewayKind};
+use crate::i18n::Catalog;
+use crate::monitor::cluster::Cluster;
+use crate::monitor::codes::subjects;
+use crate::monitor::effect::{Effect, Restriction, spare_monitors};
+use crate::monitor::memory::gateways::GatewayService;
+use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::finding::Finding;
+use crate::text::{one_line, sanitize_name};
+use crate::tr;
+use crate::triage::services::{file_systems_in, file_systems_of};
+
+/// A title names at most this many file systems, daemons or gateways.
+const MAX_NAMES: usize = 3;
+
+/// Beginnings of Ceph's summaries that the titles already say.
+const PREAMBLES: [&str; 4] = [
+    "Possible data damage: ",
+    "Reduced data availability: ",
+    "Degraded data redundancy: ",
+    "Upgrade: ",
+];
+
+/// Returns what a finding means; `None` if only Ceph's severity is known.
+pub(crate) fn meaning(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    entity: &Entity,
+    finding: &Finding,
+) -> Option<String> {
+    if let Some((osd, _)) = finding.disk_error.as_deref() {
+        return Some(tr!(catalog, "disk-error-title", osd = osd.to_string()));
+    }
+    let row = finding.row(entity);
+    let restriction = row.and_then(|row| row.restriction);
+    let of_file_system = restriction.filter(|it| Restriction::OF_FILE_SYSTEMS.contains(it));
+    let named = of_file_system
+        .and_then(|state| named_file_systems(catalog, &file_systems_of(cluster, finding), state));
+    let is_total = restriction == Some(Restriction::Pools)
+        && cluster
+            .assessment()
+            .consequences
+            .has(Restriction::Everything);
+    match (entity, finding.effect, row.and_then(|row| row.title)) {
+        _ if named.is_some() => named,
+        (Entity::Gateways(kind), ..) => Some(describe_gateways(catalog, cluster, *kind)),
+        (_, Some(Effect::Monitors { down, all }), _) => {
+            let spare = spare_monitors(down, all);
+            let missing = cluster.situation().monitors().missing;
+            let number = if missing.len() == down { down } else { 0 };
+            let names = list_first(
+                catalog,
+                missing.iter().map(|it| quote_word(catalog, it)),
+                MAX_NAMES,
+            );
+            Some(tr!(
+                catalog,
+                "monitors-down",
+                down,
+                all,
+                spare,
+                number,
+                names
+            ))
+        }
+        (_, Some(Effect::Waiting), _) if row.is_some_and(|it| it.hangs_after.is_some()) => {
+            Some(tr!(catalog, "health-fs-hangs"))
+        }
+        (_, Some(effect @ Effect::MonitorDisk), _) => Some(match list_monitors(catalog, finding) {
+            Some((number, names)) => tr!(catalog, "monitors-may-stop", number, names),
+            None => tr!(catalog, "effect", effect = effect.selector()),
+        }),
+        (.., Some(title)) => Some(catalog.message(title, &[])),
+        _ if is_total => Some(tr!(catalog, "effect-everything")),
+        (_, None | Some(Effect::SlowDisk | Effect::Hardware | Effect::Daemon), _) => None,
+        (_, Some(effect), _) => Some(tr!(catalog, "effect", effect = effect.selector())),
+    }
+}
+
+/// Returns, for example, `monitor node3 is down, and Ceph needs the other 2`.
+pub(crate) fn describe_last_monitors(catalog: &Catalog, cluster: &Cluster) -> String {
+    let monitors = cluster.situation().monitors();
+    let (number, names) = count_and_list(catalog, &monitors.missing, MAX_NAMES);
+    let left = monitors.remaining().count();
+    tr!(catalog, "last-monitors", number, names, left)
+}
+
+/// Returns the [`meaning`], or else that Ceph reports a warning or an error.
+pub(super) fn describe_finding(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    entity: &Entity,
+    finding: &Finding,
+) -> String {
+    let effect = finding.check.severity.selector();
+    meaning(catalog, cluster, entity, finding).unwrap_or_else(|| tr!(catalog, "effect", effect))
+}
+
+/// Returns alternative titles, the most detailed first. None of them is a bare code.
+pub(super) fn finding_titles(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    entity: &Entity,
+    finding: &Finding,
+) -> Vec<String> {
+    let what = describe_finding(catalog, cluster, entity, finding);
+    if let Some(Effect::Monitors { down, all }) = finding.effect {
+        return vec![what, tr!(catalog, "with-monitors", number = down, all)];
+    }
+    let with = |names: &str| tr!(catalog, "title-names", what = what.as_str(), names);
+    let summary = one_line(&finding.check.summary);
+    let text = PREAMBLES.iter().find_map(|it| summary.strip_prefix(it));
+    let text = text.unwrap_or(&summary);
+    let daemons = finding.failed_daemons();
+    let is_enough = finding.row(entity).is_some_and(|row| row.is_title_enough);
+    let detailed = match entity {
+        _ if entity.is_client_secret() => return vec![summary],
+        // Always say who gets no alerts, even in a short subject.
+        Entity::Contact(name) => return vec![with(&name.to_string())],
+        Entity::Gateways(kind) => vec![with(&list_gateways(
+            catalog,
+            cluster.situation().missing_gateways(*kind),
+        ))],
+        Entity::Disk(_) | Entity::Job(_) => vec![with(text), with(&entity.to_string())],
+        // The reason under "Urgent" says what may follow.
+        _ if finding.effect == Some(Effect::MonitorDisk) => {
+            let title = tr!(catalog, "monitor-disk-title");
+            let named = list_monitors(catalog, finding)
+                .map(|(_, names)| tr!(catalog, "title-names", what = title.as_str(), names));
+            return named.into_iter().chain([title]).collect();
+        }
+        _ if !daemons.is_empty() => vec![with(&list_first(catalog, daemons, MAX_NAMES))],
+        _ if is_enough || finding.disk_error.is_some() => Vec::new(),
+        _ if text.is_empty() => vec![with(&entity.to_string())],
+        // Only Ceph's words say what this is, so they stay even if they must be cut.
+        _ if meaning(catalog, cluster, entity, finding).is_none() => return vec![with(text)],
+        _ => vec![with(text)],
+    };
+    detailed.into_iter().chain([what.clone()]).collect()
+}
+
+/// Lists the monitors that a health check names. Returns `None` if it names none.
+fn list_monitors(catalog: &Catalog, finding: &Finding) -> Option<(usize, String)> {
+    let lines = finding.details.iter().chain([&finding.check.summary]);
+    let daemons: BTreeSet<String> = lines.flat_map(|it| subjects::names(it)).collect();
+    let monitors = daemons.iter().filter_map(|it| it.strip_prefix("mon."));
+    let names: Vec<String> = monitors.map(|it| quote_word(catalog, it)).collect();
+    (!names.is_empty()).then(|| (names.len(), list_first(catalog, &names, MAX_NAMES)))
+}
+
+/// Returns, for example, `no S3 gateway is running`, or `1 of 2 S3 gateways of zone east down`.
+pub(super) fn describe_gateways(catalog: &Catalog, cluster: &Cluster, kind: GatewayKind) -> String {
+    let service = cluster.gateways.get(&kind);
+    let lost = service.map(GatewayService::lost_zones).unwrap_or_default();
+    let mut thinned = service.map(GatewayService::zones).unwrap_or_default();
+    thinned.retain(|it| it.lacking() > 0);
+    let (zones, (running, expected)) = match thinned.as_slice() {
+        _ if !lost.is_empty() => (&lost[..], (0, 0)),
+        [only] if only.name.is_some() => (&thinned[..], (only.running.len(), only.expected)),
+        _ => (&[][..], service.map_or((0, 0), GatewayService::counts)),
+    };
+    let names: Vec<&Name> = zones.iter().filter_map(|it| it.name.as_ref()).collect();
+    let down = expected.saturating_sub(running);
+    let number = if running == 0 { 1 } else { expected };
+    let what = name_gateways(catalog, kind.as_str(), number, &names);
+    tr!(catalog, "gateways-title", what, running, down, expected)
+}
+
+/// Returns, for example, `S3 gateways`, or `S3 gateway of zone east`.
+fn name_gateways(catalog: &Catalog, kind: &str, number: usize, zones: &[&Name]) -> String {
+    let what = tr!(catalog, "gateways", kind, number);
+    if zones.is_empty() {
+        return what;
+    }
+    tr!(
+        catalog,
+        "gateways-of-zones",
+        what,
+        number = zones.len(),
+        names = list_zones(catalog, zones)
+    )
+}
+
+/// Names the subject of a prediction: `rgw`, `rgw/east`, or `rgw/` if the zone is not known.
+pub(super) fn name_gateway_service(catalog: &Catalog, subject: &Name) -> String {
+    match subject.0.split_once('/') {
+        None => name_gateways(catalog, &subject.0, 1, &[]),
+        Some((kind, "")) => {
+            let what = name_gateways(catalog, kind, 1, &[]);
+            tr!(catalog, "gateways-of-unknown-zone", what)
+        }
+        Some((kind, zone)) => name_gateways(catalog, kind, 1, &[&zone.into()]),
+    }
+}
+
+pub(super) fn list_zones(catalog: &Catalog, zones: &[&Name]) -> String {
+    list_first(
+        catalog,
+        zones.iter().map(|it| quote_word(catalog, it)),
+        MAX_NAMES,
+    )
+}
+
+/// Returns, for example, `s3.a on node1 and s3.b on node2`.
+pub(crate) fn list_gateways<'a>(
+    catalog: &Catalog,
+    gateways: impl IntoIterator<Item = &'a Gateway>,
+) -> String {
+    let names = gateways.into_iter().map(|Gateway { host, id, .. }| {
+        match [id, host].map(|name| name.as_deref().map(sanitize_name)) {
+            [Some(name), Some(host)] => {
+                // Names such as "main" would read as words.
+                let is_word = name.chars().all(char::is_alphabetic);
+                let name = if is_word {
+                    tr!(catalog, "quoted", name)
+                } else {
+                    name
+                };
+                tr!(catalog, "on-host", name, host)
+            }
+            [id, host] => id.or(host).unwrap_or_default(),
+        }
+    });
+    match &names.collect::<Vec<_>>()[..] {
+        [list, last] => tr!(catalog, "list-and", list, last),
+        names => list_first(catalog, names, MAX_NAMES),
+    }
+}
+
+/// Names the file systems that are in this `state`, as in `file system cephfs`.
+pub(super) fn name_file_systems(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    state: Restriction,
+) -> String {
+    let (number, names) = count_and_list(catalog, file_systems_in(cluster, state), MAX_NAMES);
+    tr!(catalog, "file-systems", number, names)
+}
+
+/// Returns, for example, `file system cephfs is offline`.
+pub(super) fn describe_file_systems(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    state: Restriction,
+) -> String {
+    let named = named_file_systems(catalog, &file_systems_in(cluster, state), state);
+    named.unwrap_or_else(|| match state {
+        Restriction::FileSystemOffline => tr!(catalog, "health-fs-offline"),
+        Restriction::FileSystemReadOnly => tr!(catalog, "health-fs-read-only"),
+        _ => tr!(catalog, "health-fs-degraded"),
+    })
+}
+
+fn named_file_systems(
+    catalog: &Catalog,
+    names: &BTreeSet<Name>,
+    state: Restriction,
+) -> Option<String> {
+    let (number, names) = count_and_list(catalog, names, MAX_NAMES);
+    let what = tr!(catalog, "file-systems", number, names);
+    let state = state.selector();
+    (number > 0).then(|| tr!(catalog, "file-system-title", what, number, state))
+}

@@ -1,0 +1,48 @@
+//! The names by which a message chooses its variant, such as `[Now]` in `urgent`. They are the names
+//! of enum variants. Administrators' own catalogs use them, so a variant that is renamed must keep
+//! its name with `#[strum(serialize)]`. A test of the catalogs fails otherwise.
+
+use crate::facts::{Application, DiskRole, HealthSeverity, Stop};
+use crate::monitor::effect::{Effect, Outlook, Restriction};
+use crate::monitor::harm::{Harm, Urgency};
+use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
+use crate::triage::action::StartCase;
+use crate::triage::causes::Shortfall;
+use crate::triage::silences::ProblemLabel;
+
+pub(crate) trait Selector {
+    fn selector(self) -> &'static str;
+}
+
+impl Selector for bool {
+    fn selector(self) -> &'static str {
+        if self { "true" } else { "false" }
+    }
+}
+
+macro_rules! selectors {
+    ($($name:ty),*) => {
+        $(impl Selector for $name {
+            fn selector(self) -> &'static str {
+                self.into()
+            }
+        })*
+    };
+}
+
+selectors!(
+    Application,
+    ClientAccess,
+    DataRedundancy,
+    DiskRole,
+    Effect,
+    Harm,
+    HealthSeverity,
+    Outlook,
+    ProblemLabel,
+    Restriction,
+    Shortfall,
+    StartCase,
+    Stop,
+    Urgency
+);

@@ -1,0 +1,372 @@
+//! Writes the subject of a mail: the leading fault, what it means for clients, and the next fault.
+//! Each function returns alternatives, the most detailed first, and the first that fits is used.
+
+mod several;
+
+use super::findings::{describe_file_systems, describe_gateways};
+use super::phrases;
+use super::recoveries::{recovery_titles, solved_titles};
+use super::selector::Selector as _;
+use super::titles::cause_titles;
+use crate::i18n::Catalog;
+use crate::monitor::Topic;
+use crate::monitor::cluster::Cluster;
+use crate::monitor::harm::Urgency;
+use crate::monitor::problems::entity::Entity;
+use crate::monitor::problems::incident::Ack;
+use crate::notify::diff::ProblemRef;
+use crate::text::{sanitize_name, truncate};
+use crate::tr;
+use crate::triage::groups::{CauseGroup, partition_active, pending_problems};
+use crate::triage::headline::{Consequence, Headline, Link};
+use crate::triage::outline::{Outline, UrgentElsewhere};
+use crate::triage::reader::Occasion;
+
+/// The maximum length of a subject. Most mailboxes cut longer subjects, and RFC 5322 (section
+/// 2.1.1) recommends lines of at most 78 characters.
+const SUBJECT_CHARS: usize = 78;
+
+/// Longer names of clusters are cut. Their beginning is enough to recognize them.
+const CLUSTER_CHARS: usize = 30;
+
+/// The maximum length of a label in a domain name (RFC 1035, section 2.3.4).
+const LABEL_CHARS: usize = 63;
+
+/// The marks that begin or continue a list of names, in all languages.
+const LIST_MARKS: [char; 5] = [':', ',', '：', '，', '、'];
+
+/// Returns the cluster's name in a form that a domain can contain. The ids of mails end with this
+/// domain.
+///
+/// Do not change the result. During an upgrade, nodes with different releases must give the same
+/// mail the same `Message-ID`.
+pub(crate) fn message_id_domain(cluster: &str) -> String {
+    let label: String = cluster
+        .chars()
+        .map(|c| if c.is_ascii_alphanumeric() { c } else { '-' })
+        .take(LABEL_CHARS)
+        .collect();
+    match label.trim_matches('-') {
+        "" => "cluster".to_owned(),
+        label => label.to_owned(),
+    }
+}
+
+/// Returns the complete subject. Replaces "=?", because mail programs would take it for the start
+/// of an encoded word (RFC 2047, section 2).
+pub(crate) fn format_subject(cluster: &str, headline: &str) -> String {
+    format!("[{cluster}] {headline}").replace("=?", "??")
+}
+
+/// Returns the cluster's name, cut if it is too long, and the first headline that fits beside it.
+/// If none fits, cuts the last headline.
+pub(crate) fn fit_subject(
+    cluster: &str,
+    headlines: impl IntoIterator<Item = String>,
+) -> (String, String) {
+    let cluster = truncate(&sanitize_name(cluster), CLUSTER_CHARS);
+    let room = SUBJECT_CHARS - "[] ".len() - cluster.chars().count();
+    let mut last = String::new();
+    for headline in headlines {
+        last = headline;
+        if last.chars().count() <= room {
+            break;
+        }
+    }
+    (cluster, truncate(&last, room))
+}
+
+/// Returns the user who has acknowledged, or `somebody`.
+pub(crate) fn name_taker(catalog: &Catalog, ack: &Ack) -> String {
+    ack.by
+        .as_deref()
+        .map_or_else(|| tr!(catalog, "somebody"), sanitize_name)
+}
+
+pub(crate) fn headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
+    match outline.reader.occasion {
+        Occasion::News => news_headlines(outline, catalog),
+        Occasion::Reminder => reminder_headlines(outline, catalog),
+        Occasion::Relief => relief_headlines(outline, catalog),
+        Occasion::FailureOver | Occasion::AllClear { .. } => all_clear_headlines(outline, catalog),
+        Occasion::TakenOver(ack) => {
+            let who = &name_taker(catalog, ack);
+            let titles = alert_headlines(outline, catalog).into_iter();
+            titles
+                .map(|title| tr!(catalog, "taken-over-title", who, title))
+                .collect()
+        }
+    }
+}
+
+/// If only the other topic is a reason to get up, that reason leads.
+fn news_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
+    let own = alert_headlines(outline, catalog);
+    let Some(first) = urgent_elsewhere(outline, catalog).filter(|_| !outline.shows_the_urgency())
+    else {
+        return own;
+    };
+    let both = own
+        .iter()
+        .map(|title| tr!(catalog, "title-also", first = &first, title));
+    both.chain(own.iter().cloned()).collect()
+}
+
+pub(super) fn alert_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
+    let (cluster, counted) = (outline.cluster, outline.counted_problems());
+    let mut headlines =
+        several::headlines(catalog, cluster, &outline.agenda_for_subject(), &counted);
+    headlines.extend(active_headlines(
+        catalog,
+        cluster,
+        outline.headline(),
+        &counted,
+    ));
+    headlines
+}
+
+pub(super) fn active_headlines(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    headline: Option<Headline<'_>>,
+    problems: &[ProblemRef<'_>],
+) -> Vec<String> {
+    match headline {
+        Some(headline) => describe_headline(catalog, cluster, &headline),
+        None => {
+            let recovering = CauseGroup::group(&partition_active(problems).1);
+            recovering
+                .first()
+                .map_or(Vec::new(), |it| solved_titles(catalog, cluster, it))
+        }
+    }
+}
+
+/// Returns the shortest title of the other topic, if that is urgent.
+fn urgent_elsewhere(outline: &Outline<'_>, catalog: &Catalog) -> Option<String> {
+    match outline.urgent_elsewhere()? {
+        UrgentElsewhere::Fault(fault) => cause_titles(catalog, outline.cluster, &fault).pop(),
+        UrgentElsewhere::Harm(headline) => {
+            describe_headline(catalog, outline.cluster, &headline).pop()
+        }
+    }
+}
+
+fn describe_headline(catalog: &Catalog, cluster: &Cluster, headline: &Headline<'_>) -> Vec<String> {
+    let Headline { main, others, .. } = headline;
+    let titles = cause_titles(catalog, cluster, main);
+    let consequence = headline
+        .consequence
+        .map(|(it, link)| (describe_consequence(catalog, cluster, it), link));
+    let full: Vec<String> = titles
+        .iter()
+        .map(|title| match &consequence {
+            Some((first, Link::Overshadows)) => tr!(catalog, "title-also", first, title),
+            Some((effect, Link::Unrelated)) => {
+                tr!(catalog, "title-also", first = title, title = effect)
+            }
+            Some((effect, link)) => with_effect(catalog, title, effect, *link == Link::Caused),
+            None => title.clone(),
+        })
+        .collect();
+
+    let mut alternatives = Vec::new();
+    if let Some(urgent) = &headline.more_urgent {
+        // That the recovery is stuck may be all the news.
+        let is_stuck = cluster.assessment().repair_stuck_since().is_some();
+        for title in if is_stuck { &full } else { &titles } {
+            let firsts = cause_titles(catalog, cluster, urgent).into_iter();
+            let pairs = firsts.map(|first| tr!(catalog, "title-also", first, title));
+            alternatives.extend(pairs.map(|it| with_count(catalog, it, others.len() - 1)));
+        }
+    }
+    alternatives.extend(
+        full.iter()
+            .flat_map(|it| with_others(catalog, cluster, it, others)),
+    );
+    alternatives.extend(full);
+    // Without its consequence, the subject of a worse mail would repeat that of the last one.
+    alternatives.extend(match consequence {
+        Some((harm, Link::Overshadows)) => {
+            vec![with_count(catalog, harm.clone(), others.len() + 1), harm]
+        }
+        Some((effect, link)) if link != Link::Unrelated || !headline.is_news => vec![effect],
+        _ => titles,
+    });
+    alternatives
+}
+
+/// Returns the title with the name of the next fault, and then only with the number of the others.
+fn with_others(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    title: &str,
+    others: &[CauseGroup<'_>],
+) -> Vec<String> {
+    let Some((second, rest)) = others.split_first() else {
+        return Vec::new();
+    };
+    let separator = tr!(catalog, "note-separator");
+    let named = cause_titles(catalog, cluster, second).into_iter();
+    let named = named.map(|it| with_count(catalog, format!("{title}{separator}{it}"), rest.len()));
+    // A name that is shorter than the count, such as "node down", does not say where.
+    let only_counted = with_count(catalog, title.to_owned(), others.len());
+    let least = only_counted.chars().count();
+    named
+        .filter(|it| it.chars().count() >= least)
+        .chain([only_counted])
+        .collect()
+}
+
+fn describe_consequence(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    consequence: Consequence<'_>,
+) -> String {
+    match consequence {
+        Consequence::DataStranded => tr!(catalog, "effect-stranded"),
+        Consequence::NoMonitor => tr!(catalog, "no-monitor-title"),
+        Consequence::NoConsulLeader => tr!(catalog, "no-leader-title"),
+        Consequence::MonitorsDown { down, all } => {
+            tr!(catalog, "with-monitors", number = down, all)
+        }
+        Consequence::FileSystem(state) => describe_file_systems(catalog, cluster, state),
+        Consequence::NoGateway(kind) => describe_gateways(catalog, cluster, kind),
+        Consequence::IscsiUnreachable(ids) => {
+            let disks = phrases::list_iscsi_disks(catalog, ids, 0);
+            tr!(catalog, "iscsi-unserved-title", disks, number = ids.len())
+        }
+        Consequence::Paused => tr!(catalog, "health-paused"),
+        Consequence::NothingReachable => tr!(catalog, "effect-everything"),
+        Consequence::PerhapsBlocked => tr!(catalog, "effect-perhaps-blocked"),
+        Consequence::Other(harm) => tr!(catalog, "effect", effect = harm.selector()),
+    }
+}
+
+/// Adds the `number` of problems that the title leaves out.
+fn with_count(catalog: &Catalog, title: String, number: usize) -> String {
+    match number {
+        0 => title,
+        _ => tr!(catalog, "title-and-others", title, number),
+    }
+}
+
+/// A comma joins a failure and its result, but after a list it would announce one more name.
+fn with_effect(catalog: &Catalog, title: &str, effect: &str, is_result: bool) -> String {
+    if is_result && !title.contains(LIST_MARKS) {
+        return tr!(catalog, "clauses", first = title, then = effect);
+    }
+    [title, effect].join(&tr!(catalog, "note-separator"))
+}
+
+/// Returns alternative headlines for a mail that reports a recovery while other problems continue.
+/// If nodes or OSDs are up again, the first headline also names them.
+fn reminder_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
+    let over = CauseGroup::group(&outline.reader.diff.resolved);
+    // While it is urgent, a subject that ends with good news would send the reader back to bed.
+    let up = recovered_cause(&over).filter(|_| outline.urgency() < Urgency::Now);
+    let names = up.map(|up| phrases::list_first(catalog, up.names(), 2));
+    let still = alert_headlines(outline, catalog).into_iter();
+    let still: Vec<String> = still
+        .map(|title| tr!(catalog, "title-still", title))
+        .collect();
+    still
+        .iter()
+        .filter_map(|title| {
+            let names = names.as_deref()?;
+            Some(tr!(catalog, "back-title", title, names))
+        })
+        .chain(still.iter().cloned())
+        .collect()
+}
+
+/// Returns alternative headlines for a mail that takes back "now" while the incident goes on.
+fn relief_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
+    let is_any_left = outline.reader.diff.active().next().is_some();
+    let left = alert_headlines(outline, catalog)
+        .into_iter()
+        .filter(|_| is_any_left);
+    // The end of a rise is what its reader waits for, and the storage is still as full.
+    let mut ended: Vec<ProblemRef<'_>> = outline.reader.diff.all().collect();
+    ended.retain(|(_, it)| !it.is_active() && it.detail.filling().is_some());
+    let has_had_full = outline.reader.diff.all().any(|(it, _)| *it == Entity::Full);
+    let stopped = CauseGroup::group(&ended)
+        .into_iter()
+        .filter(|_| !has_had_full);
+    let stopped = stopped.flat_map(|it| recovery_titles(catalog, outline.cluster, &it));
+    let what = tr!(catalog, "relief-title");
+    stopped
+        .map(|names| tr!(catalog, "title-names", what = what.as_str(), names))
+        .chain(left.map(|title| tr!(catalog, "relief-title-still", title)))
+        .chain([tr!(catalog, "relief-title-served")])
+        .collect()
+}
+
+/// Returns the first nodes or OSDs that are up again. Leaves out those that were removed from the
+/// cluster.
+fn recovered_cause<'a, 'c>(over: &'a [CauseGroup<'c>]) -> Option<&'a CauseGroup<'c>> {
+    over.iter()
+        .filter(|cause| !cause.problem.is_removed())
+        .find(|cause| cause.entity.is_node_or_osd())
+}
+
+fn all_clear_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
+    let diff = &outline.reader.diff;
+    let cluster = outline.cluster;
+    let (lasting, resting) = partition_active(&diff.eased);
+    let eased = match CauseGroup::group(&lasting).first() {
+        Some(cause) => Some(cause_titles(catalog, cluster, cause)),
+        None => CauseGroup::group(&resting)
+            .first()
+            .map(|it| recovery_titles(catalog, cluster, it)),
+    };
+    if let Some(titles) = eased {
+        return titles
+            .into_iter()
+            .map(|title| tr!(catalog, "eased-title", title))
+            .collect();
+    }
+    let over = CauseGroup::group(&diff.resolved);
+    let mut left = pending_problems(cluster);
+    let is_any_down = left.iter().any(|(_, it)| it.detail.finding().is_none());
+    left.extend(diff.active());
+    let number = CauseGroup::group(&left).len();
+    let up = recovered_cause(&over).filter(|_| {
+        !is_any_down
+            && outline.reader.occasion
+                != Occasion::AllClear {
+                    was_reported: false,
+                }
+    });
+    let all = up.map(|up| phrases::check_name(catalog, up.entity.check()));
+    let all = all.map(|what| tr!(catalog, "all-again", what)).into_iter();
+    let first = CauseGroup::leading(&over).into_iter();
+    let titles = all.chain(first.flat_map(|cause| solved_titles(catalog, cluster, cause)));
+    // Good news alone would send the reader back to bed.
+    if let Some(urgent) = urgent_elsewhere(outline, catalog) {
+        let then = tr!(catalog, "title-still", title = urgent);
+        let separator = tr!(catalog, "note-separator");
+        let both = titles.chain([tr!(catalog, "heading-over")]);
+        return both.map(|it| format!("{it}{separator}{then}")).collect();
+    }
+    let is_open = |topic| {
+        cluster
+            .topic(topic)
+            .is_some_and(|it| it.active().next().is_some())
+    };
+    // Only an event has expired, which says nothing about the other topic.
+    if number == 0 && over.is_empty() && Topic::ALL.into_iter().any(is_open) {
+        return vec![tr!(catalog, "heading-over")];
+    }
+    if number == 0 {
+        // A check that was muted is not well, so its title is cut instead.
+        let is_muted =
+            |it: &CauseGroup<'_>| it.problem.is_removed() && it.entity.health_code().is_some();
+        let all_well = (!over.first().is_some_and(is_muted)).then(|| tr!(catalog, "all-well"));
+        return titles.chain(all_well).collect();
+    }
+    titles
+        .chain([tr!(catalog, "heading-over")])
+        .map(|title| tr!(catalog, "title-and-rest", title, number))
+        .collect()
+}
