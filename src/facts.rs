@@ -195,6 +195,8 @@ pub struct Health {
     pub data_bytes: Option<u64>,
     /// Set if the manager runs the module `cephadm`.
     pub has_cephadm: bool,
+    /// Set if the manager runs the module `rook`.
+    pub has_rook: bool,
     /// Set for Ceph 14, where `ceph tell` reaches only some commands of a daemon.
     pub is_nautilus: bool,
     /// The daemons in the `servicemap`; `None` if the answer has none.

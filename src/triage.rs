@@ -32,3 +32,5 @@ pub(crate) mod shell;
 pub(crate) mod silences;
 mod steps;
 pub(crate) mod suspects;
+#[cfg(test)]
+mod tests;

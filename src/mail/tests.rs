@@ -9,7 +9,7 @@ mod outside;
 mod overlaps;
 pub(crate) mod play;
 pub(crate) mod stories;
-mod suspects;
+pub(crate) mod suspects;
 mod weekly;
 
 use std::collections::BTreeSet;

@@ -75,6 +75,9 @@ pub struct Diagnosis {
     /// `None` if it is unknown, or if something else than systemd or cephadm starts containers.
     #[serde(skip_serializing_if = "is_default")]
     pub deployment: Option<Deployment>,
+    /// Set if Rook, or another tool than cephadm, was last seen to run the daemons in containers.
+    #[serde(skip_serializing_if = "is_default")]
+    pub has_containers: bool,
     /// The usage of one OSD at which Ceph refuses writes, when it was last asked.
     #[serde(skip_serializing_if = "is_default")]
     pub full_percent: Option<f64>,
@@ -107,10 +110,15 @@ impl Diagnosis {
                     last: now,
                 }),
                 full_percent: self.full_percent,
-                deployment: self.deployment.filter(|_| inquiry.situation.is_some()),
+                // The steps need the deployment most when Ceph cannot be asked.
+                deployment: self
+                    .deployment
+                    .filter(|_| inquiry.situation.is_some() || health.is_none()),
+                has_containers: self.has_containers,
                 ..Diagnosis::default()
             };
         }
+        self.has_containers |= health.is_some_and(|it| it.has_rook);
         let has_cephadm = health.is_some_and(|it| it.has_cephadm);
         if has_cephadm {
             self.deployment = Some(Deployment::Cephadm);
@@ -151,6 +159,7 @@ impl Diagnosis {
         }
         self.is_nautilus = health.is_some_and(|it| it.is_nautilus);
         if let Some(osd) = evidence.metadata.values().next().filter(|_| !has_cephadm) {
+            self.has_containers = osd.is_in_container;
             self.deployment = (!osd.is_in_container).then_some(Deployment::Systemd);
         }
     }

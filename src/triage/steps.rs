@@ -19,7 +19,7 @@ use super::evidence::explanatory_warnings;
 use super::groups::Kind;
 use super::outline::Outline;
 use super::reader::Watcher;
-use super::shell::{Command, Line, Needs, Platform, Word};
+use super::shell::{Command, Needs, Platform, Word};
 use super::suspects::{Suspect, may_have_lost_network, of_silent_monitors, of_stranded_data};
 use crate::config::CheckName;
 use crate::facts::{CheckError, CheckErrorKind, Stop};
@@ -163,8 +163,7 @@ fn for_failed_check(context: Context<'_>, error: &CheckError) -> Option<Step> {
             Action::CheckConsulKeys.running(
                 error
                     .lost_prefix()
-                    .map(|it| Command::ConsulKeys(Word::new(it)).into())
-                    .filter(Line::fits),
+                    .map(|it| Command::ConsulKeys(Word::new(it))),
             ),
         ),
         CheckErrorKind::Other => Some(findings::check_configuration(context)),

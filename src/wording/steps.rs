@@ -16,6 +16,7 @@ use crate::i18n::Catalog;
 use crate::monitor::codes::CodeStep;
 use crate::monitor::codes::details::Names;
 use crate::monitor::problems::entity::Name;
+use crate::text::display_width;
 use crate::tr;
 use crate::triage::action::{Action, Consent, ConsulCase, FaultyDisks, StartCase, Step};
 use crate::triage::shell::{Arguments, COMMAND_COLUMNS, Command, Line, Place, Word};
@@ -67,14 +68,14 @@ pub(crate) fn describe_steps(catalog: &Catalog, steps: &[Step]) -> Vec<StepText>
 pub(crate) fn describe_step(catalog: &Catalog, step: &Step) -> StepText {
     let text = sentence(catalog, step);
     let mut described = match step.quoted.last() {
-        Some(command @ Command::SetQuota(..)) => set_apart(text, command),
-        Some(_) => text.into(),
+        Some(command) => set_apart(text, command),
         None if step.lines.is_empty() => text.into(),
         None => StepText {
             text,
             commands: Vec::new(),
         },
     };
+    // The listed commands prepare the one with which the sentence ends.
     described.commands.splice(
         ..0,
         step.lines.iter().flat_map(|it| format_line(catalog, it)),
@@ -82,7 +83,7 @@ pub(crate) fn describe_step(catalog: &Catalog, step: &Step) -> StepText {
     described
 }
 
-/// Unlike [`split_final_command`], this also finds a command that has a colon in a pool's name.
+/// Unlike [`split_final_command`], this also takes a command that is long, or has a colon in a name.
 fn set_apart(text: String, command: &Command) -> StepText {
     match text.strip_suffix(&command.to_string()) {
         Some(prose) if prose.trim_end().ends_with([':', '：']) => {
@@ -92,14 +93,19 @@ fn set_apart(text: String, command: &Command) -> StepText {
     }
 }
 
-/// A comment says where to run the command.
+/// A comment says where to run the command. If there is no room beside the command, it goes above.
 fn format_line(catalog: &Catalog, Line { command, place }: &Line) -> Vec<String> {
     let comment = match place {
         Place::Implied => return vec![command.to_string()],
         Place::Host(host) => host.to_string(),
         Place::EachHost => tr!(catalog, "on-each-host"),
     };
-    vec![format!("{command}  # {comment}")]
+    let line = format!("{command}  # {comment}");
+    if display_width(&line) <= COMMAND_COLUMNS {
+        vec![line]
+    } else {
+        vec![format!("# {comment}:"), command.to_string()]
+    }
 }
 
 /// Some arms pass variables that only administrators' catalogs use; `i18n` lists them.

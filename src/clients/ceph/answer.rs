@@ -274,6 +274,12 @@ fn deserialize_part<T: DeserializeOwned>(whole: &Value) -> anyhow::Result<T> {
     T::deserialize(whole).map_err(|error| anyhow!("cannot make sense of the answer: {error}"))
 }
 
+fn has_module(status: &Value, name: &str) -> bool {
+    status["mgrmap"]["modules"]
+        .as_array()
+        .is_some_and(|modules| modules.contains(&name.into()))
+}
+
 fn osd_count(answer: &Value, field: &str) -> usize {
     let map = &answer["osdmap"];
     // Ceph 14.2 nests the numbers of OSDs one level deeper, in `osdmap.osdmap`.
@@ -345,9 +351,8 @@ pub fn parse_health(printed: &[u8]) -> anyhow::Result<Health> {
         osds_down,
         degraded_objects: whole["pgmap"]["degraded_objects"].as_u64().unwrap_or(0),
         data_bytes: whole["pgmap"]["data_bytes"].as_u64(),
-        has_cephadm: whole["mgrmap"]["modules"]
-            .as_array()
-            .is_some_and(|modules| modules.contains(&"cephadm".into())),
+        has_cephadm: has_module(&whole, "cephadm"),
+        has_rook: has_module(&whole, "rook"),
         is_nautilus: matches!(
             whole["monmap"]["min_mon_release_name"].as_str(),
             Some("14" | "nautilus")

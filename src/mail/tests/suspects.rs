@@ -7,7 +7,7 @@ use crate::config::{CheckName, Language};
 use crate::facts::HealthSeverity::{Error, Warning};
 use crate::facts::{Balancer, DiskRole, NO_MONITOR, OsdId, Stop};
 
-pub(super) const OF_CEPH: [CheckName; 3] =
+pub(crate) const OF_CEPH: [CheckName; 3] =
     [CheckName::Capacity, CheckName::Osds, CheckName::Health];
 
 #[track_caller]
@@ -15,7 +15,7 @@ pub(super) fn assert_lacks(text: &str, words: &[&str]) {
     assert!(!words.iter().any(|it| text.contains(it)), "{text}");
 }
 
-pub(super) fn with_monitors(number: usize) -> Play {
+pub(crate) fn with_monitors(number: usize) -> Play {
     let names = (1..=number).map(|it| format!("node{it}"));
     Play::small()
         .with(|it| it.health.quorum = names.collect())

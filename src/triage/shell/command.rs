@@ -264,10 +264,12 @@ pub(crate) enum Place {
 }
 
 impl Line {
-    pub(crate) fn fits(&self) -> bool {
-        let comment = match &self.place {
-            Place::Host(host) => format!("  # {host}"),
-            Place::Implied | Place::EachHost => String::new(),
+    /// Leaves room for a short comment, whatever the host is called. A longer one gets its own line.
+    pub(super) fn fits(&self) -> bool {
+        let comment = if self.place == Place::Implied {
+            ""
+        } else {
+            "  # node1"
         };
         display_width(&format!("{}{comment}", self.command)) <= COMMAND_COLUMNS
     }

@@ -16,7 +16,7 @@ const MAX_COMMANDS: usize = 21;
 /// Up to this many daemons get a command each, and more a loop.
 const MAX_WITHOUT_LOOP: usize = 4;
 
-/// How the cluster is installed. A method returns no command if none is certain to work.
+/// How the cluster is installed. A method returns no command if it knows none for that.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Platform {
     /// Ceph tells this for OSDs that are down.
@@ -29,14 +29,17 @@ pub(crate) struct Platform {
 
 impl Platform {
     pub(crate) fn of(cluster: &Cluster, watcher: Watcher<'_>) -> Self {
-        let (diagnosis, monitors) = (&cluster.diagnosis, &cluster.topology.monitors);
-        // Rook gives its monitors letters as names, and all other tools name them after their machines.
-        let has_units = !monitors.is_empty() && monitors.iter().all(|name| name.0.len() > 2);
+        let Cluster {
+            diagnosis,
+            topology,
+            ..
+        } = cluster;
+        // Without a sign of containers, the daemons are taken to have the units of Ceph's packages.
+        let has_units = !topology.monitors.is_empty() && !diagnosis.has_containers;
         Platform {
             osds: diagnosis.deployment,
             other_daemons: diagnosis
                 .deployment
-                .filter(|it| *it == Deployment::Cephadm)
                 .or(has_units.then_some(Deployment::Systemd)),
             lacks_manager: cluster.situation().has_no_manager(),
             is_nautilus: diagnosis.is_nautilus,
@@ -132,7 +135,6 @@ impl Platform {
                 Command::RestartUnit(Word::new(format!("ceph-mds@{name}"))).on(host?)
             }
         })
-        .filter(Line::fits)
     }
 
     /// Shows the end of an OSD's log. The command must run on the machine of the OSD.
@@ -148,7 +150,7 @@ impl Platform {
             .osd_log(osd)
             .zip(host)
             .map(|(command, host)| command.on(host));
-        log.filter(Line::fits).unwrap_or(Command::NewCrashes.into())
+        log.unwrap_or(Command::NewCrashes.into())
     }
 
     /// Starts these OSDs in their order. Returns `None` if a mail has no room for all commands.
@@ -225,7 +227,6 @@ pub(crate) fn kernel_logs<'a>(hosts: impl Iterator<Item = &'a Name>) -> Vec<Line
         .into_iter()
         .take(MAX_WITHOUT_LOOP)
         .map(|it| Command::KernelLog.on(it))
-        .filter(Line::fits)
         .collect()
 }
 
