@@ -16,6 +16,9 @@ pub(crate) struct ClientError {
     /// Set if Consul knows our token, but the token lacks a permission. `config check` then lists
     /// all permissions that petanotify needs.
     pub is_forbidden: bool,
+    /// Set if none of Ceph's monitors has answered.
+    #[serde(skip)]
+    pub has_no_monitor: bool,
     /// How long to wait before contacting the server again, if it has asked for a pause or refused
     /// a login. Otherwise zero.
     pub pause: Duration,

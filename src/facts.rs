@@ -171,6 +171,8 @@ pub struct Health {
     /// code such as `PG_DAMAGED`.
     pub checks: BTreeMap<String, HealthCheck>,
     pub muted: BTreeSet<String>,
+    /// The laggy metadata servers, by the code of the check in `checks` that stands for them.
+    pub laggy_servers: BTreeMap<String, Vec<String>>,
     pub quorum: BTreeSet<String>,
     /// The time since the monitors' last election.
     pub quorum_age: Option<Duration>,

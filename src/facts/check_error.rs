@@ -16,14 +16,13 @@ pub const NO_SIZE: &str = "ceph status: the cluster has no size (pgmap.bytes_tot
 /// The beginning of the message if Consul lists no node.
 pub const NO_KEYS: &str = "Consul holds no key below";
 
-/// Faults of the cluster that keep a check from running: how the message begins, and what it
-/// contains.
-const FAULTS: [(&str, &str, CheckErrorKind); 5] = [
+/// Releases up to 1.5 store only the message. These are the words by which they mark each kind: how
+/// the message begins, and what it contains. Keep writing them, for nodes that are not upgraded yet.
+const LEGACY_WORDS: [(&str, &str, CheckErrorKind); 4] = [
     ("", NO_MONITOR, CheckErrorKind::NoMonitor),
     ("", NO_MANAGER, CheckErrorKind::NoManager),
     (NO_SIZE, "hears of no OSD", CheckErrorKind::DeafManager),
     (NO_SIZE, "no OSD is up", CheckErrorKind::NoOsdUp),
-    (NO_KEYS, " any more, where ", CheckErrorKind::LostKeys),
 ];
 
 /// The beginnings of messages that only say who was asked.
@@ -35,23 +34,21 @@ const QUESTIONS: [&str; 5] = [
     "Consul: ",
 ];
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum CheckErrorKind {
     NoMonitor,
     NoManager,
     /// OSDs are up, but none reports to the active manager.
     DeafManager,
     NoOsdUp,
-    /// Consul no longer lists PetaSAN's nodes.
-    LostKeys,
+    /// Consul no longer lists PetaSAN's nodes below this prefix.
+    LostKeys(String),
     /// Most likely a fault of petanotify's own configuration or machine.
     Other,
 }
 
-/// Why a check could not run.
-///
-/// The state, which released versions share, stores only the message. So the kind is read from the
-/// message, and only here.
+/// Why a check could not run. In JSON it is only its message, and the state has the kind beside it.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]
 pub struct CheckError {
@@ -60,20 +57,34 @@ pub struct CheckError {
 }
 
 impl CheckError {
-    pub(crate) fn kind(&self) -> CheckErrorKind {
-        self.kind
+    pub fn new(kind: CheckErrorKind, message: impl Into<String>) -> Self {
+        CheckError {
+            kind,
+            message: message.into(),
+        }
+    }
+
+    pub(crate) fn kind(&self) -> &CheckErrorKind {
+        &self.kind
     }
 
     pub fn message(&self) -> &str {
         &self.message
     }
 
-    /// Returns the command with which the message ends. Any other kind may end with foreign text.
-    pub(crate) fn lost_prefix(&self) -> Option<&str> {
-        let (_, command) = self
-            .message
-            .rsplit_once("look with: consul kv get -recurse ")?;
-        (self.kind == CheckErrorKind::LostKeys).then_some(command)
+    /// Recovers the kind of an error that an earlier release has stored.
+    pub fn from_legacy(message: &str) -> Self {
+        let known = LEGACY_WORDS
+            .into_iter()
+            .find(|(start, words, _)| message.starts_with(start) && message.contains(words));
+        let lost_keys = || {
+            let (prefix, _) = message
+                .strip_prefix(NO_KEYS)?
+                .split_once(" any more, where ")?;
+            Some(CheckErrorKind::LostKeys(prefix.trim_start().to_owned()))
+        };
+        let kind = known.map(|(.., kind)| kind).or_else(lost_keys);
+        CheckError::new(kind.unwrap_or(CheckErrorKind::Other), message)
     }
 
     /// Returns the message without the question: "ceph status: timed out" becomes "timed out". If
@@ -84,7 +95,7 @@ impl CheckError {
             CheckErrorKind::NoManager => NO_MANAGER,
             CheckErrorKind::DeafManager
             | CheckErrorKind::NoOsdUp
-            | CheckErrorKind::LostKeys
+            | CheckErrorKind::LostKeys(_)
             | CheckErrorKind::Other => QUESTIONS
                 .iter()
                 .find_map(|question| self.message.strip_prefix(question))
@@ -95,10 +106,7 @@ impl CheckError {
 
 impl From<String> for CheckError {
     fn from(message: String) -> Self {
-        let fault = (FAULTS.iter())
-            .find(|(start, words, _)| message.starts_with(start) && message.contains(words));
-        let kind = fault.map_or(CheckErrorKind::Other, |(.., kind)| *kind);
-        CheckError { kind, message }
+        CheckError::new(CheckErrorKind::Other, message)
     }
 }
 

@@ -63,8 +63,12 @@ pub struct Observations {
 impl Observations {
     /// Returns why checks could not run, each reason once.
     pub(crate) fn errors(&self) -> BTreeSet<String> {
-        fn error<T>(answer: &Option<Result<T, CheckError>>) -> Option<String> {
-            Some(answer.as_ref()?.as_ref().err()?.clone().into())
+        self.check_errors().map(CheckError::to_string).collect()
+    }
+
+    pub(crate) fn check_errors(&self) -> impl Iterator<Item = &CheckError> {
+        fn error<T>(answer: &Option<Result<T, CheckError>>) -> Option<&CheckError> {
+            answer.as_ref()?.as_ref().err()
         }
         let errors = [
             error(&self.capacity),
@@ -72,7 +76,7 @@ impl Observations {
             error(&self.osds),
             error(&self.health),
         ];
-        errors.into_iter().flatten().collect()
+        errors.into_iter().flatten()
     }
 }
 

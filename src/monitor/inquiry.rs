@@ -109,7 +109,9 @@ impl Inquiry {
                 ranks: detailed.iter().any(|(code, check)| {
                     codes::find(code, check)
                         .is_some_and(|row| row.restriction == Some(Restriction::FileSystemReadOnly))
-                        || codes::laggy::servers(&check.summary).next().is_some()
+                        || answers
+                            .health
+                            .is_some_and(|it| it.laggy_servers.contains_key(*code))
                 }),
                 crashes: questions.crashes || (has_manager && has_crashes),
                 disks: has_manager && (2..=MAX_ON_SHARED_DISKS).contains(&down.0.len()),

@@ -15,6 +15,7 @@ use crate::clients::consul::{self, Agent, Members, NodeKeys, iscsi, replication}
 use crate::clients::process::join_or_panic;
 use crate::config::HaMode;
 use crate::config::petasan::{self, FreshImport};
+use crate::error::from_anyhow;
 use crate::facts::kv::KvEntry;
 use crate::facts::{
     CheckError, CheckErrorKind, Evidence, FailedReplication, Iscsi, Membership, Part, Quota, Survey,
@@ -43,8 +44,8 @@ pub(crate) struct PassInput {
 
 impl PassInput {
     pub(super) fn has_lost_monitors(&self) -> bool {
-        let mut errors = self.observed.errors().into_iter().map(CheckError::from);
-        errors.any(|it| it.kind() == CheckErrorKind::NoMonitor)
+        let mut errors = self.observed.check_errors();
+        errors.any(|it| *it.kind() == CheckErrorKind::NoMonitor)
     }
 }
 
@@ -242,7 +243,12 @@ fn ask_quotas(
 }
 
 fn check_error(error: anyhow::Error) -> CheckError {
-    format!("{error:#}").into()
+    let kind = if from_anyhow(&error).has_no_monitor {
+        CheckErrorKind::NoMonitor
+    } else {
+        CheckErrorKind::Other
+    };
+    CheckError::new(kind, format!("{error:#}"))
 }
 
 fn ask_nodes(agent: &Agent, context: &Context) -> anyhow::Result<Membership> {

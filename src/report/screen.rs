@@ -31,6 +31,7 @@ use crate::text::{
 use crate::tr;
 use crate::triage::brief::Brief;
 use crate::triage::groups::{CauseGroup, partition_active};
+use crate::triage::headline::Headline;
 use crate::triage::reader::Watcher;
 use crate::triage::silences::ProblemLabel;
 use crate::wording::answers::AnswerWriter;
@@ -40,7 +41,7 @@ use crate::wording::maintenance::{describe_maintenance, describe_silence};
 use crate::wording::osd_causes::describe_crash_errors;
 use crate::wording::risks::RiskGroup;
 use crate::wording::steps::{StepText, describe_step};
-use crate::wording::summary::{headline, summarize_topic};
+use crate::wording::summary::{headline, summarize_problems};
 
 /// petanotify runs every minute. If the last pass is older than this, something is wrong with the
 /// timer.
@@ -336,10 +337,20 @@ impl<'a> Screen<'a> {
         let State { cluster, queue, .. } = self.state;
         let mut found: Vec<String> = Vec::new();
         found.extend(self.staleness_warning().map(|(verdict, _)| verdict));
+        let mut leading = Vec::new();
         for topic in Topic::ALL.into_iter().rev() {
-            let topic_state = cluster.topic(topic);
-            if topic_state.is_some_and(|topic_state| topic_state.announced().next().is_some()) {
-                found.push(summarize_topic(self.catalog, cluster, topic));
+            let announced: Vec<_> = cluster
+                .topic(topic)
+                .into_iter()
+                .flat_map(TopicState::announced)
+                .collect();
+            if !announced.is_empty() {
+                found.push(summarize_problems(self.catalog, cluster, &announced));
+                // A summary names the main fault and the next one.
+                let named = Headline::of(cluster, &[], &announced)
+                    .into_iter()
+                    .flat_map(|it| [it.main].into_iter().chain(it.others));
+                leading.extend(named.take(2).map(|it| it.entity));
             }
         }
         let mut paint: Paint = Style::red;
@@ -351,9 +362,9 @@ impl<'a> Screen<'a> {
         if cluster.checks.is_empty() {
             found.push("every check is turned off".to_owned());
         }
-        let text = found.join("; ");
+
         for (name, _) in self.state.contacts.channels_down(self.view.now) {
-            if !text.contains(name) {
+            if !leading.contains(&&Entity::Contact(name.into())) {
                 found.push(format!("no alert can leave through {name}"));
             }
         }

@@ -99,6 +99,7 @@ pub(crate) enum Cause<'a> {
         /// Set if the subject names other faults, and so may lack the count of these servers.
         needs_count: bool,
     },
+    NoConsulWrites,
     NoMonitor(Culprit<'a>),
     NoManager,
     /// A check fails, probably for a fault of petanotify's own configuration or machine.
@@ -249,7 +250,7 @@ fn cause_of<'a>(outline: &Outline<'a>, fault: &CauseGroup<'a>, watcher: Watcher<
             CheckErrorKind::NoManager => Cause::NoManager,
             CheckErrorKind::Other => Cause::CheckError(error),
             // The error is long, and the title has its gist.
-            CheckErrorKind::DeafManager | CheckErrorKind::NoOsdUp | CheckErrorKind::LostKeys => {
+            CheckErrorKind::DeafManager | CheckErrorKind::NoOsdUp | CheckErrorKind::LostKeys(_) => {
                 Cause::Title
             }
         },
@@ -264,7 +265,7 @@ fn cause_of<'a>(outline: &Outline<'a>, fault: &CauseGroup<'a>, watcher: Watcher<
             leader.map_or(Cause::Title, |it| of_lost_leader(outline, &it.cause))
         }
         Kind::Iscsi(IscsiFault::Forgotten) => Cause::ForgottenIscsiDisks,
-        Kind::NoConsulWrites(_) => Cause::Title,
+        Kind::NoConsulWrites(_) => Cause::NoConsulWrites,
         Kind::Growth(_) | Kind::ConsulAgents | Kind::Iscsi(_) => Cause::Description,
     }
 }

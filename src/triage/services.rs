@@ -115,7 +115,7 @@ pub(crate) fn file_systems_of(cluster: &Cluster, finding: &Finding) -> BTreeSet<
     let lines = || finding.details.iter().map(String::as_str);
     let served = lines()
         .filter_map(details::metadata_server)
-        .chain(laggy::servers(&finding.check.summary))
+        .chain(finding.laggy_servers.iter().map(String::as_str))
         .filter_map(|it| cluster.diagnosis.file_systems.get(&Name::from(it)));
     let named = lines().filter_map(details::file_system).map(Name::from);
     named.chain(served.cloned()).collect()

@@ -159,13 +159,9 @@ fn for_failed_check(context: Context<'_>, error: &CheckError) -> Option<Step> {
             .next()
             .is_none()
             .then(|| CodeStep::StartOsds.into()),
-        CheckErrorKind::LostKeys => Some(
-            Action::CheckConsulKeys.running(
-                error
-                    .lost_prefix()
-                    .map(|it| Command::ConsulKeys(Word::new(it))),
-            ),
-        ),
+        CheckErrorKind::LostKeys(prefix) => {
+            Some(Action::CheckConsulKeys.running([Command::ConsulKeys(Word::new(prefix))]))
+        }
         CheckErrorKind::Other => Some(findings::check_configuration(context)),
     }
 }

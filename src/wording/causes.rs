@@ -65,11 +65,7 @@ fn without_full_stop(sentence: &str) -> String {
     sentence.trim_end_matches(['.', '。']).to_owned()
 }
 
-pub(crate) fn describe_fault<'a>(
-    writer: LineWriter<'_>,
-    fault: &Fault<'a>,
-    subject: &str,
-) -> CauseText<'a> {
+pub(crate) fn describe_fault<'a>(writer: LineWriter<'_>, fault: &Fault<'a>) -> CauseText<'a> {
     let (
         LineWriter {
             catalog,
@@ -83,9 +79,7 @@ pub(crate) fn describe_fault<'a>(
     let title = || longest_title(writer, group);
     // Such a text lacks the title, so it can replace the line only if the subject has that title.
     let beyond_title = |text: String| {
-        let lines = title()
-            .is_some_and(|it| subject.contains(&it))
-            .then(|| writer.describe_cause(group));
+        let lines = fault.is_sole.then(|| writer.describe_cause(group));
         CauseText::from(text).replacing(lines.unwrap_or_default())
     };
     let of_kind = |kind: &str, names: String| {
@@ -102,17 +96,18 @@ pub(crate) fn describe_fault<'a>(
     };
     match &fault.cause {
         Cause::Evident => CauseText::default(),
-        Cause::Title => of_title(writer, group),
+        Cause::Title => title().into(),
+        Cause::NoConsulWrites => of_first_line(writer, group),
         Cause::Description => match <[String; 1]>::try_from(writer.describe_cause(group)) {
             Ok([line]) => CauseText::of_line(line),
-            Err(_) => of_title(writer, group),
+            Err(_) => title().into(),
         },
         Cause::Meaning(finding) => match meaning(catalog, cluster, group.entity, finding) {
             Some(text) => CauseText {
                 explained: [group.entity].into(),
                 ..text.into()
             },
-            None => of_title(writer, group),
+            None => title().into(),
         },
         Cause::Culprit(culprit) => describe_culprit(catalog, culprit).into(),
         Cause::LastMonitors => describe_last_monitors(catalog, cluster).into(),
@@ -183,12 +178,13 @@ pub(crate) fn longest_title(writer: LineWriter<'_>, group: &CauseGroup<'_>) -> O
         .next()
 }
 
-fn of_title<'a>(writer: LineWriter<'_>, group: &CauseGroup<'_>) -> CauseText<'a> {
-    let title = longest_title(writer, group);
-    let mut lines = writer.describe_cause(group).into_iter();
-    lines
-        .find(|line| title.as_ref().is_some_and(|it| line.starts_with(it)))
-        .map_or(title.into(), CauseText::of_line)
+fn of_first_line<'a>(writer: LineWriter<'_>, group: &CauseGroup<'_>) -> CauseText<'a> {
+    writer
+        .describe_cause(group)
+        .into_iter()
+        .next()
+        .map(CauseText::of_line)
+        .unwrap_or_default()
 }
 
 pub(crate) fn describe_culprit(catalog: &Catalog, culprit: &Culprit<'_>) -> String {
@@ -338,7 +334,7 @@ fn of_consul_servers<'a>(
 ) -> CauseText<'a> {
     let catalog = writer.catalog;
     if servers.missing.is_empty() {
-        return of_title(writer, leader);
+        return of_first_line(writer, leader);
     }
     let (nodes, since) = (
         phrases::list_first(catalog, &servers.missing, MAX_NODES),

@@ -330,7 +330,7 @@ impl LineWriter<'_> {
                     }
                     CheckErrorKind::DeafManager
                     | CheckErrorKind::NoOsdUp
-                    | CheckErrorKind::LostKeys
+                    | CheckErrorKind::LostKeys(_)
                     | CheckErrorKind::Other => one_line(why.reason()),
                 };
                 vec![tr!(catalog, "unseen-line", checks, since, cause = why)]

@@ -77,7 +77,7 @@ pub(super) fn recovery_titles(
                 CheckErrorKind::NoMonitor => "monitors",
                 CheckErrorKind::NoManager => "manager",
                 CheckErrorKind::DeafManager => "hears",
-                CheckErrorKind::LostKeys => "keys",
+                CheckErrorKind::LostKeys(_) => "keys",
                 CheckErrorKind::NoOsdUp | CheckErrorKind::Other => "checks",
             };
             (what, vec![phrases::list_checks(catalog, &cause.entities)])

@@ -217,7 +217,7 @@ pub(super) fn failed_check_title(
         CheckErrorKind::NoManager => tr!(catalog, "no-manager-title"),
         CheckErrorKind::DeafManager => tr!(catalog, "deaf-manager-title"),
         CheckErrorKind::NoOsdUp => tr!(catalog, "no-osd-title"),
-        CheckErrorKind::LostKeys => tr!(catalog, "lost-keys-title"),
+        CheckErrorKind::LostKeys(_) => tr!(catalog, "lost-keys-title"),
         CheckErrorKind::Other => {
             let checks = phrases::list_checks(catalog, &cause.entities);
             tr!(catalog, "unseen-title", checks)

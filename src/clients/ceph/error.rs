@@ -102,14 +102,17 @@ impl Error {
 
     /// Blames all monitors for a timeout, because they have answered no other question either.
     pub(super) fn without_monitor(mut self, settings: &config::Ceph) -> Self {
-        self.error.advice = advice_for_stderr(settings, None, "timed out");
+        let conf = conf_path(settings).display();
+        self.error.advice = Some(format!(
+            "{NO_MONITOR}: are the monitors in {conf} running, and reachable from here?"
+        ));
+        self.error.has_no_monitor = true;
         self
     }
 
     /// Blames only this question for a timeout, because Ceph has answered another one.
     pub(super) fn despite_monitor(mut self, question: &Question) -> Self {
-        let advice = self.error.advice.as_ref();
-        if advice.is_some_and(|it| it.starts_with(NO_MONITOR)) {
+        if std::mem::take(&mut self.error.has_no_monitor) {
             self.error.advice = Some(advice_for_timeout(question));
         }
         self
@@ -154,8 +157,9 @@ impl Error {
         {
             message += &format!("; it printed {}", quote(&line));
         }
+        let stderr = String::from_utf8_lossy(stderr);
         let error = ClientError {
-            advice: advice_for_stderr(settings, status.code(), &String::from_utf8_lossy(stderr)),
+            advice: advice_for_stderr(settings, status.code(), &stderr),
             ..ClientError::from(message)
         };
         let kind = if status.signal().is_some() {
@@ -165,8 +169,21 @@ impl Error {
         } else {
             ErrorKind::Failed
         };
-        Error::new(kind, error)
+        let error = Error::new(kind, error);
+        // Reading ceph.conf can time out, too, before any monitor is asked.
+        if stderr.contains("timed out") && !stderr.contains("calling conf_read_file") {
+            error.without_monitor(settings)
+        } else {
+            error
+        }
     }
+}
+
+fn conf_path(settings: &config::Ceph) -> &Path {
+    settings
+        .conf
+        .as_deref()
+        .unwrap_or(Path::new("/etc/ceph/ceph.conf"))
 }
 
 fn advice_for_timeout(question: &Question) -> String {
@@ -199,11 +216,7 @@ fn cannot_run(program: &Path, error: &io::Error) -> ClientError {
 fn advice_for_stderr(settings: &config::Ceph, code: Option<i32>, stderr: &str) -> Option<String> {
     let own = settings.name.as_deref();
     let name = own.unwrap_or("client.admin");
-    let conf = settings
-        .conf
-        .as_deref()
-        .unwrap_or(Path::new("/etc/ceph/ceph.conf"))
-        .display();
+    let conf = conf_path(settings).display();
     let keyring = settings
         .keyring
         .as_ref()
@@ -216,8 +229,6 @@ fn advice_for_stderr(settings: &config::Ceph, code: Option<i32>, stderr: &str) -
             format!("is {conf} there, and may this user read it? else set ceph.conf")
         } else if says("rados_initialize failed with error code: -22") {
             "ceph.name must be a whole name such as client.petanotify".to_owned()
-        } else if says("timed out") {
-            format!("{NO_MONITOR}: are the monitors in {conf} running, and reachable from here?")
         } else if says("[errno 5]") || says("auth: error parsing file") {
             // `ceph` can't parse the key in the keyring. Up to release 18.2, it reports this as
             // error 5. Release 20.2 reports "error parsing file". Perhaps the key is damaged, or

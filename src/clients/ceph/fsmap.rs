@@ -54,6 +54,8 @@ pub(super) fn add_laggy_servers(
         health
             .checks
             .insert(code.to_owned(), HealthCheck { severity, summary });
+        let names = servers.iter().map(|it| it.name.to_owned()).collect();
+        health.laggy_servers.insert(code.to_owned(), names);
         if has_sticky_mute(code) {
             health.muted.insert(code.to_owned());
         } else {

@@ -148,7 +148,7 @@ fn describe_causes<'a>(
         if fault.lacks_hosts {
             causes.push(note_on_silence(writer, brief).into());
         }
-        let mut cause = describe_fault(writer, fault, subject);
+        let mut cause = describe_fault(writer, fault);
         // A title would lack the planned work, or that no further monitor may fail.
         let is_essential = place == 0
             || matches!(
@@ -170,6 +170,7 @@ fn describe_causes<'a>(
         causes.texts.push(tr!(catalog, "cause-more", number));
     }
     let reason = answers(writer).hidden_reason();
+    // The same words are not printed twice in a row.
     if let [only] = &causes.texts[..] {
         let separator = tr!(catalog, "note-separator");
         if subject

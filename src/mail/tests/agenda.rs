@@ -171,11 +171,7 @@ fn with_two_file_systems() -> Play {
 
 #[test]
 fn laggy_server_names_its_file_system_and_where_ceph_shows_it() {
-    let play = with_two_file_systems().reports(
-        Warning,
-        "FS_WITH_FAILED_MDS",
-        &laggy::summary(1, ["b"].into_iter()),
-    );
+    let play = with_two_file_systems().laggy(Warning, "FS_WITH_FAILED_MDS", &["b"]);
     let text = mail(&play.pass("02:01").pass("02:02"));
     assert_in_order(
         &text,
@@ -194,15 +190,11 @@ fn second_laggy_file_system_is_news_but_cephs_own_check_for_the_first_is_not() {
     let told = || {
         with_two_file_systems()
             .with(|it| it.health.has_cephadm = true)
-            .reports(Error, "MDS_ALL_DOWN", &laggy::summary(1, ["a"].into_iter()))
+            .laggy(Error, "MDS_ALL_DOWN", &["a"])
             .told("02:01")
             .told("02:02")
     };
-    let both = told().reports(
-        Error,
-        "MDS_ALL_DOWN",
-        &laggy::summary(2, ["a", "b"].into_iter()),
-    );
+    let both = told().laggy(Error, "MDS_ALL_DOWN", &["a", "b"]);
     let text = mail(&both.pass("02:20").pass("02:21"));
     assert_in_order(
         &text,

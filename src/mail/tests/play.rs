@@ -21,6 +21,7 @@ use crate::facts::{
 };
 use crate::i18n::Catalog;
 use crate::mail::{Composer, MailSource, Notification, SenderSettings};
+use crate::monitor::codes::laggy;
 use crate::monitor::diagnosis::questions::{FirstAnswers, Inquiry};
 use crate::monitor::evaluation::Observations;
 use crate::monitor::problems::entity::Entity;
@@ -227,7 +228,16 @@ impl Play {
         let summary = summary.to_owned();
         let check = HealthCheck { severity, summary };
         self.health.checks.insert(code.to_owned(), check);
+        self.health.laggy_servers.remove(code);
         self
+    }
+
+    /// Lets these metadata servers be laggy. Each serves a file system of its own.
+    pub(crate) fn laggy(self, severity: HealthSeverity, code: &str, servers: &[&str]) -> Self {
+        let summary = laggy::summary(servers.len() as u64, servers.iter().copied());
+        let names = servers.iter().map(ToString::to_string).collect();
+        self.reports(severity, code, &summary)
+            .with(|it| _ = it.health.laggy_servers.insert(code.to_owned(), names))
     }
 
     /// Adds a line to what `ceph health detail` says about this code.
@@ -488,7 +498,7 @@ impl Play {
             is_on.then(|| {
                 play.unseen
                     .get(&check)
-                    .map_or(Ok(seen), |why| Err(why.clone().into()))
+                    .map_or(Ok(seen), |why| Err(CheckError::from_legacy(why)))
             })
         }
         let (up, down) = self

@@ -96,7 +96,7 @@ impl Evaluation<'_> {
         health: Option<&Health>,
     ) -> Result<CheckResult, CheckError> {
         let awaits_osds = health.is_some_and(|health| health.awaited_osds > 0);
-        let read = check_plausible(usage).map_err(CheckError::from);
+        let read = check_plausible(usage);
         let is_evaluated =
             read.is_ok() && self.update_readings(usage, space.as_ref().ok(), awaits_osds);
         if let Some(space) = space.as_ref().ok().filter(|_| is_evaluated) {

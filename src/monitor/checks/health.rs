@@ -102,7 +102,11 @@ impl Evaluation<'_> {
         let gateways = self.cluster.gateways.iter();
         let mut wrong: BTreeMap<Entity, ProblemDetail> = findings
             .into_iter()
-            .map(|(code, it)| (Entity::Health(Name(code)), it))
+            .map(|(code, mut finding)| {
+                finding.laggy_servers =
+                    health.laggy_servers.get(&code).cloned().unwrap_or_default();
+                (Entity::Health(Name(code)), finding)
+            })
             .chain(crashes.map(|it| (Entity::Crashes, it)))
             .chain(
                 gateways

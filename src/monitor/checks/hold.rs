@@ -196,7 +196,7 @@ impl Evaluation<'_> {
                 let is_short = usual.passes <= *DEFAULT_HEALTH_PASSES;
                 (is_short && usual.passes > BLOCKING_PASSES).then_some(second_pass)
             }
-            ProblemDetail::CheckFailed(why) if why.kind() == CheckErrorKind::NoMonitor => {
+            ProblemDetail::CheckFailed(why) if *why.kind() == CheckErrorKind::NoMonitor => {
                 let is_short = usual.time <= Some(*DEFAULT_BLIND_AFTER);
                 let is_due = is_short && problem.passes >= BLOCKING_PASSES;
                 is_due.then(Hold::default)

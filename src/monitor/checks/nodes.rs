@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Evaluation;
 use crate::config::CheckName;
-use crate::facts::{Absence, CheckError, Membership, NO_KEYS, Presence};
+use crate::facts::{Absence, CheckError, CheckErrorKind, Membership, NO_KEYS, Presence};
 use crate::monitor::Category;
 use crate::monitor::cluster::CheckResult;
 use crate::monitor::effect::spare_monitors;
@@ -153,7 +153,7 @@ pub(crate) fn describe_unreadable_nodes(
     broken: &BTreeMap<String, String>,
     prefix: &str,
     known: usize,
-) -> Result<Option<String>, String> {
+) -> Result<Option<String>, CheckError> {
     let mut entries: Vec<_> = broken.iter().collect();
     entries.sort_by(|(one, _), (other, _)| natural_cmp(one, other));
     let entries = entries
@@ -161,17 +161,22 @@ pub(crate) fn describe_unreadable_nodes(
         .map(|(key, why)| format!("{}: {why}", sanitize_name(key)));
     let entries = list_first(entries, 5);
     match (nodes.len(), broken.len()) {
-        (0, 0) if known > 0 => Err(format!(
-            "{NO_KEYS} {prefix} any more, where {known} nodes were listed before; \
+        (0, 0) if known > 0 => Err(CheckError::new(
+            CheckErrorKind::LostKeys(prefix.to_owned()),
+            format!(
+                "{NO_KEYS} {prefix} any more, where {known} nodes were listed before; \
              has it lost its data, or do its ACLs hide the keys from the token? look with: consul kv get -recurse {prefix}"
+            ),
         )),
         (0, 0) => Err(format!(
             "{NO_KEYS} {prefix}: no node is known; is this a PetaSAN cluster? \
              else set consul.nodes_prefix, or checks.nodes.enabled = false"
-        )),
+        )
+        .into()),
         (0, many) => Err(format!(
             "none of the {many} entries below {prefix} in Consul can be read: {entries}"
-        )),
+        )
+        .into()),
         (_, 0) => Ok(None),
         (_, many) => Ok(Some(format!(
             "{} not watched, because Consul's entry cannot be read: {entries}",

@@ -1,9 +1,7 @@
-//! Writes and reads a summary that names laggy metadata servers. Ceph has no health
+//! Writes a summary that names laggy metadata servers. Ceph has no health
 //! check for them, and thus no details.
 
 use crate::text::sanitize_name;
-
-const INTRODUCTION: &str = "MDS laggy or crashed: ";
 
 /// Keeps the summary about as short as those of Ceph.
 const MAX_NAMES: usize = 8;
@@ -16,13 +14,7 @@ pub(crate) fn summary<'a>(file_systems: u64, servers: impl Iterator<Item = &'a s
     let names: Vec<String> = servers.take(MAX_NAMES).map(sanitize_name).collect();
     let ending = if file_systems == 1 { "" } else { "s" };
     format!(
-        "{file_systems} filesystem{ending} affected; {INTRODUCTION}{}",
+        "{file_systems} filesystem{ending} affected; MDS laggy or crashed: {}",
         names.join(", ")
     )
-}
-
-/// Returns the names in a [`summary`].
-pub(crate) fn servers(summary: &str) -> impl Iterator<Item = &str> {
-    let parts = summary.split_once(INTRODUCTION).into_iter();
-    parts.flat_map(|(_, list)| list.split(", "))
 }

@@ -38,6 +38,11 @@ pub struct Finding {
     /// The disk that may fail soon.
     #[serde(default, skip_serializing_if = "is_default")]
     pub disk: Option<Box<Disk>>,
+    /// The OSDs on that disk. `None` if an earlier release has stored the finding.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub disk_osds: Option<Vec<OsdId>>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub laggy_servers: Vec<String>,
     /// An OSD that crashed with a disk error, and runs again.
     #[serde(default, skip_serializing_if = "is_default")]
     pub disk_error: Option<Box<(OsdId, OsdCause)>>,
@@ -52,6 +57,8 @@ impl Finding {
             is_side_issue: false,
             details: Vec::new(),
             disk: None,
+            disk_osds: None,
+            laggy_servers: Vec::new(),
             disk_error: None,
         }
     }
@@ -80,6 +87,14 @@ impl Finding {
     pub(crate) fn failed_daemons(&self) -> Vec<String> {
         let daemons = self.details.iter().filter_map(|it| FailedDaemon::parse(it));
         daemons.map(|it| sanitize_name(it.name)).collect()
+    }
+
+    pub(crate) fn osds_on_disk(&self) -> Vec<OsdId> {
+        // Earlier releases name them only in the summary.
+        self.disk_osds.clone().unwrap_or_else(|| {
+            let names = codes::subjects::names(&self.check.summary);
+            names.iter().filter_map(|it| OsdId::from_name(it)).collect()
+        })
     }
 
     pub(crate) fn urgency(&self) -> Urgency {

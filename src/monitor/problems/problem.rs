@@ -2,6 +2,7 @@
 //! check that cannot run.
 
 pub(crate) mod scope;
+mod stored_detail;
 
 use std::time::Duration;
 
@@ -158,11 +159,11 @@ impl ProblemDetail {
 
     /// Returns whether a check has failed because no monitor answers.
     pub(crate) fn is_of_silent_monitors(&self) -> bool {
-        matches!(self, ProblemDetail::CheckFailed(why) if why.kind() == CheckErrorKind::NoMonitor)
+        matches!(self, ProblemDetail::CheckFailed(why) if *why.kind() == CheckErrorKind::NoMonitor)
     }
 
     pub(crate) fn is_of_missing_manager(&self) -> bool {
-        matches!(self, ProblemDetail::CheckFailed(why) if why.kind() == CheckErrorKind::NoManager)
+        matches!(self, ProblemDetail::CheckFailed(why) if *why.kind() == CheckErrorKind::NoManager)
     }
 
     pub fn osd(&self) -> Option<&DownOsd> {
@@ -286,7 +287,7 @@ pub struct Problem {
     /// although the new cluster may have a healthy OSD of the same name.
     #[serde(default, skip_serializing_if = "is_default")]
     pub is_abandoned: bool,
-    #[serde(rename = "what")]
+    #[serde(flatten, with = "stored_detail")]
     pub detail: ProblemDetail,
 }
 

@@ -9,7 +9,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::config::Limits;
-use crate::facts::{NO_MANAGER, NO_SIZE, Usage};
+use crate::facts::{CheckError, CheckErrorKind, NO_MANAGER, NO_SIZE, Usage};
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -76,23 +76,29 @@ pub fn used_percent(used_bytes: u64, total_bytes: u64) -> f64 {
 
 /// Returns an error if Ceph's figures cannot be used, because no manager is active or no OSD
 /// reports its usage.
-pub fn check_plausible(usage: Usage) -> Result<(), String> {
-    if !usage.mgr_available {
-        return Err(format!(
-            "ceph status: {NO_MANAGER} (mgrmap.available is false), so its figures are stale; \
-             look with: ceph mgr stat"
-        ));
-    }
-    if usage.total_bytes == 0 {
-        return Err(match usage.osds_up {
-            0 => format!("{NO_SIZE}, for no OSD is up; look with: ceph osd stat"),
-            up => format!(
+pub fn check_plausible(usage: Usage) -> Result<(), CheckError> {
+    let (kind, message) = match (usage.mgr_available, usage.total_bytes, usage.osds_up) {
+        (false, ..) => (
+            CheckErrorKind::NoManager,
+            format!(
+                "ceph status: {NO_MANAGER} (mgrmap.available is false), so its figures are stale; \
+                 look with: ceph mgr stat"
+            ),
+        ),
+        (true, 0, 0) => (
+            CheckErrorKind::NoOsdUp,
+            format!("{NO_SIZE}, for no OSD is up; look with: ceph osd stat"),
+        ),
+        (true, 0, up) => (
+            CheckErrorKind::DeafManager,
+            format!(
                 "{NO_SIZE}: the active manager hears of no OSD, though {up} are up; \
                  can they reach it (ports 6800-7568)? look with: ceph mgr stat"
             ),
-        });
-    }
-    Ok(())
+        ),
+        (true, ..) => return Ok(()),
+    };
+    Err(CheckError::new(kind, message))
 }
 
 pub(crate) fn next_level(percent: f64, before: UsageLevel, limits: &Limits) -> UsageLevel {
@@ -213,6 +219,9 @@ mod tests {
                 osds_up,
                 mgr_available,
             })
+            // A node of an earlier release must read the same kind from the message.
+            .inspect_err(|it| assert_eq!(*it, CheckError::from_legacy(it.message())))
+            .map_err(String::from)
         };
         assert_eq!(check(1, 4, true), Ok(()));
         // The error must name the real cause. For example, it must not say "no OSD is up" if 4 OSDs

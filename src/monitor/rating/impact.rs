@@ -50,7 +50,7 @@ impl Impact {
             CheckErrorKind::NoManager
             | CheckErrorKind::DeafManager
             | CheckErrorKind::NoOsdUp
-            | CheckErrorKind::LostKeys
+            | CheckErrorKind::LostKeys(_)
             | CheckErrorKind::Other => ClientAccess::Unknown,
         };
         Impact {

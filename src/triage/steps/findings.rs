@@ -51,10 +51,7 @@ pub(super) fn add_steps(
         }
         (Entity::Gateways(kind), _) => daemons::add_steps_for_gateways(context, *kind, steps),
         (Entity::Disk(_), _) => {
-            let osds: Vec<OsdId> = subjects::names(&finding.check.summary)
-                .iter()
-                .filter_map(|it| OsdId::from_name(it))
-                .collect();
+            let osds = finding.osds_on_disk();
             let command = Command::ok_to_stop(&osds);
             steps.push(Action::ReplaceFailingDisk(osds).quoting(command));
         }
@@ -101,7 +98,7 @@ fn add_refined(context: Context<'_>, step: CodeStep, finding: &Finding, steps: &
         CodeStep::StartMonitor => steps.push(daemons::start_monitors(context)),
         CodeStep::StartMds => {
             steps.push(daemons::start_metadata_servers(context, finding));
-            if laggy::servers(&finding.check.summary).next().is_some() {
+            if !finding.laggy_servers.is_empty() {
                 steps.push(Action::CheckLaggyMetadataServer.quoting(Command::MetadataServerStatus));
             }
         }

@@ -110,6 +110,7 @@ fn parts(
     let consequence_of = |fault: &CauseGroup<'_>| {
         Consequence::of(cluster, fault, &[]).map(|it| describe_consequence(catalog, cluster, it))
     };
+    let mut named_harm = None;
     let is_harmed = cluster.assessment().newest_harm_to_clients().is_some();
     if let Some(place) = agenda
         .faults
@@ -133,6 +134,7 @@ fn parts(
                 .chain(titles.iter().filter(|_| is_optional).cloned())
                 .chain((is_harmed && !is_news).then(|| effect.clone()))
                 .collect();
+            named_harm = Some(effect);
         }
         parts.insert(place.min(parts.len()), Part { titles, is_news });
     }
@@ -145,7 +147,8 @@ fn parts(
         && !parts
             .iter()
             .flat_map(|it| &it.titles)
-            .any(|it| it.contains(&harm))
+            .chain(&named_harm)
+            .any(|it| *it == harm)
     {
         parts.insert(
             0,

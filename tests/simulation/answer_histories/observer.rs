@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use petanotify::facts::{
-    self, Absence, Bucket, Choice, CrushMap, DownOsd, Evidence, Flag, Health, HealthCheck,
-    HealthSeverity, Host, Iscsi, Maintenance, MappedOsd, Membership, NO_MONITOR, OsdId, OsdMap,
-    OsdTree, PlacementGroup, Presence, Selection, SpaceUsage, Usage,
+    self, Absence, Bucket, CheckError, CheckErrorKind, Choice, CrushMap, DownOsd, Evidence, Flag,
+    Health, HealthCheck, HealthSeverity, Host, Iscsi, Maintenance, MappedOsd, Membership,
+    NO_MONITOR, OsdId, OsdMap, OsdTree, PlacementGroup, Presence, Selection, SpaceUsage, Usage,
 };
 use petanotify::monitor::diagnosis::questions::{FirstAnswers, Inquiry};
 use petanotify::monitor::evaluation::Observations;
@@ -64,10 +64,10 @@ impl Observer {
         };
         if !world.has_quorum {
             return Observations {
-                capacity: Some(Err(NO_MONITOR.into())),
-                space: Some(Err(NO_MONITOR.into())),
-                osds: Some(Err(NO_MONITOR.into())),
-                health: Some(Err(NO_MONITOR.into())),
+                capacity: Some(Err(no_monitor())),
+                space: Some(Err(no_monitor())),
+                osds: Some(Err(no_monitor())),
+                health: Some(Err(no_monitor())),
                 ..of_consul
             };
         }
@@ -446,4 +446,8 @@ fn crush_map(world: &World) -> CrushMap {
         .into(),
         ..CrushMap::default()
     }
+}
+
+fn no_monitor() -> CheckError {
+    CheckError::new(CheckErrorKind::NoMonitor, NO_MONITOR)
 }

@@ -7,7 +7,8 @@ use jiff::{SignedDuration, Timestamp};
 use petanotify::clients::ceph::answer::{parse_health, parse_osd_tree, parse_status};
 use petanotify::clients::consul::{NodeKeys, membership};
 use petanotify::facts::{
-    Absence, CheckError, Domain, HealthCheck, HealthSeverity, Membership, OsdId, OsdTree, Presence,
+    Absence, CheckError, CheckErrorKind, Domain, HealthCheck, HealthSeverity, Membership, OsdId,
+    OsdTree, Presence,
 };
 use petanotify::monitor::Category;
 use petanotify::monitor::evaluation::Observations;
@@ -281,7 +282,10 @@ impl World {
         let status = parse_status(&answer).unwrap();
         let ceph = match self.ceph {
             Answer::Given => Ok(()),
-            Answer::TimedOut => Err("ceph: exit 1: timed out; no monitor answers".into()),
+            Answer::TimedOut => Err(CheckError::new(
+                CheckErrorKind::NoMonitor,
+                "ceph: exit 1: timed out",
+            )),
             Answer::Hung => Err(CheckError::from("ceph did not answer within 20 s")),
         };
         View {

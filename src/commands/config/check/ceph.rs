@@ -99,7 +99,7 @@ fn summarize_answers(answers: Answers, wants_usage: bool) -> Diagnostic {
     };
     match (read(), unknown) {
         (Err(error), _) => CLUSTER.failed(from_anyhow(&error), BY_HAND),
-        (Ok(()), Some(why)) => CLUSTER.warning(split_advice(&why), BY_HAND),
+        (Ok(()), Some(why)) => CLUSTER.warning(split_advice(why.message()), BY_HAND),
         (Ok(()), None) if notified.is_empty() => CLUSTER.ok("not asked, for no check needs it"),
         (Ok(()), None) => CLUSTER.ok(notified.join(", ")),
     }

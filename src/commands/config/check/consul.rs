@@ -81,7 +81,7 @@ fn check_nodes(context: &Context, agent: &Agent, log: &Log) -> anyhow::Result<Ve
     agent.mark_nodes_hidden_by_acl(prefix, &mut membership, log);
     let unreadable =
         describe_unreadable_nodes(&membership.nodes, &membership.unreadable, prefix, 0)
-            .map_err(|words| anyhow!(split_advice(&words)))?;
+            .map_err(|error| anyhow!(split_advice(error.message())))?;
     let alive = membership
         .nodes
         .values()

@@ -1,6 +1,6 @@
 //! Finds the disks that predict their own failure.
 
-use crate::facts::{Disk, Disks};
+use crate::facts::{Disk, Disks, OsdId};
 use crate::monitor::effect::Effect;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::finding::Finding;
@@ -22,6 +22,13 @@ pub(super) fn failing_disks(disks: &Disks) -> impl Iterator<Item = (Entity, Prob
             };
             let detail = ProblemDetail::Health(Finding {
                 disk: Some(Box::new(found)),
+                disk_osds: Some(
+                    place
+                        .daemons
+                        .iter()
+                        .filter_map(|it| OsdId::from_name(it))
+                        .collect(),
+                ),
                 ..Finding::error(summary, Effect::Disk)
             });
             (Entity::Disk(disk.into()), detail)
