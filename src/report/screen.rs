@@ -31,7 +31,7 @@ use crate::text::{
 use crate::tr;
 use crate::triage::brief::Brief;
 use crate::triage::groups::{CauseGroup, partition_active};
-use crate::triage::headline::Headline;
+use crate::triage::outline::Outline;
 use crate::triage::reader::Watcher;
 use crate::triage::silences::ProblemLabel;
 use crate::wording::answers::AnswerWriter;
@@ -347,7 +347,8 @@ impl<'a> Screen<'a> {
             if !announced.is_empty() {
                 found.push(summarize_problems(self.catalog, cluster, &announced));
                 // A summary names the main fault and the next one.
-                let named = Headline::of(cluster, &[], &announced)
+                let named = Outline::of_problems(cluster, &announced)
+                    .summary()
                     .into_iter()
                     .flat_map(|it| [it.main].into_iter().chain(it.others));
                 leading.extend(named.take(2).map(|it| it.entity));

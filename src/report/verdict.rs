@@ -284,7 +284,7 @@ fn remarks(catalog: &Catalog, cluster: &Cluster) -> Vec<String> {
         withheld.retain(|it| !it.0.is_check() && !is_held_back(cluster, it));
         let mut by_mark: BTreeMap<ProblemLabel, Vec<ProblemRef<'_>>> = BTreeMap::new();
         for problem in withheld {
-            let mark = ProblemLabel::of_withheld(problem.1).unwrap_or(ProblemLabel::Unreported);
+            let mark = ProblemLabel::why_withheld(problem.1);
             by_mark.entry(mark).or_default().push(problem);
         }
         for (mark, marked) in by_mark {

@@ -63,12 +63,20 @@ pub(crate) struct Agenda<'a> {
 
 impl<'a> Agenda<'a> {
     pub(super) fn of(cluster: &'a Cluster, reader: &Reader<'a>) -> Self {
+        Agenda::among(cluster, reader, problems_to_mend(cluster, reader))
+    }
+
+    pub(super) fn among(
+        cluster: &'a Cluster,
+        reader: &Reader<'a>,
+        problems: Vec<ProblemRef<'a>>,
+    ) -> Self {
         let new: BTreeSet<&Entity> = reader
             .new_problems(cluster)
             .into_iter()
             .map(|(it, _)| it)
             .collect();
-        let causes = group_for_steps(cluster, problems_to_mend(cluster, reader)).into_iter();
+        let causes = group_for_steps(cluster, problems).into_iter();
         let mut items: Vec<Item<'a>> = causes
             .map(|cause| {
                 let is_news = cause.entities.iter().any(|(it, _)| new.contains(it));

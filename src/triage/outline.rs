@@ -3,11 +3,11 @@
 use super::agenda::Agenda;
 use super::groups::{CauseGroup, is_included, partition_active, pending_problems};
 use super::headline::Headline;
-use super::reader::Reader;
+use super::reader::{Occasion, Reader};
 use crate::monitor::Topic;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::Urgency;
-use crate::notify::diff::ProblemRef;
+use crate::notify::diff::{ProblemDiff, ProblemRef};
 
 pub(crate) struct Outline<'a> {
     pub cluster: &'a Cluster,
@@ -25,6 +25,22 @@ pub(crate) struct Outline<'a> {
 
 impl<'a> Outline<'a> {
     pub(crate) fn new(cluster: &'a Cluster, reader: Reader<'a>) -> Self {
+        Outline::with_agenda(cluster, Agenda::of(cluster, &reader), reader)
+    }
+
+    /// Returns the outline for a summary of only these problems, which must be sorted. Unlike a mail, it
+    /// includes what is acknowledged, and leaves the other incident to a summary of its own.
+    pub(crate) fn of_problems(cluster: &'a Cluster, problems: &[ProblemRef<'a>]) -> Self {
+        let reader = Reader {
+            topic: problems.first().map_or(Topic::Outage, |(it, _)| it.topic()),
+            occasion: Occasion::News,
+            diff: ProblemDiff::all_new(problems.to_vec()),
+        };
+        let agenda = Agenda::among(cluster, &reader, partition_active(problems).0);
+        Outline::with_agenda(cluster, agenda, reader)
+    }
+
+    fn with_agenda(cluster: &'a Cluster, agenda: Agenda<'a>, reader: Reader<'a>) -> Self {
         let diff = &reader.diff;
         let (new, recovering_new) = partition_active(&diff.new);
         let (mut known, recovering_known) = partition_active(&diff.unchanged);
@@ -32,7 +48,7 @@ impl<'a> Outline<'a> {
         let (eased, recovering_eased) = partition_active(&diff.eased);
         Outline {
             cluster,
-            agenda: Agenda::of(cluster, &reader),
+            agenda,
             reader,
             new,
             known,
@@ -56,6 +72,33 @@ impl<'a> Outline<'a> {
     /// Returns the new problems, and then the known ones.
     pub(crate) fn active(&self) -> Vec<ProblemRef<'a>> {
         [&self.new[..], &self.known].concat()
+    }
+
+    /// Groups all problems of the reader, in the order of the agenda. Those without steps come last.
+    pub(crate) fn groups_in_order(&self) -> Vec<CauseGroup<'a>> {
+        let faults = &self.agenda.faults;
+        let mut groups = CauseGroup::group(&self.reader.diff.unresolved());
+        groups.sort_by_cached_key(|group| {
+            faults
+                .iter()
+                .position(|it| it.overlaps(group))
+                .unwrap_or(faults.len())
+        });
+        groups
+    }
+
+    /// Returns the headline of a summary, which is about the first fault that nobody has acknowledged.
+    pub(crate) fn summary(&self) -> Option<Headline<'a>> {
+        let mut open = self
+            .groups_in_order()
+            .into_iter()
+            .map(|group| group.entities);
+        let first = open.find(|problems| problems.iter().any(|(_, it)| !it.is_acknowledged()));
+        Headline::of(
+            self.cluster,
+            &first.unwrap_or_default(),
+            &self.reader.diff.unresolved(),
+        )
     }
 
     /// An OSD that runs again still has the disk that made it crash.

@@ -6,14 +6,18 @@ use strum::IntoEnumIterator as _;
 
 use super::shell::{Command, Needs};
 use crate::config::Language;
+use crate::facts::HealthSeverity;
 use crate::facts::{NO_MONITOR, OsdId, Stop};
 use crate::mail::tests::mixtures::play_mixture;
 use crate::mail::tests::play::{Play, sender};
 use crate::mail::tests::suspects::{OF_CEPH, with_monitors};
 use crate::mail::tests::{PLAYED, assert_golden};
+use crate::monitor::Topic;
+use crate::report::verdict::Verdict;
 use crate::state;
 use crate::triage::reader::Watcher;
 use crate::wording::steps::describe_steps;
+use crate::wording::summary::describe_causes;
 
 /// Replacements for the `node` in `node3`, text to append to such a name, and a name for the pool.
 const RENAMINGS: [(&str, &str, &str); 4] = [
@@ -191,5 +195,41 @@ fn all_commands_are_listed_and_are_valid_shell() {
 fn every_ceph_command_needs_the_monitors() {
     for command in Command::iter().filter(|it| it.needs() == Needs::Nothing) {
         assert!(!command.to_string().starts_with("ceph "), "{command}");
+    }
+}
+
+fn verdict(play: &Play) -> String {
+    Verdict::of(&play.state, &sender(Language::English).catalog)
+        .unwrap()
+        .report(play.now)
+        .1
+}
+
+#[test]
+fn verdict_calls_an_osd_silenced_that_was_mailed_before() {
+    let play = Play::small()
+        .down("osd.4")
+        .told("02:00")
+        .silence("osds", "04:00", None);
+    let line = verdict(&play.pass("02:01"));
+    assert!(line.contains("silenced: 1 OSD down"), "{line}");
+}
+
+#[test]
+fn mail_verdict_and_history_begin_with_the_same_fault() {
+    let damaged =
+        with_monitors(3).reports(HealthSeverity::Error, "PG_DAMAGED", "1 pg inconsistent");
+    let play = damaged.down("node5").pass("02:10").pass("02:11");
+    let (cluster, catalog) = (&play.state.cluster, sender(Language::English).catalog);
+    let problems: Vec<_> = cluster.topic(Topic::Outage).unwrap().announced().collect();
+    for line in [
+        play.notice(&play.due()[0]).subject(&catalog),
+        verdict(&play),
+        describe_causes(&catalog, cluster, &problems),
+    ] {
+        assert!(
+            line.find("node5").unwrap() < line.find("damaged").unwrap(),
+            "{line}"
+        );
     }
 }

@@ -112,7 +112,7 @@ fn news_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
     both.chain(own.iter().cloned()).collect()
 }
 
-pub(super) fn alert_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
+fn alert_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
     let (cluster, counted) = (outline.cluster, outline.counted_problems());
     let mut headlines =
         several::headlines(catalog, cluster, &outline.agenda_for_subject(), &counted);

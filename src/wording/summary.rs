@@ -17,7 +17,7 @@ use crate::notify::diff::ProblemRef;
 use crate::text::sanitize_name;
 use crate::tr;
 use crate::triage::groups::{CauseGroup, partition_active};
-use crate::triage::headline::Headline;
+use crate::triage::outline::Outline;
 use crate::triage::silences::ProblemLabel;
 
 const MAX_NAMES: usize = 10;
@@ -106,20 +106,20 @@ pub(crate) fn summarize_problems(
     let headlines = active_headlines(
         catalog,
         cluster,
-        Headline::of(cluster, &[], problems),
+        Outline::of_problems(cluster, problems).summary(),
         problems,
     );
     let first = headlines.into_iter().next();
     first.unwrap_or_else(|| tr!(catalog, "all-well"))
 }
 
-/// Names the most serious causes among these problems, without their effect on clients.
+/// Names the first faults among these problems, without their effect on clients.
 pub(crate) fn describe_causes(
     catalog: &Catalog,
     cluster: &Cluster,
     problems: &[ProblemRef<'_>],
 ) -> String {
-    let causes = CauseGroup::group(problems);
+    let causes = Outline::of_problems(cluster, problems).groups_in_order();
     let titles = causes.iter().take(MAX_CAUSES).filter_map(|cause| {
         let mut titles = cause_titles(catalog, cluster, cause);
         let fitting = titles
