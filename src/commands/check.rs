@@ -171,7 +171,7 @@ fn to_json(context: &Context, summary: &Summary<'_>) -> Value {
         "started": context.now,
         "duration_ms": duration_ms,
         "checks": checks.collect::<Value>(),
-        "impact": cluster.assessment().impact,
+        "impact": cluster.assessment().impact(),
         "alerts": alerts,
         // `dropped` is always 0, because petanotify never gives up on a mail. Keep the field,
         // because programs may read it.

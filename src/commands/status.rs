@@ -106,7 +106,7 @@ fn to_json(context: &Context, state: &State) -> Value {
         "growth": growth.map(|growth| json!({"bytes_per_day": growth.bytes_per_day})),
         // Whether clients can read and write, and whether copies of data are missing. Null if no
         // check asks Ceph.
-        "impact": cluster.assessment().impact,
+        "impact": cluster.assessment().impact(),
         // The particulars: how clients are restricted, and which data is in danger.
         "consequences": cluster.assessment().consequences,
         "incidents": incidents.collect::<Value>(),

@@ -44,7 +44,7 @@ impl PastImpact {
     pub(super) fn of(cluster: &Cluster, topic: Topic) -> PastImpact {
         let assessment = cluster.assessment();
         let is_blind = assessment
-            .impact
+            .impact()
             .is_none_or(|it| matches!(it.clients, ClientAccess::Unknown | ClientAccess::NoMonitor));
         let clients = match assessment.harm_seen_at_clients(topic) {
             Harm::Waiting => ClientEffect::Waiting,
@@ -53,7 +53,7 @@ impl PastImpact {
             _ if is_blind && topic == Topic::Outage => ClientEffect::Unknown,
             _ => ClientEffect::None,
         };
-        let Some(impact) = assessment.impact.filter(|_| topic == Topic::Outage) else {
+        let Some(impact) = assessment.impact().filter(|_| topic == Topic::Outage) else {
             let data = DataEffect::None;
             return PastImpact { clients, data };
         };

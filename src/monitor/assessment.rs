@@ -17,15 +17,15 @@ use super::Topic;
 use super::codes::Concern;
 use super::harm::{Harm, HarmKind, HarmKinds, Urgency, Witness};
 use super::memory::consequences::Consequences;
-use super::memory::impact::{ClientAccess, Impact};
+use super::memory::impact::{ClientAccess, DataRedundancy, Impact};
 use super::problems::entity::Entity;
 
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct Assessment {
     /// For each answer, in the order in which its sentence names them.
     pub(super) reasons: Vec<Reason>,
-    /// The answers "Clients" and "Data" in one word each. `None` if nothing tells about clients.
-    pub(crate) impact: Option<Impact>,
+    /// What Ceph's figures alone have shown. For output, use [`Self::impact`].
+    pub(crate) figures: Option<Impact>,
     /// Whether clients reach the pools, whatever gateways and iSCSI disks do.
     pub(super) pool_access: Option<ClientAccess>,
     /// The last part of Ceph that has answered in this pass.
@@ -50,6 +50,26 @@ impl Assessment {
         let mut reasons: Vec<&Reason> = self.reasons.iter().collect();
         reasons.sort_by_key(|it| (Reverse(it.statement.urgency()), it.statement.answer()));
         reasons
+    }
+
+    /// Returns the answers "Clients" and "Data" in one word each. `None` if nothing tells about clients.
+    pub(crate) fn impact(&self) -> Option<Impact> {
+        let figures = self.figures.unwrap_or(Impact::UNKNOWN);
+        // Doubt outranks "read only" and "waiting", which would claim that all data is within reach.
+        let clients = self
+            .clients()
+            .map(Clients::access)
+            .max_by_key(|it| (*it == ClientAccess::Unreachable, *it))?;
+        let data = match figures.data {
+            // The answer leaves damage out if other data has no copy at all.
+            DataRedundancy::Damaged => figures.data,
+            _ => self.data().last().map_or(figures.data, Data::redundancy),
+        };
+        Some(Impact {
+            clients,
+            data,
+            ..figures
+        })
     }
 
     /// Returns how soon somebody must act, for the whole cluster.
@@ -213,5 +233,37 @@ impl Assessment {
     pub(super) fn statements_of(&self, topic: Topic) -> impl Iterator<Item = &Statement> {
         let reasons = self.reasons.iter().filter(move |it| it.topic == topic);
         reasons.map(|it| &it.statement)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::monitor::diagnosis::margins::PoolList;
+
+    #[test]
+    fn impact_claims_no_more_than_the_statements() {
+        let in_doubt = || Clients::InDoubt(PoolList::default());
+        for (statements, expected) in [
+            (vec![Clients::PoolsFull], ClientAccess::ReadOnly),
+            (vec![in_doubt(), Clients::PoolsFull], ClientAccess::Unknown),
+            (
+                vec![in_doubt(), Clients::IscsiUnreachable(Vec::new())],
+                ClientAccess::Unreachable,
+            ),
+            (vec![Clients::DamagedData], ClientAccess::Unknown),
+            (vec![Clients::Slow], ClientAccess::Fine),
+        ] {
+            let reasons = statements.into_iter().map(|it| Reason {
+                statement: Statement::Clients(it),
+                topic: Topic::Outage,
+                since: None,
+            });
+            let assessment = Assessment {
+                reasons: reasons.collect(),
+                ..Assessment::default()
+            };
+            assert_eq!(assessment.impact().map(|it| it.clients), Some(expected));
+        }
     }
 }

@@ -32,13 +32,8 @@ use crate::config::{CheckName, Severity};
 impl Assessment {
     pub(crate) fn of(cluster: &Cluster) -> Assessment {
         let clients = clients::statements(cluster);
-        let is_service_lost = clients
-            .iter()
-            .any(|it| matches!(it, Clients::NoGateway { .. } | Clients::IscsiUnreachable(_)));
         let pool_access = cluster.impact.map(|_| clients::pool_access(cluster));
-        let access = is_service_lost
-            .then_some(ClientAccess::Unreachable)
-            .or(pool_access);
+
         let data = if clients.is_empty() {
             Vec::new()
         } else {
@@ -53,10 +48,7 @@ impl Assessment {
             );
         Assessment {
             reasons: statements.map(|it| cluster.reason(it)).collect(),
-            impact: access.map(|it| Impact {
-                clients: it,
-                ..cluster.impact.unwrap_or(Impact::UNKNOWN)
-            }),
+            figures: cluster.impact,
             pool_access,
             witness: cluster.witness(),
             consequences: cluster.consequences.clone(),
@@ -141,7 +133,7 @@ impl Cluster {
     fn record_spells(&mut self, before: &Assessment, found: &Assessment, now: Timestamp) {
         // An earlier release does not record since when copies have been missing.
         let was_complete = before
-            .impact
+            .figures
             .is_some_and(|it| it.data == DataRedundancy::Complete);
         let onsets = self.active(Category::Osds).map(|(_, it)| it.last_onset());
         let incomplete_since = onsets.min().filter(|_| !was_complete).unwrap_or(now);
@@ -174,7 +166,7 @@ impl Cluster {
         };
         let has_harm_begun = is_harmful(found) && !is_harmful(before);
         spells.record_urgency((is_urgent(before), is_urgent(found)), has_harm_begun, now);
-        match found.impact.map(|it| it.data) {
+        match found.figures.map(|it| it.data) {
             None | Some(DataRedundancy::Complete) => spells.incomplete_since = None,
             Some(_) => _ = spells.incomplete_since.get_or_insert(incomplete_since),
         }

@@ -164,7 +164,7 @@ fn write_problems(page: &mut Exposition<'_>, state: &State) {
 /// guess.
 fn write_impact(page: &mut Exposition<'_>, state: &State) {
     let assessment = state.cluster.assessment();
-    let Some(Impact { data, .. }) = assessment.impact else {
+    let Some(Impact { data, .. }) = assessment.impact() else {
         return;
     };
     if let Some(are_served) = assessment.are_clients_served() {

@@ -199,7 +199,7 @@ pub(super) fn pool_below_min_size(cluster: &Cluster) -> Option<&PoolMargin> {
 pub(super) fn are_all_osds_up(cluster: &Cluster) -> bool {
     cluster
         .assessment()
-        .impact
+        .figures
         .is_some_and(|it| it.awaited_osds == 0)
         && cluster.situation().startable_osds().is_empty()
 }

@@ -13,6 +13,7 @@ use crate::monitor::diagnosis::placement::Placement;
 use crate::monitor::diagnosis::room::Shortage;
 use crate::monitor::effect::Restriction;
 use crate::monitor::harm::{Harm, HarmKind, Urgency};
+use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::text::short_hash;
 
@@ -248,6 +249,18 @@ impl Clients {
         self.rating().2
     }
 
+    pub(super) fn access(&self) -> ClientAccess {
+        match self {
+            Self::NoMonitor { .. } => ClientAccess::NoMonitor,
+            Self::NoGateway { .. } => ClientAccess::Unreachable,
+            Self::Pausing | Self::IscsiMoving(_) => ClientAccess::Pausing,
+            Self::Lagging => ClientAccess::WereFine,
+            Self::WereBlocked(_) => ClientAccess::Unknown,
+            _ if self.are_served() == Some(true) => ClientAccess::Fine,
+            _ => ClientAccess::from_harm(self.harm()).unwrap_or(ClientAccess::Unknown),
+        }
+    }
+
     /// Returns `None` if the pass has not seen whether clients are served.
     pub(super) fn are_served(&self) -> Option<bool> {
         match self {
@@ -350,6 +363,27 @@ impl Clients {
 }
 
 impl Data {
+    pub(super) fn redundancy(&self) -> DataRedundancy {
+        match self {
+            Self::Unfound(_) | Self::Unrepaired(_) | Self::Damaged => DataRedundancy::Damaged,
+            Self::Stranded(_) | Self::Margin(_) => DataRedundancy::Missing,
+            Self::Missing { repair, .. } => match repair {
+                Repair::DoneIn(_) | Repair::Running | Repair::PartlyRunning => {
+                    DataRedundancy::Restoring
+                }
+                Repair::Awaited
+                | Repair::PlaceUnknown
+                | Repair::InDoubt(_)
+                | Repair::MayLackRoom => DataRedundancy::Awaited,
+                Repair::Undecided => DataRedundancy::Undecided,
+                Repair::WillNotFit(_) | Repair::NoRoom => DataRedundancy::NoRoom,
+                Repair::Overdue(_) | Repair::Stuck { .. } => DataRedundancy::Missing,
+            },
+            Self::Unknown => DataRedundancy::Unknown,
+            Self::Complete => DataRedundancy::Complete,
+        }
+    }
+
     fn kind(&self) -> Option<HarmKind> {
         match self {
             Self::Stranded(_) | Self::Unfound(_) => Some(HarmKind::NoCopy),

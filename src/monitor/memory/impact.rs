@@ -4,6 +4,7 @@
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
+use crate::monitor::harm::Harm;
 use crate::stored::is_default;
 
 /// Whether clients can read and write. Keep `Waiting`, `ReadOnly` and `Unreachable` in this order,
@@ -39,6 +40,16 @@ pub(crate) enum ClientAccess {
 }
 
 impl ClientAccess {
+    /// Returns what this harm means for clients now; `None` if it does not affect them.
+    pub(crate) fn from_harm(harm: Harm) -> Option<Self> {
+        match harm {
+            Harm::Waiting => Some(ClientAccess::Waiting),
+            Harm::ReadOnly => Some(ClientAccess::ReadOnly),
+            Harm::Unreachable => Some(ClientAccess::Unreachable),
+            _ => None,
+        }
+    }
+
     pub(crate) fn seems_fine(self) -> bool {
         matches!(self, ClientAccess::Fine | ClientAccess::WereFine)
     }

@@ -69,18 +69,6 @@ impl Impact {
     }
 }
 
-impl ClientAccess {
-    /// Returns what this harm means for clients now; `None` if it does not affect them.
-    pub(super) fn from_harm(harm: Harm) -> Option<Self> {
-        match harm {
-            Harm::Waiting => Some(ClientAccess::Waiting),
-            Harm::ReadOnly => Some(ClientAccess::ReadOnly),
-            Harm::Unreachable => Some(ClientAccess::Unreachable),
-            _ => None,
-        }
-    }
-}
-
 /// Returns the row and the effect of each known health check that is neither muted nor ignored.
 pub(crate) fn counting_rows(
     health: &Health,

@@ -15,7 +15,7 @@ use crate::triage::silences::SilencedFailure;
 pub(super) fn add_steps(cluster: &Cluster, steps: &mut StepList) {
     let assessment = cluster.assessment();
     if assessment
-        .impact
+        .figures
         .is_some_and(|it| it.data == DataRedundancy::Missing)
     {
         // Whoever has silenced a machine has set `noout` on purpose, and the mail has more to do.
