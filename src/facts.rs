@@ -135,8 +135,11 @@ impl Maintenance {
 
 /// A flag that administrators set for maintenance, with `ceph osd set`. Flags that only stop
 /// scrubbing or snapshot trimming are left out.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, IntoStaticStr,
+)]
 #[serde(rename_all = "lowercase")]
+#[strum(serialize_all = "lowercase")]
 pub enum Flag {
     Noout,
     Nodown,
@@ -151,17 +154,7 @@ pub enum Flag {
 
 impl Flag {
     pub(crate) fn as_str(self) -> &'static str {
-        match self {
-            Flag::Noout => "noout",
-            Flag::Nodown => "nodown",
-            Flag::Noup => "noup",
-            Flag::Noin => "noin",
-            Flag::Norebalance => "norebalance",
-            Flag::Nobackfill => "nobackfill",
-            Flag::Norecover => "norecover",
-            Flag::Pauserd => "pauserd",
-            Flag::Pausewr => "pausewr",
-        }
+        self.into()
     }
 }
 

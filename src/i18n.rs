@@ -206,10 +206,7 @@ pub(crate) fn find_mistakes(written: &str, language: Language) -> Vec<String> {
             mistakes.push(format!("there is no message {}", message.id.name));
         }
     }
-    let mut known = message_variables(builtin_source(language));
-    for (name, variables) in ARGUMENT_VARIABLES {
-        known.entry(name).or_default().extend(*variables);
-    }
+    let known = known_variables(language);
     for (name, used) in message_variables(written) {
         let unknown = known
             .get(name)
@@ -218,6 +215,17 @@ pub(crate) fn find_mistakes(written: &str, language: Language) -> Vec<String> {
         mistakes.extend(unknown.map(|it| format!("the message {name} has no variable ${it}")));
     }
     mistakes
+}
+
+/// Returns the variables that an administrator may use in each message.
+pub(crate) fn known_variables(
+    language: Language,
+) -> BTreeMap<&'static str, BTreeSet<&'static str>> {
+    let mut known = message_variables(builtin_source(language));
+    for (name, variables) in ARGUMENT_VARIABLES {
+        known.entry(name).or_default().extend(*variables);
+    }
+    known
 }
 
 /// Returns the names of all messages in a Fluent file, each with its variables.
@@ -253,7 +261,7 @@ pub(crate) mod tests {
     use super::*;
     use crate::monitor::codes::CodeStep;
 
-    fn source(folder: &Path) -> String {
+    pub(crate) fn source(folder: &Path) -> String {
         let mut text = String::new();
         for entry in fs::read_dir(folder).unwrap() {
             let path = entry.unwrap().path();

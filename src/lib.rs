@@ -20,7 +20,8 @@
 //!    [assessment](monitor::assessment), and [`notify`], which decides who gets a mail about them.
 //!    The state is saved before the first mail is sent.
 //! 5. [`pass::deliver`] sends the queued mails through a [`transport`]. [`mail`] writes each mail
-//!    only at this point, so that it shows the current state.
+//!    only at this point, so that it shows the current state: [`triage`] decides on its faults,
+//!    causes and steps, [`wording`] turns these into text, and `mail` lays the text out.
 //! 6. If no mail was sent, [`pass::damage`], [`pass::risks`] and [`pass::weekly_report`] send what
 //!    is due. They write from the [`history`], which steps 4 and 5 keep.
 //! 7. The state is saved again. [`report::metrics`] are written, and [`clients::heartbeat`] reports
@@ -36,8 +37,8 @@
 //! 4. The base: `simulator`, `terminal`, `config`, `webhook`, `facts`, `error`, `logging`,
 //!    `console`, `safe_fs`, `address`, `stored`, `text`.
 //!
-//! `monitor`, `notify`, `history`, `mail` and `report` only compute values. They use no files,
-//! processes, sockets, environment variables or clocks.
+//! `monitor`, `notify`, `history`, `triage`, `wording`, `mail` and `report` only compute values.
+//! They use no files, processes, sockets, environment variables or clocks.
 //!
 //! # Other commands
 //! A command may change the state while a pass is running. [`state::admin_changes`] merges these
@@ -60,7 +61,8 @@
 //! table in [`notify::deadlines`] gives it a deadline. [`monitor::timing`] has all durations.
 //!
 //! # How to add something
-//! * **A warning from Ceph**: Add a row to the table in [`monitor::codes`], and its texts.
+//! * **A warning from Ceph**: Add a row to the table in [`monitor::codes`], its texts, and if no
+//!   step fits, a [`CodeStep`](monitor::codes::CodeStep).
 //! * **A kind of alert**:
 //!   1. Ask: add the question and its parser to [`clients`], the answer's type to [`facts`], and a
 //!      field to [`Observations`](monitor::evaluation::Observations) that [`pass::observe`] fills.
@@ -68,15 +70,16 @@
 //!      [`ProblemDetail`](monitor::problems::problem::ProblemDetail) or an
 //!      [`Effect`](monitor::effect::Effect). The compiler then reports the rules that must decide
 //!      about it. For an entity, these are in `entity.rs`, its own check, `checks/hold.rs`,
-//!      `checks/silenced.rs` and `mail/wording/causes.rs`, and for one of capacity in `cluster.rs`.
-//!      Add it to `any_of!` and `Entity::from_key`, too. For an effect, they are in `effect.rs`
-//!      and `mail/wording/selector.rs`.
+//!      `checks/silenced.rs` and `triage/groups.rs`, and for one of capacity in `cluster.rs`.
+//!      Add it to `any_of!` and `Entity::from_key`, too. For an effect, they are in `effect.rs`.
 //!   3. Find: produce its problem in [`monitor::checks`].
-//!   4. Say: it is worded like the others with its `ProblemDetail`. For words of its own, add an
-//!      arm to `titles.rs` and `lines.rs` in [`wording`], and to `mail/alert/steps.rs`. The
-//!      compiler asks for these only for a new `ProblemDetail`. Add the texts to each file in
-//!      `src/i18n/`; an effect needs one in the message `effect`.
+//!   4. Say: it is treated like the others of its [`Kind`](triage::groups::Kind). For a new kind,
+//!      the compiler asks for its cause and steps in [`triage`], and for its title and line in
+//!      [`wording`]. Add the texts to each file in `src/i18n/`; an effect needs one in `effect`.
 //!   5. Describe it in petanotify-alerts(7), and add it to the faults in `tests/system/releases`.
+//! * **A step**: Add an [`Action`](triage::action::Action), the rule that chooses it in
+//!   `triage/steps/`, its arm in [`wording::steps`], and its text in each catalog. A new command is a
+//!   [`Command`](triage::shell::Command); `UPDATE_GOLDEN=1 cargo test --lib triage` lists it.
 //! * **A reason for urgency**: Add a [`Statement`](monitor::assessment::statement::Statement) with
 //!   its row in the table there and its [`HarmKind`](monitor::harm::HarmKind), find it in [`monitor::rating`], and word it in
 //!   [`wording::answers`].

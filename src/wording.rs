@@ -19,5 +19,7 @@ pub(crate) mod selector;
 pub mod steps;
 pub(crate) mod subjects;
 pub mod summary;
+#[cfg(test)]
+mod tests;
 pub(crate) mod times;
 pub(crate) mod titles;

@@ -3,10 +3,14 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use strum::IntoStaticStr;
 
 /// The state stores these names and numbers. Each number is a bit of a byte.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, IntoStaticStr,
+)]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
 pub enum Counter {
     Reallocated = 0,
     Pending = 1,
@@ -21,15 +25,7 @@ pub enum Counter {
 
 impl Counter {
     pub(crate) fn as_str(self) -> &'static str {
-        match self {
-            Counter::Reallocated => "reallocated",
-            Counter::Pending => "pending",
-            Counter::Uncorrectable => "uncorrectable",
-            Counter::GrownDefects => "grown-defects",
-            Counter::UncorrectedErrors => "uncorrected-errors",
-            Counter::MediaErrors => "media-errors",
-            Counter::SpareUsed => "spare-used",
-        }
+        self.into()
     }
 }
 

@@ -1,9 +1,13 @@
 //! Daemons that register in Ceph's service map. Ceph's health does not change when they stop.
 
 use serde::{Deserialize, Serialize};
+use strum::IntoStaticStr;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, IntoStaticStr,
+)]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
 pub enum GatewayKind {
     Rgw,
     RgwNfs,
@@ -25,14 +29,7 @@ impl GatewayKind {
 
     /// Returns the name in the service map.
     pub(crate) fn as_str(self) -> &'static str {
-        match self {
-            GatewayKind::Rgw => "rgw",
-            GatewayKind::RgwNfs => "rgw-nfs",
-            GatewayKind::Iscsi => "iscsi",
-            GatewayKind::Nvmeof => "nvmeof",
-            GatewayKind::RbdMirror => "rbd-mirror",
-            GatewayKind::CephfsMirror => "cephfs-mirror",
-        }
+        self.into()
     }
 
     /// Returns `None` for other services. Any program may register one, for however short a time.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
+use strum::IntoStaticStr;
 
 use super::assessment::Assessment;
 use super::diagnosis::Diagnosis;
@@ -219,8 +220,9 @@ pub struct CheckResult {
     pub error: Option<String>,
 }
 
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
 #[serde(rename_all = "lowercase")]
+#[strum(serialize_all = "lowercase")]
 pub enum CheckState {
     #[default]
     Ok,
@@ -230,11 +232,7 @@ pub enum CheckState {
 
 impl CheckState {
     pub(crate) fn as_str(self) -> &'static str {
-        match self {
-            CheckState::Ok => "ok",
-            CheckState::Alert => "alert",
-            CheckState::Unknown => "unknown",
-        }
+        self.into()
     }
 }
 

@@ -3,6 +3,7 @@
 
 pub(crate) mod details;
 pub(crate) mod laggy;
+mod named;
 mod step;
 pub(crate) mod subjects;
 mod table;
@@ -11,6 +12,7 @@ mod tests;
 
 use std::time::Duration;
 
+pub(crate) use self::named::*;
 pub(crate) use self::step::CodeStep;
 use self::table::TABLE;
 use super::effect::{Effect, Outlook, Restriction, spare_monitors};
@@ -128,18 +130,6 @@ pub(crate) enum Source {
     OsdFindings,
 }
 
-/// The health checks that report what a scrub has found.
-pub(crate) const SCRUB_CODES: [&str; 2] = ["PG_DAMAGED", "OSD_SCRUB_ERRORS"];
-
-pub(crate) fn is_of_file_systems(code: &str) -> bool {
-    code.starts_with("MDS_") || code.starts_with("FS_")
-}
-
-/// Ceph says "1 mds daemon damaged" for a whole rank, and "1 MDSs report damaged metadata" for less.
-pub(crate) fn has_damaged_rank(code: &str, check: &HealthCheck) -> bool {
-    code == "MDS_DAMAGE" && check.summary.contains("daemon")
-}
-
 /// Requests that wait for at least this many seconds stop their clients. Ceph warns after 30.
 const BLOCKED_SECONDS: u64 = 120;
 
@@ -168,6 +158,12 @@ pub(crate) fn is_only_quoted(code: &str) -> bool {
         .find(|row| row.has_code(code))
         .is_some_and(|row| row.form == Form::Any && row.mailed == Mailed::BySeverity)
         && explained_by(code).next().is_some()
+}
+
+pub(crate) fn prescribes(code: &str, step: CodeStep) -> bool {
+    TABLE
+        .iter()
+        .any(|row| row.step == Some(step) && row.has_code(code))
 }
 
 pub(crate) fn is_of_unnamed_spare(code: &str) -> bool {
@@ -270,10 +266,3 @@ fn blocked_seconds(summary: &str) -> Option<u64> {
     let (_, after) = summary.rsplit_once("blocked")?;
     after.split_whitespace().find_map(|word| word.parse().ok())
 }
-
-pub(crate) const RECENT_CRASH: &str = "RECENT_CRASH";
-pub(crate) const PG_AVAILABILITY: &str = "PG_AVAILABILITY";
-/// The checks with which Ceph refuses writes for lack of room.
-pub(crate) const FULL: [&str; 2] = ["OSD_FULL", "POOL_FULL"];
-pub(crate) const MON_DOWN: &str = "MON_DOWN";
-pub(crate) const SLOW_OPS: &str = "SLOW_OPS";

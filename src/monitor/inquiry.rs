@@ -203,7 +203,7 @@ impl<'a> FirstAnswers<'a> {
 
     fn has_full_osds(self) -> bool {
         self.health_checks()
-            .any(|(code, _)| code.starts_with("OSD_") && code.ends_with("FULL"))
+            .any(|(code, _)| codes::is_of_full_osds(code))
     }
 
     /// Returns a number that changes when the further questions may have other answers.
@@ -222,14 +222,14 @@ impl<'a> FirstAnswers<'a> {
         });
         let flags = self
             .health_checks()
-            .filter(|(code, _)| code.ends_with("_FLAGS"));
+            .filter(|(code, _)| codes::is_of_flags(code));
         let has_manager = self.usage.map(|it| it.mgr_available);
         let (numbers, flags): (Vec<_>, Vec<_>) = (numbers.collect(), flags.collect());
         let quoted: Vec<&String> = self.explaining_codes().collect();
         let facts = serde_json::json!([down, conditions, has_manager, numbers, flags, quoted]);
         // If one monitor returns as another fails, only the details name the new one.
         let quorum = (self.health)
-            .filter(|it| it.checks.contains_key("MON_DOWN"))
+            .filter(|it| it.checks.contains_key(codes::MON_DOWN))
             .map(|it| &it.quorum);
         // Without growing pools or missing monitors, the number is that of earlier releases.
         if growing_pools.is_empty() && quorum.is_none() {

@@ -23,7 +23,7 @@ use super::assessment::statement::{Answer, Clients, Data, Other, Statement};
 use super::assessment::{Assessment, Reason};
 use super::cluster::Cluster;
 use super::harm::{Harm, Urgency, Witness};
-use super::memory::impact::{ClientAccess, DataRedundancy, Impact};
+use super::memory::impact::{ClientAccess, DataRedundancy};
 use super::problems::entity::Entity;
 use super::timing::REST;
 use super::{Category, Topic};

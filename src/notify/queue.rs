@@ -8,6 +8,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 use lettre::Address;
 use serde::{Deserialize, Serialize};
+use strum::IntoStaticStr;
 
 use super::deadlines::Row;
 use super::diff::Subscription;
@@ -33,8 +34,9 @@ impl fmt::Display for MailId {
     }
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize, IntoStaticStr)]
 #[serde(rename_all = "lowercase")]
+#[strum(serialize_all = "lowercase")]
 pub enum MailKind {
     /// The recipient's first mail about the incident.
     Raised,
@@ -46,12 +48,7 @@ pub enum MailKind {
 
 impl MailKind {
     pub fn as_str(self) -> &'static str {
-        match self {
-            MailKind::Raised => "raised",
-            MailKind::Updated => "updated",
-            MailKind::Reminder => "reminder",
-            MailKind::Cleared => "cleared",
-        }
+        self.into()
     }
 }
 

@@ -8,7 +8,7 @@ use super::suspects::may_have_lost_network;
 use crate::facts::{Gateway, GatewayKind};
 use crate::monitor::Category;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::codes::{CodeStep, details, laggy};
+use crate::monitor::codes::{CodeStep, details};
 use crate::monitor::effect::Restriction;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::finding::Finding;

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use crate::config::CheckName;
 use crate::facts::OsdId;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::codes::details;
+use crate::monitor::codes::{self, CodeStep, details};
 use crate::monitor::diagnosis::latency::SlowOsd;
 use crate::monitor::diagnosis::margins::PoolMargin;
 use crate::monitor::memory::clues::ReadError;
@@ -106,8 +106,8 @@ pub(super) fn of_silent_monitors(cluster: &Cluster) -> Vec<Suspect<'_>> {
 
 /// Returns nothing if neither Ceph's warnings nor its figures tell.
 pub(super) fn of_slow_requests(cluster: &Cluster) -> Vec<Suspect<'_>> {
-    let mut codes = cluster.explanatory_checks.keys();
-    let is_network_slow = codes.any(|it| it.starts_with("OSD_SLOW_PING_TIME"));
+    let mut warnings = cluster.explanatory_checks.keys();
+    let is_network_slow = warnings.any(|it| codes::prescribes(it, CodeStep::SlowNetwork));
     let slowest = cluster.diagnosis.slowest.as_deref();
     let host = match slowest {
         Some([first, others @ ..]) if !others.is_empty() => {

@@ -1,4 +1,4 @@
-//! The layout of `src/` keeps the rules that `lib.rs`, `monitor.rs` and `mail.rs` state.
+//! The layout of `src/` keeps the rules that `lib.rs`, `monitor.rs`, `triage.rs` and `mail.rs` state.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -37,7 +37,7 @@ fn no_module_imports_one_above_it() {
 
 #[test]
 fn imports_point_down_inside_the_largest_folders() {
-    for folder in ["monitor", "mail"] {
+    for folder in ["monitor", "triage", "mail"] {
         assert_imports_point_down(
             &format!("{folder}.rs"),
             folder,
@@ -86,4 +86,32 @@ fn no_file_is_named_mod_rs() {
     let files = rust_files(&source_folder());
     assert!(files.len() > 100, "{files:?}");
     assert_eq!(files.iter().find(|path| path.ends_with("mod.rs")), None);
+}
+
+#[test]
+fn only_the_folder_of_health_codes_spells_them() {
+    let forms = include_str!("../fixtures/health-codes.tsv").lines().skip(1);
+    let codes: Vec<&str> = forms.filter_map(|it| it.split('\t').next()).collect();
+    assert!(codes.contains(&"MON_DOWN"));
+    for path in rust_files(&source_folder()) {
+        let name = path
+            .strip_prefix(source_folder())
+            .unwrap()
+            .to_str()
+            .unwrap();
+        // The simulator plays Ceph, and the settings give a code as an example.
+        if ["monitor/codes", "tests", "simulator", "config/keys.rs"]
+            .iter()
+            .any(|it| name.contains(it))
+        {
+            continue;
+        }
+        let text = fs::read_to_string(&path).unwrap();
+        let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap();
+        assert_eq!(
+            code.split('"').find(|it| codes.contains(it)),
+            None,
+            "{name}"
+        );
+    }
 }

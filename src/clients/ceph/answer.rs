@@ -401,7 +401,7 @@ fn add_failed_repairs(health: &mut Health) {
     let states = health.pg_states.iter();
     let failed = states.filter(|(state, _)| state.contains(STATE));
     let groups = failed.fold(0, |sum: u64, (_, groups)| sum.saturating_add(*groups));
-    if let Some(check) = health.checks.get_mut("PG_DAMAGED")
+    if let Some(check) = health.checks.get_mut(codes::PG_DAMAGED)
         && groups > 0
         && !check.summary.contains(STATE)
     {
@@ -455,7 +455,7 @@ fn extract_maintenance(health: HealthSection) -> Maintenance {
         Some(summary.split_whitespace().next().unwrap_or_default())
     };
     // The summary of `OSDMAP_FLAGS` begins with the flags, for example "nodown,noout flag(s) set".
-    let flags = first_word("OSDMAP_FLAGS").unwrap_or_default();
+    let flags = first_word(codes::OSDMAP_FLAGS).unwrap_or_default();
     // Flags that do not indicate maintenance, such as "noscrub", fail to parse below, and are left
     // out.
     let flags = flags.split(',').map(Value::from);
@@ -467,7 +467,7 @@ fn extract_maintenance(health: HealthSection) -> Maintenance {
         // The number of OSDs, CRUSH nodes and device classes with flags of their own. The summary
         // of `OSD_FLAGS` begins with it, as in "2 OSDs or CRUSH {nodes, device-classes} have
         // {NOOUT} flags set".
-        flagged: first_word("OSD_FLAGS").map_or(0, |number| number.parse().unwrap_or(1)),
+        flagged: first_word(codes::OSD_FLAGS).map_or(0, |number| number.parse().unwrap_or(1)),
         mutes: mutes.map(|mute| text::sanitize_name(&mute.code)).collect(),
     }
 }

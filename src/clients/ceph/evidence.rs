@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use self::osds::CrashReports;
 use super::answer::parse_places;
-use super::survey::parse_file_systems;
+use super::survey::{groups_question, parse_file_systems};
 use super::{Question, Session, parse};
 use crate::facts::{Evidence, OsdId};
 use crate::logging::Log;
@@ -145,10 +145,6 @@ fn ask_at_once(session: &Session, wanted: &Questions, limit: Duration, log: &Log
             osd_space: osd_space.finish(),
         }
     })
-}
-
-pub(super) fn groups_question() -> Question {
-    Question::to_manager("pg dump").with("dumpcontents", ["pgs_brief"])
 }
 
 pub(super) fn metadata_question(osd: OsdId) -> Question {

@@ -9,7 +9,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use crate::facts::{Health, HealthCheck, HealthSeverity};
-use crate::monitor::codes::{laggy, leading_number};
+use crate::monitor::codes::{self, laggy, leading_number};
 
 /// An entry of `fsmap.by_rank` in `ceph status`.
 #[derive(Deserialize)]
@@ -37,8 +37,12 @@ pub(super) fn add_laggy_servers(
         .into_iter()
         .partition(|it| served.contains(&it.filesystem_id));
     for (code, severity, servers) in [
-        ("MDS_ALL_DOWN", HealthSeverity::Error, of_offline),
-        ("FS_WITH_FAILED_MDS", HealthSeverity::Warning, of_degraded),
+        (codes::MDS_ALL_DOWN, HealthSeverity::Error, of_offline),
+        (
+            codes::FS_WITH_FAILED_MDS,
+            HealthSeverity::Warning,
+            of_degraded,
+        ),
     ] {
         let affected: BTreeSet<i64> = servers.iter().map(|it| it.filesystem_id).collect();
         if affected.is_empty() {

@@ -9,7 +9,6 @@ use serde_json::Value;
 
 use super::answer::{parse_df, parse_health, parse_json, parse_places};
 use super::evidence::answer::{parse_crush_map, parse_groups, parse_osd_map};
-use super::evidence::groups_question;
 use super::evidence::osds::parse_space;
 use super::{Error, Question, Reply, Session, parse};
 use crate::facts::{Part, Rank, Survey};
@@ -250,6 +249,10 @@ impl MetadataServer {
     fn is_alive(&self) -> bool {
         self.laggy_since.is_none()
     }
+}
+
+pub(super) fn groups_question() -> Question {
+    Question::to_manager("pg dump").with("dumpcontents", ["pgs_brief"])
 }
 
 #[cfg(test)]

@@ -13,7 +13,6 @@ use super::suspects::{
 };
 use crate::facts::HealthSeverity::{Error, Warning};
 use crate::facts::{DiskRole, NO_MONITOR, Rank, Stop};
-use crate::monitor::codes::laggy;
 
 /// How a fault happens, and the words that name it in the subject, the causes and the steps.
 type Fault = (fn(Play) -> Play, [&'static str; 3]);

@@ -41,14 +41,14 @@ fn full_problems(
         let details = diagnosis.details.get(code).cloned().unwrap_or_default();
         Some((check.summary.clone(), urgency, details))
     };
-    let full = said("OSD_FULL");
-    let backfill_full = full.clone().or_else(|| said("OSD_BACKFILLFULL"));
-    let nearly_full = backfill_full.clone().or_else(|| said("OSD_NEARFULL"));
-    let pool = said("POOL_FULL");
+    let full = said(codes::OSD_FULL);
+    let backfill_full = full.clone().or_else(|| said(codes::OSD_BACKFILLFULL));
+    let nearly_full = backfill_full.clone().or_else(|| said(codes::OSD_NEARFULL));
+    let pool = said(codes::POOL_FULL);
     let full_pool = pool
         .clone()
         .filter(|(_, urgency, _)| *urgency == Urgency::Now);
-    let nearly_full_pools = [pool, said("POOL_NEAR_FULL")];
+    let nearly_full_pools = [pool, said(codes::POOL_NEAR_FULL)];
     let mut stages = BTreeMap::new();
     for (stage, osds, pools) in [
         (Entity::Full, full, [full_pool, None]),
@@ -123,7 +123,7 @@ impl Evaluation<'_> {
         };
         let sees_quotas = read.is_ok() && space.is_ok();
         if let Ok(space) = &mut space
-            && (is_unwanted("POOL_FULL") || is_unwanted("POOL_NEAR_FULL"))
+            && (is_unwanted(codes::POOL_FULL) || is_unwanted(codes::POOL_NEAR_FULL))
         {
             space.quotas.clear();
         }

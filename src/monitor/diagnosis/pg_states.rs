@@ -3,6 +3,7 @@
 
 use super::pg_states;
 use crate::facts::Health;
+use crate::monitor::codes;
 
 pub(crate) const INCOMPLETE: [&str; 4] = ["degraded", "undersized", "down", "incomplete"];
 /// Ceph restores the copies of placement groups in these states now or soon, unless a flag forbids
@@ -75,15 +76,20 @@ pub(crate) fn is_peering(health: &Health) -> bool {
 /// check about inactive groups outlasts that by some seconds.
 pub(crate) fn is_in_transition(health: &Health) -> bool {
     is_peering(health)
-        || (health.checks.contains_key("PG_AVAILABILITY") && !pg_states::any(health, &[&STUCK]))
+        || (health.checks.contains_key(codes::PG_AVAILABILITY)
+            && !pg_states::any(health, &[&STUCK]))
 }
 
 pub(crate) fn has_missing_copies(health: &Health) -> bool {
-    health.checks.contains_key("PG_DEGRADED") || pg_states::any(health, &[&INCOMPLETE])
+    health.checks.contains_key(codes::PG_DEGRADED) || pg_states::any(health, &[&INCOMPLETE])
 }
 
 pub(crate) fn missing_percent(health: &Health) -> Option<u32> {
     // The summary is, for example, "2702/8106 objects degraded (33.333%), 61 pgs undersized".
-    let (_, share) = health.checks.get("PG_DEGRADED")?.summary.split_once('(')?;
+    let (_, share) = health
+        .checks
+        .get(codes::PG_DEGRADED)?
+        .summary
+        .split_once('(')?;
     share.split(['.', '%']).next()?.parse().ok()
 }

@@ -18,6 +18,7 @@ use super::services::{ServiceKind, ServiceLoss};
 use super::{Layout, PoolLoss, Starting, has_all_osds, is_up};
 use crate::facts::{OsdId, Part, Presence};
 use crate::monitor::age;
+use crate::monitor::codes;
 use crate::monitor::diagnosis::margins::PoolMargin;
 use crate::monitor::diagnosis::{pg_states, placement};
 use crate::monitor::problems::entity::Name;
@@ -156,7 +157,7 @@ impl Layout<'_> {
             .survey
             .health
             .checks
-            .contains_key("MDS_INSUFFICIENT_STANDBY");
+            .contains_key(codes::MDS_INSUFFICIENT_STANDBY);
         let is_at_rest = unhealed.is_empty()
             && !misses_standby
             && changed.is_none_or(|it| age(it, now) > START_TIME);

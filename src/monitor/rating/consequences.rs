@@ -44,7 +44,7 @@ impl Consequences {
         if is_unreachable && (health.has_no_osd_up || is_all_stuck) {
             restrictions.insert(Restriction::Everything);
         }
-        let unfound = health.checks.get("OBJECT_UNFOUND");
+        let unfound = health.checks.get(codes::OBJECT_UNFOUND);
         let unfound = unfound.and_then(|check| leading_number(&check.summary));
         let mut found = Consequences {
             restrictions,

@@ -200,7 +200,7 @@ impl Cluster {
         ignores: impl Fn(&str) -> bool + Copy,
         now: Timestamp,
     ) {
-        let is_any_down = health.checks.contains_key("MON_DOWN");
+        let is_any_down = health.checks.contains_key(codes::MON_DOWN);
         self.topology
             .update_monitors(&health.quorum, is_any_down, now);
         let explaining = health

@@ -161,7 +161,7 @@ fn are_pg_stats_stale_after_recovery(health: &Health, before: Option<Impact>) ->
 }
 
 fn data_redundancy(health: &Health, before: Option<Impact>) -> DataRedundancy {
-    let flags = health.checks.get("OSDMAP_FLAGS");
+    let flags = health.checks.get(codes::OSDMAP_FLAGS);
     let is_set = |flag: &str| flags.is_some_and(|flags| flags.summary.contains(flag));
     let is_restoring = !is_set("norecover")
         && (pg_states::any(health, &[&INCOMPLETE, &RECOVERING])

@@ -7,7 +7,7 @@ use crate::facts::{Flag, OsdId};
 use crate::monitor::Category;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::codes::details::Names;
-use crate::monitor::codes::{self, CodeStep, laggy, leading_number, subjects};
+use crate::monitor::codes::{self, CodeStep, leading_number, subjects};
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::finding::Finding;
 use crate::triage::action::{Action, Consent, FaultyDisks, Step};

@@ -7,15 +7,13 @@ use crate::config::CheckName;
 use crate::facts::{GatewayKind, Health};
 use crate::monitor::checks::Evaluation;
 use crate::monitor::codes::details::FailedDaemon;
-use crate::monitor::codes::{Concern, leading_number};
+use crate::monitor::codes::{self, Concern, leading_number};
 use crate::monitor::memory::gateways::GatewayService;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::problem::ProblemDetail;
 use crate::monitor::timing::REPORT_LAG;
 use crate::monitor::{Category, age};
 use crate::text::is_same_machine;
-
-const FAILED_DAEMON: &str = "CEPHADM_FAILED_DAEMON";
 
 impl Evaluation<'_> {
     pub(super) fn other_checks(&self, health: &Health) -> OtherChecks {
@@ -64,19 +62,23 @@ impl Evaluation<'_> {
     /// Returns whether other alerts cover every daemon that cephadm calls failed.
     fn are_failed_daemons_reported(&self, health: &Health) -> bool {
         let cluster = &*self.cluster;
-        if let Some(lines) = cluster.diagnosis.details.get(FAILED_DAEMON) {
+        if let Some(lines) = cluster.diagnosis.details.get(codes::CEPHADM_FAILED_DAEMON) {
             return lines.iter().all(|line| self.is_daemon_reported(line));
         }
         // Without their names, only count them.
         let last = self.before.get(&CheckName::Health);
-        let was_covered = last.is_some_and(|it| it.left_out.iter().any(|it| it == FAILED_DAEMON));
+        let was_covered = last.is_some_and(|it| {
+            it.left_out
+                .iter()
+                .any(|it| it == codes::CEPHADM_FAILED_DAEMON)
+        });
         let osds = cluster.unresolved(Category::Osds).filter(|(_, osd)| {
             osd.detail.osd().is_some_and(|it| !it.is_destroyed())
                 && (was_covered || age(osd.last_onset(), self.now) < REPORT_LAG)
         });
         let gateways = cluster.gateways.values().flat_map(GatewayService::missing);
         let reported = osds.count() + gateways.count();
-        let failed = health.checks.get(FAILED_DAEMON);
+        let failed = health.checks.get(codes::CEPHADM_FAILED_DAEMON);
         let failed = failed.and_then(|check| leading_number(&check.summary));
         failed.is_some_and(|failed| usize::try_from(failed).is_ok_and(|it| it <= reported))
     }
