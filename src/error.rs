@@ -18,7 +18,7 @@ pub(crate) struct ClientError {
     pub is_forbidden: bool,
     /// Set if none of Ceph's monitors has answered.
     #[serde(skip)]
-    pub has_no_monitor: bool,
+    pub are_monitors_silent: bool,
     /// How long to wait before contacting the server again, if it has asked for a pause or refused
     /// a login. Otherwise zero.
     pub pause: Duration,

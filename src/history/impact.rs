@@ -43,9 +43,10 @@ pub(crate) enum DataEffect {
 impl PastImpact {
     pub(super) fn of(cluster: &Cluster, topic: Topic) -> PastImpact {
         let assessment = cluster.assessment();
-        let is_blind = assessment
-            .impact()
-            .is_none_or(|it| matches!(it.clients, ClientAccess::Unknown | ClientAccess::NoMonitor));
+        let is_blind = matches!(
+            assessment.pool_access(),
+            ClientAccess::Unknown | ClientAccess::NoMonitor
+        );
         let clients = match assessment.harm_seen_at_clients(topic) {
             Harm::Waiting => ClientEffect::Waiting,
             Harm::ReadOnly => ClientEffect::ReadOnly,

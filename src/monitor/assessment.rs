@@ -58,11 +58,12 @@ impl Assessment {
         // Doubt outranks "read only" and "waiting", which would claim that all data is within reach.
         let clients = self
             .clients()
-            .map(Clients::access)
+            .map(|it| it.access(self.pool_access()))
             .max_by_key(|it| (*it == ClientAccess::Unreachable, *it))?;
         let data = match figures.data {
             // The answer leaves damage out if other data has no copy at all.
             DataRedundancy::Damaged => figures.data,
+            // A pool's margin may precede the statement that says what becomes of the copies.
             _ => self.data().last().map_or(figures.data, Data::redundancy),
         };
         Some(Impact {

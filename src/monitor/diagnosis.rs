@@ -118,7 +118,8 @@ impl Diagnosis {
                 ..Diagnosis::default()
             };
         }
-        self.has_containers |= health.is_some_and(|it| it.has_rook);
+        let has_rook = health.is_some_and(|it| it.has_rook);
+        self.has_containers |= has_rook;
         let has_cephadm = health.is_some_and(|it| it.has_cephadm);
         if has_cephadm {
             self.deployment = Some(Deployment::Cephadm);
@@ -159,8 +160,8 @@ impl Diagnosis {
         }
         self.is_nautilus = health.is_some_and(|it| it.is_nautilus);
         if let Some(osd) = evidence.metadata.values().next().filter(|_| !has_cephadm) {
-            self.has_containers = osd.is_in_container;
-            self.deployment = (!osd.is_in_container).then_some(Deployment::Systemd);
+            self.has_containers = has_rook || osd.is_in_container;
+            self.deployment = (!self.has_containers).then_some(Deployment::Systemd);
         }
     }
 

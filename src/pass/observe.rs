@@ -243,7 +243,7 @@ fn ask_quotas(
 }
 
 fn check_error(error: anyhow::Error) -> CheckError {
-    let kind = if from_anyhow(&error).has_no_monitor {
+    let kind = if from_anyhow(&error).are_monitors_silent {
         CheckErrorKind::NoMonitor
     } else {
         CheckErrorKind::Other

@@ -346,11 +346,11 @@ impl<'a> Screen<'a> {
                 .collect();
             if !announced.is_empty() {
                 found.push(summarize_problems(self.catalog, cluster, &announced));
-                // A summary names the main fault and the next one.
+                // A summary names the main fault and one more.
                 let named = Outline::of_problems(cluster, &announced)
                     .summary()
                     .into_iter()
-                    .flat_map(|it| [it.main].into_iter().chain(it.others));
+                    .flat_map(|it| [it.main].into_iter().chain(it.more_urgent).chain(it.others));
                 leading.extend(named.take(2).map(|it| it.entity));
             }
         }

@@ -74,25 +74,22 @@ impl<'a> Outline<'a> {
         [&self.new[..], &self.known].concat()
     }
 
-    /// Groups all problems of the reader, in the order of the agenda. Those without steps come last.
-    pub(crate) fn groups_in_order(&self) -> Vec<CauseGroup<'a>> {
+    /// Sorts groups into the order of the agenda. Those without steps come last.
+    pub(crate) fn sort(&self, groups: &mut [CauseGroup<'_>]) {
         let faults = &self.agenda.faults;
-        let mut groups = CauseGroup::group(&self.reader.diff.unresolved());
         groups.sort_by_cached_key(|group| {
             faults
                 .iter()
                 .position(|it| it.overlaps(group))
                 .unwrap_or(faults.len())
         });
-        groups
     }
 
     /// Returns the headline of a summary, which is about the first fault that nobody has acknowledged.
     pub(crate) fn summary(&self) -> Option<Headline<'a>> {
-        let mut open = self
-            .groups_in_order()
-            .into_iter()
-            .map(|group| group.entities);
+        let mut groups = CauseGroup::group(&self.reader.diff.unresolved());
+        self.sort(&mut groups);
+        let mut open = groups.into_iter().map(|group| group.entities);
         let first = open.find(|problems| problems.iter().any(|(_, it)| !it.is_acknowledged()));
         Headline::of(
             self.cluster,

@@ -77,7 +77,7 @@ pub(crate) fn describe_fault<'a>(writer: LineWriter<'_>, fault: &Fault<'a>) -> C
     ) = (writer, &fault.group);
     let since = &writer.describe_since(&group.entities);
     let title = || longest_title(writer, group);
-    // Such a text lacks the title, so it can replace the line only if the subject has that title.
+    // Such a text lacks the title, so it replaces the line only if the subject is about this fault.
     let beyond_title = |text: String| {
         let lines = fault.is_sole.then(|| writer.describe_cause(group));
         CauseText::from(text).replacing(lines.unwrap_or_default())

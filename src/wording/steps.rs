@@ -83,7 +83,7 @@ pub(crate) fn describe_step(catalog: &Catalog, step: &Step) -> StepText {
     described
 }
 
-/// Unlike [`split_final_command`], this also takes a command that is long, or has a colon in a name.
+/// Unlike `StepText::from`, this also takes a command that is long, or has a colon in a name.
 fn set_apart(text: String, command: &Command) -> StepText {
     match text.strip_suffix(&command.to_string()) {
         Some(prose) if prose.trim_end().ends_with([':', '：']) => {

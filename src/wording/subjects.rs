@@ -209,11 +209,12 @@ fn with_others(
     let separator = tr!(catalog, "note-separator");
     let named = cause_titles(catalog, cluster, second).into_iter();
     let named = named.map(|it| with_count(catalog, format!("{title}{separator}{it}"), rest.len()));
-    // A name that is shorter than the count, such as "node down", does not say where.
+    // A shortened title that is shorter than the count, such as "node down", does not say where.
     let only_counted = with_count(catalog, title.to_owned(), others.len());
     let least = only_counted.chars().count();
     named
-        .filter(|it| it.chars().count() >= least)
+        .enumerate()
+        .filter_map(|(place, it)| (place == 0 || it.chars().count() >= least).then_some(it))
         .chain([only_counted])
         .collect()
 }

@@ -113,14 +113,16 @@ pub(crate) fn summarize_problems(
     first.unwrap_or_else(|| tr!(catalog, "all-well"))
 }
 
-/// Names the first faults among these problems, without their effect on clients.
+/// Names the most serious faults in the order of the mail, without their effect on clients.
 pub(crate) fn describe_causes(
     catalog: &Catalog,
     cluster: &Cluster,
     problems: &[ProblemRef<'_>],
 ) -> String {
-    let causes = Outline::of_problems(cluster, problems).groups_in_order();
-    let titles = causes.iter().take(MAX_CAUSES).filter_map(|cause| {
+    let mut causes = CauseGroup::group(problems);
+    let omitted = causes.split_off(causes.len().min(MAX_CAUSES));
+    Outline::of_problems(cluster, problems).sort(&mut causes);
+    let titles = causes.iter().filter_map(|cause| {
         let mut titles = cause_titles(catalog, cluster, cause);
         let fitting = titles
             .iter()
@@ -132,7 +134,7 @@ pub(crate) fn describe_causes(
     let title = titles
         .collect::<Vec<_>>()
         .join(&tr!(catalog, "note-separator"));
-    match causes.len().saturating_sub(MAX_CAUSES) {
+    match omitted.len() {
         0 => title,
         number => tr!(catalog, "title-and-others", title, number),
     }

@@ -131,7 +131,8 @@ fn every_use_of_a_message_passes_its_variables() {
     let code = source(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"));
     let known = known_variables(Language::English);
     let mut checked = 0;
-    for call in code.split(concat!("tr", "!(")).skip(1) {
+    for (at, start) in code.match_indices(concat!("tr", "!(")) {
+        let call = &code[at + start.len()..];
         if let [_, name, values @ ..] = &arguments(call)[..]
             && let Some(needed) = known.get(name.trim_matches('"'))
         {

@@ -106,13 +106,13 @@ impl Error {
         self.error.advice = Some(format!(
             "{NO_MONITOR}: are the monitors in {conf} running, and reachable from here?"
         ));
-        self.error.has_no_monitor = true;
+        self.error.are_monitors_silent = true;
         self
     }
 
     /// Blames only this question for a timeout, because Ceph has answered another one.
     pub(super) fn despite_monitor(mut self, question: &Question) -> Self {
-        if std::mem::take(&mut self.error.has_no_monitor) {
+        if std::mem::take(&mut self.error.are_monitors_silent) {
             self.error.advice = Some(advice_for_timeout(question));
         }
         self

@@ -249,8 +249,10 @@ impl Clients {
         self.rating().2
     }
 
-    pub(super) fn access(&self) -> ClientAccess {
+    /// `of_pools` counts for a statement that is only about what will happen.
+    pub(super) fn access(&self, of_pools: ClientAccess) -> ClientAccess {
         match self {
+            Self::IscsiEnding => of_pools,
             Self::NoMonitor { .. } => ClientAccess::NoMonitor,
             Self::NoGateway { .. } => ClientAccess::Unreachable,
             Self::Pausing | Self::IscsiMoving(_) => ClientAccess::Pausing,
@@ -365,8 +367,8 @@ impl Clients {
 impl Data {
     pub(super) fn redundancy(&self) -> DataRedundancy {
         match self {
-            Self::Unfound(_) | Self::Unrepaired(_) | Self::Damaged => DataRedundancy::Damaged,
-            Self::Stranded(_) | Self::Margin(_) => DataRedundancy::Missing,
+            Self::Unrepaired(_) | Self::Damaged => DataRedundancy::Damaged,
+            Self::Stranded(_) | Self::Unfound(_) | Self::Margin(_) => DataRedundancy::Missing,
             Self::Missing { repair, .. } => match repair {
                 Repair::DoneIn(_) | Repair::Running | Repair::PartlyRunning => {
                     DataRedundancy::Restoring

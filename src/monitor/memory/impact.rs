@@ -7,8 +7,8 @@ use strum::{IntoStaticStr, VariantNames};
 use crate::monitor::harm::Harm;
 use crate::stored::is_default;
 
-/// Whether clients can read and write. Keep `Waiting`, `ReadOnly` and `Unreachable` in this order,
-/// from best to worst, because the code compares them.
+/// Whether clients can read and write. Keep the order of the variants, because the code takes the
+/// highest of several.
 #[derive(
     Debug,
     Clone,

@@ -113,6 +113,8 @@ pub(crate) enum Command {
 }
 
 impl Command {
+    /// `rados`, `rbd` and `radosgw-admin` need the monitors, too. They count as needing nothing, so
+    /// that their steps stay in the mail: these also say to keep disks, or to stop a writer.
     #[rustfmt::skip]
     fn definition(&self) -> (Needs, String) {
         use Command::*;
@@ -124,11 +126,11 @@ impl Command {
             Versions                    => (Monitors, "ceph versions".into()),
             PoolUsage                   => (Monitors, "ceph df".into()),
             PoolQuotas                  => (Monitors, "ceph df detail".into()),
-            PoolActivity(pool)          => (Monitors, format!("ceph osd pool stats {pool}")),
+            PoolActivity(pool)          => (Manager,  format!("ceph osd pool stats {pool}")),
             OsdsDown                    => (Monitors, "ceph osd tree down".into()),
             OsdUsage                    => (Manager,  "ceph osd df tree".into()),
             OsdLatencies                => (Manager,  "ceph osd perf".into()),
-            BlockingOsds                => (Monitors, "ceph osd blocked-by".into()),
+            BlockingOsds                => (Manager,  "ceph osd blocked-by".into()),
             QueryGroup(group)           => (Monitors, format!("ceph pg {group} query")),
             UnfoundObjects(group)       => (Monitors, format!("ceph pg {group} list_unfound")),
             InconsistentObjects(group)  => (Nothing,  format!("rados list-inconsistent-obj {group}")),
@@ -173,7 +175,7 @@ impl Command {
             StartService(name)          => (Manager,  format!("ceph orch start {name}")),
             ResumeUpgrade               => (Manager,  "ceph orch upgrade resume".into()),
             CheckCertificates           => (Manager,  "ceph orch certmgr cert check".into()),
-            CheckHost(host)             => (Monitors, format!("ceph cephadm check-host {host}")),
+            CheckHost(host)             => (Manager,  format!("ceph cephadm check-host {host}")),
             CephadmLog                  => (Monitors, "ceph log last cephadm".into()),
             DaemonLog(name)             => (Nothing,  format!("cephadm logs --name {name} -- -n 100")),
 
