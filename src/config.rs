@@ -520,6 +520,13 @@ impl Recipient {
             .is_none_or(|it| it.service.is_for_people)
     }
 
+    /// Returns whether an urgent message rings again and again until it is cancelled.
+    pub(crate) fn has_emergencies(&self) -> bool {
+        self.webhook
+            .as_ref()
+            .is_some_and(|it| it.service.has_emergencies(&it.target()))
+    }
+
     /// Returns whether the recipient is a webhook that neither a person nor a pager reads.
     pub(crate) fn is_program(&self) -> bool {
         !self.is_person() && !self.is_pager()

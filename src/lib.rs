@@ -81,7 +81,8 @@
 //!   `triage/steps/`, its arm in [`wording::steps`], and its text in each catalog. A new command is a
 //!   [`Command`](triage::shell::Command); `UPDATE_GOLDEN=1 cargo test --lib triage` lists it.
 //! * **A reason for urgency**: Add a [`Statement`](monitor::assessment::statement::Statement) with
-//!   its row in the table there and its [`HarmKind`](monitor::harm::HarmKind), find it in [`monitor::rating`], and word it in
+//!   its row in the table there and its [`HarmKind`](monitor::harm::HarmKind), find it in
+//!   [`monitor::rating`], name its problems in `rating/sources.rs`, and word it in
 //!   [`wording::answers`].
 //! * **A rule for when a mail leaves**: Add a [`Row`](notify::deadlines::Row), find its news in
 //!   [`notify::news`], and describe it in petanotify-alerts(7).

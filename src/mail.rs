@@ -52,13 +52,14 @@ use crate::notify::log::{LastNotified, NotificationLog, recipient_key};
 use crate::notify::news::Comparison;
 use crate::notify::on_call::Call;
 use crate::notify::open_alerts::page_keys;
+use crate::notify::pages;
 use crate::notify::queue::{MailKind, QueuedMail};
 use crate::text::{fnv1a, format_clock_time, format_time, sanitize_name};
 use crate::tr;
 use crate::triage::brief::Brief;
 use crate::triage::groups::pending_problems;
 use crate::triage::outline::Outline;
-use crate::triage::reader::{Occasion, Reader, Watcher};
+use crate::triage::reader::{Occasion, Reader, Watcher, assessment_for};
 use crate::wording::maintenance::describe_holder;
 use crate::wording::selector::Selector as _;
 use crate::wording::{phrases, subjects};
@@ -100,6 +101,8 @@ pub struct Notification<'a> {
     incident: &'a Incident,
     pub queued: &'a QueuedMail,
     last_notified: LastNotified,
+    /// Set if a mail of either topic has said "now", and none has taken that back.
+    was_woken: bool,
     pub diff: ProblemDiff<'a>,
     pub now: Timestamp,
 }
@@ -133,6 +136,10 @@ impl<'a> Notification<'a> {
             queued: pending,
             diff: ProblemDiff::new(topic_state, &pending.subscription, &known, pending.since),
             last_notified: known,
+            was_woken: Topic::ALL
+                .iter()
+                .filter_map(|it| source.log.get(&to, *it))
+                .any(LastNotified::is_awake),
             now: source.now,
         })
     }
@@ -204,7 +211,11 @@ impl<'a> Notification<'a> {
             (MailKind::Raised | MailKind::Updated, _) if !self.has_only_recoveries() => {
                 Occasion::News
             }
-            (MailKind::Updated, _) if self.diff.is_failure_over() && !self.diff.is_all_clear() => {
+            (MailKind::Updated, _)
+                if self.diff.is_failure_over()
+                    && !self.diff.is_all_clear()
+                    && !self.cluster.assessment().wakes_for(self.queued.topic()) =>
+            {
                 Occasion::FailureOver
             }
             (MailKind::Updated, _) if self.is_relief() => Occasion::Relief,
@@ -230,11 +241,21 @@ impl<'a> Notification<'a> {
     /// that they had.
     pub(crate) fn severity(&self) -> Severity {
         let unresolved = self.diff.unresolved();
-        let worst = unresolved
-            .iter()
-            .filter(|(_, problem)| problem.is_active())
-            .map(|(_, problem)| problem.severity)
-            .max();
+        // The severity of a page decides whether it rings, so an old problem must not raise it.
+        let is_old = |it: &ProblemRef<'_>| {
+            self.queued.is_to_pager()
+                && it.1.is_background()
+                && it.1.changed <= self.last_notified.revision
+        };
+        let counts = |it: &ProblemRef<'_>| {
+            self.cluster.assessment().wakes_for(self.queued.topic())
+                || !(it.1.is_acknowledged() || is_old(it))
+        };
+        let active = unresolved.iter().filter(|(_, it)| it.is_active());
+        let worst = active
+            .map(|it| (counts(it), it.1.severity))
+            .max()
+            .map(|(_, it)| it);
         // A receiver that takes only critical documents must see the end of its alert.
         let ends_critical =
             self.queued.kind == MailKind::Cleared && self.last_notified.was_relieved;
@@ -246,7 +267,7 @@ impl<'a> Notification<'a> {
     }
 
     pub(crate) fn urgency(&self) -> Urgency {
-        self.cluster.assessment().urgency()
+        assessment_for(self.cluster, self.takeover().is_some()).urgency()
     }
 
     /// Returns the colour and the word of the HTML part. They agree with the answer "Urgent".
@@ -258,7 +279,8 @@ impl<'a> Notification<'a> {
         }
         let is_anything_left = self.queued.kind != MailKind::Cleared
             || !self.diff.eased.is_empty()
-            || !pending_problems(self.cluster).is_empty();
+            || !pending_problems(self.cluster).is_empty()
+            || self.cluster.assessment().urgency() > Urgency::No;
         // What was removed, muted or is no longer watched may still be broken.
         let is_solved = |(_, it): &ProblemRef<'_>| !it.is_removed() && !it.is_abandoned;
         if is_anything_left {
@@ -286,17 +308,30 @@ impl<'a> Notification<'a> {
             open_alerts,
             ..
         } = &self.last_notified;
-        if self.queued.kind != MailKind::Cleared && self.takeover().is_none() {
+        if self.queued.kind != MailKind::Cleared && self.takeover().is_none() && !self.ends_pages()
+        {
             let next = number.saturating_add(1);
             return page_keys(incident, next..=next)
                 .map(|it| key(self.name, &it))
                 .collect();
         }
-        let pages = page_keys(incident, 1..=*number).chain(open_alerts.inherited_page_keys());
+        let numbers = match self.takeover() {
+            Some(_) => &BTreeSet::from_iter(1..=*number) - &pages::unanswered(self.comparison()),
+            None if self.ends_pages() => pages::ended(self.comparison()),
+            None => (1..=*number).collect(),
+        };
+        let inherited = open_alerts
+            .inherited_page_keys()
+            .filter(|_| !self.ends_pages());
+        let pages = page_keys(incident, numbers.into_iter()).chain(inherited);
         let former = open_alerts.former_names.iter().map(String::as_str);
         let names: BTreeSet<&str> = former.chain([self.name]).collect();
         let keys = pages.flat_map(|page| names.iter().map(move |name| key(name, &page)));
         keys.collect()
+    }
+
+    fn ends_pages(&self) -> bool {
+        self.queued.is_to_pager() && self.queued.row.is_some_and(Row::is_good_news)
     }
 
     pub(crate) fn check_events(&self) -> Vec<CheckEvent> {

@@ -6,6 +6,7 @@
 //! - [`extent`] measures whether the outage has grown.
 //! - [`news`] names each difference, and since when it has been so.
 //! - [`on_call`] adds whether somebody has answered what is urgent.
+//! - [`pages`] follows which alerts of a pager are answered or over.
 //! - [`deadlines`] is the table that gives each a deadline.
 //! - [`decide`] sends a mail at the earliest one.
 //! - [`plan`] builds the [`queue`].
@@ -23,6 +24,6 @@ pub(crate) mod news;
 pub(crate) mod on_call;
 pub(crate) mod open_alerts;
 pub mod outcome;
+pub(crate) mod pages;
 pub mod plan;
 pub mod queue;
-pub(crate) mod stages;

@@ -30,7 +30,7 @@ use crate::history::event::MailOutcome;
 use crate::mail::{MailSource, Notification};
 use crate::monitor::Topic;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::harm::{Harm, HarmKinds, Urgency};
+use crate::monitor::harm::{Harm, HarmKinds};
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::incident::TopicState;
 use crate::notify::contacts::Contacts;
@@ -44,6 +44,7 @@ use crate::notify::news::Comparison;
 use crate::notify::on_call::Call;
 use crate::notify::open_alerts::OpenAlerts;
 use crate::notify::outcome::FailedAttempt;
+use crate::notify::pages;
 use crate::notify::plan::{MailRules, Plan, Planner, QueueExit};
 use crate::notify::queue::{MailId, MailKind, Queue, QueuedMail};
 use crate::stored::{deserialize_or_default, is_default};
@@ -309,16 +310,32 @@ impl State {
         let events =
             incident.map(|incident| last_notified.open_alerts.events(mail, &diff, incident));
         let harms = self.harms_known_after(mail);
-        let answers = self.answers_of(mail);
-        let is_relief = last_notified.was_urgent() && answers.is_calm;
+        let answers = self.answers_of(mail, &last_notified);
+        let is_relief = last_notified.was_urgent() && answers.is_calm && !answers.is_urgent;
         // A mail that only takes back "now" leaves the thread open for the all-clear.
-        let (severity, listed) = match worst.max() {
+        let (severity, mut listed) = match worst.max() {
             Some((false, _)) if is_relief => (Some(Severity::Warning), listed),
             None if mail.kind == MailKind::Updated => {
                 (Some(Severity::Warning), last_notified.listed.clone())
             }
             worst => (worst.map(|(_, severity)| severity), listed),
         };
+        let found = Comparison {
+            cluster: &self.cluster,
+            topic,
+            known: &last_notified,
+            diff: &diff,
+            now,
+        };
+        let mut open_alerts = last_notified
+            .open_alerts
+            .after_events(events.unwrap_or_default());
+        if mail.is_to_pager() {
+            open_alerts.pages = pages::after_message(found, mail.row);
+            if pages::is_silent(mail.row) {
+                listed = pages::without_unpaged(found, &listed);
+            }
+        }
         SentMail {
             id,
             at: now,
@@ -330,19 +347,11 @@ impl State {
             digest: diff.digest(),
             is_reminder: mail.kind == MailKind::Reminder,
             is_on_call: mail.row.is_some_and(Row::is_on_call),
-            is_good_news: Comparison {
-                cluster: &self.cluster,
-                topic,
-                known: &last_notified,
-                diff: &diff,
-                now,
-            }
-            .is_good_news(),
+            is_good_news: found.is_good_news(),
             extent: Extent::measure(diff.active(), &self.cluster.topology).with_harms(&harms),
             harms: Some(harms),
-            open_alerts: last_notified
-                .open_alerts
-                .after_events(events.unwrap_or_default()),
+            alarm: last_notified.alarm_after_mail(topic, self.cluster.assessment()),
+            open_alerts,
         }
     }
 
@@ -360,24 +369,31 @@ impl State {
         unseen.chain(assessment.implied_harms()).collect()
     }
 
-    fn answers_of(&self, mail: &QueuedMail) -> Answers {
+    fn answers_of(&self, mail: &QueuedMail, before: &LastNotified) -> Answers {
         let assessment = self.cluster.assessment();
         let to = mail.address().map(recipient_key).unwrap_or_default();
         // If the reason has a thread of its own, one mail there is enough to take "now" back.
         let is_owned_elsewhere = Topic::ALL.into_iter().any(|other| {
             let known = self.notified.get(&to, other);
-            other != mail.topic() && known.is_some_and(LastNotified::was_urgent)
+            other != mail.topic()
+                && assessment.wakes_for(other)
+                && known.is_some_and(LastNotified::was_urgent)
         });
-        let is_pager = mail.to.as_ref().is_some_and(Destination::is_pager);
-        let is_own = assessment.urgency_from(mail.topic()) == Urgency::Now;
+        let is_takeover = mail.row == Some(Row::TakenOver);
+        let wakes =
+            assessment.wakes_for(mail.topic()) || (assessment.wakes() && !is_owned_elsewhere);
+        // Whoever was woken for an acknowledged harm hears of its end, too (promise 4).
+        let is_unrelieved = before.was_urgent()
+            && !assessment.wakes()
+            && (!before.is_alarm_over(assessment) || assessment.is_answered(mail.topic()));
         Answers {
-            is_urgent: is_own || (assessment.urgency() == Urgency::Now && !is_owned_elsewhere),
-            is_calm: assessment.urgency() < Urgency::Now,
+            is_urgent: wakes || is_unrelieved,
+            is_calm: !(assessment.wakes() || (is_takeover && is_unrelieved)),
             promises_repair: assessment.promises_repair(),
             // A page does not acknowledge the earlier ones, although its text names who has.
             taker: Call::of(&self.cluster, mail.topic())
                 .taker()
-                .filter(|_| mail.row == Some(Row::TakenOver) || !is_pager),
+                .filter(|_| is_takeover || !mail.is_to_pager()),
         }
     }
 

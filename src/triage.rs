@@ -14,7 +14,7 @@
 //! 3. What a step consists of: `action`, `shell`.
 //! 4. What is to blame: `services`, `silences`, `suspects`, `disks`.
 //! 5. Which fault leads: `outline`, `agenda`, `headline`.
-//! 6. The input: `reader`, `groups`.
+//! 6. The input: `reader`, `groups`, `stages`.
 
 pub(crate) mod action;
 pub(crate) mod agenda;
@@ -30,6 +30,7 @@ pub(crate) mod reader;
 pub(crate) mod services;
 pub(crate) mod shell;
 pub(crate) mod silences;
+mod stages;
 mod steps;
 pub(crate) mod suspects;
 #[cfg(test)]

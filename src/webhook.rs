@@ -79,6 +79,8 @@ pub(crate) struct Service {
     pub lacks: fn(&Target<'_>) -> Option<&'static str>,
     /// People get one request for an alert; programs may get one for each of its parts.
     requests: fn(&Alert<'_>, &Target<'_>) -> Vec<Request>,
+    /// Returns the request that stops a cluster's urgent messages from ringing, if they ring on.
+    pub cancellation: fn(&str, &Target<'_>) -> Option<Request>,
     read: fn(&Answer<'_>) -> Acceptance,
     /// Whether an answer has a code that shows that it comes from this service.
     has_own_code: fn(&Answer<'_>) -> bool,
@@ -105,6 +107,7 @@ const BASIC: Service = Service {
     is_key_the_secret: false,
     lacks: |_| None,
     requests: |_, _| Vec::new(),
+    cancellation: |_, _| None,
     read: answer::by_status,
     has_own_code: |_| false,
     remedy: |_| None,
@@ -150,6 +153,10 @@ impl Service {
         requests
             .map(|request| target.template.add_headers(request, alert, target.key))
             .collect()
+    }
+
+    pub(crate) fn has_emergencies(&self, target: &Target<'_>) -> bool {
+        (self.cancellation)("", target).is_some()
     }
 
     /// A service answers an administrator's own body as it answers any other.

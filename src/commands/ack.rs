@@ -6,12 +6,13 @@ use serde_json::{Value, json};
 
 use crate::cli;
 use crate::commands::confirm;
-use crate::monitor::Category;
 use crate::monitor::cluster::Cluster;
+use crate::monitor::harm::Harms;
 use crate::monitor::problems::entity::Entity;
+use crate::monitor::problems::finding::Fullness;
 use crate::monitor::problems::incident::{Ack, Incident};
+use crate::monitor::{Category, Topic};
 use crate::notify::diff::ProblemRef;
-use crate::notify::on_call::Call;
 use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::runtime::locked_state::{self, LockedState};
@@ -35,6 +36,18 @@ struct Selection {
     category: Category,
     /// Single problems, such as an OSD. Empty for all.
     only: Vec<Entity>,
+    /// Set if the user has named the whole incident, or nothing.
+    is_whole: bool,
+}
+
+impl Selection {
+    /// A mail may report a harm before the problem that shows it, so this includes unreported ones.
+    fn names(&self, entity: &Entity) -> bool {
+        let is_of_check = entity.category() == self.category && self.only.is_empty();
+        (self.is_whole && entity.topic() == self.category.topic())
+            || is_of_check
+            || self.only.contains(entity)
+    }
 }
 
 /// Acknowledges open incidents or single problems, which stops further mails about them. With
@@ -64,9 +77,12 @@ pub(crate) fn ack(context: &Context, options: &cli::Ack) -> Result<Completion, C
         return Ok(Completion::Incomplete);
     }
     let selected = select(&locked.state, names);
-    let actions = selected
-        .iter()
-        .filter_map(|it| ack_action(context, options, cluster, it));
+    let actions = selected.iter().filter_map(|it| {
+        let harms = cluster.harms_caused_by(it.category.topic(), |entity| {
+            is_named(cluster, &selected, entity)
+        });
+        ack_action(context, options, cluster, it, harms)
+    });
     let actions: Vec<AdminAction> = actions.collect();
     let is_changed = !actions.is_empty();
     for action in actions {
@@ -77,7 +93,53 @@ pub(crate) fn ack(context: &Context, options: &cli::Ack) -> Result<Completion, C
     } else {
         locked.state
     };
-    print_result(context, options, &state.cluster, &selected, is_changed)
+    let completion = print_result(context, options, &state.cluster, &selected, is_changed)?;
+    if !selected.is_empty() {
+        warn_of_other_nodes(context, &state);
+    }
+    if !options.undo {
+        warn_of_open_harm(context, &state.cluster);
+    }
+    Ok(completion)
+}
+
+/// Ceph has one health check for all pools at their quotas. It is named once they all are.
+fn is_named(cluster: &Cluster, selected: &[Selection], entity: &Entity) -> bool {
+    let is_selected = |it: &Entity| selected.iter().any(|selection| selection.names(it));
+    let fullness = cluster.problem(entity).and_then(|it| it.detail.fullness());
+    if is_selected(entity) || !fullness.is_some_and(|it| it.is_read_only && it.is_quota) {
+        return is_selected(entity);
+    }
+    let is_reached = |it: &Fullness| it.quota.is_some_and(|quota| quota.used >= quota.limit);
+    let (named, others): (Vec<_>, Vec<_>) = reported(cluster, Category::Capacity)
+        .filter(|(_, it)| it.detail.fullness().is_some_and(is_reached))
+        .partition(|(it, _)| is_selected(it));
+    !named.is_empty() && others.iter().all(|(_, it)| it.is_acknowledged())
+}
+
+/// Without Consul's quorum, each node that still runs may send from its own state.
+fn warn_of_other_nodes(context: &Context, state: &State) {
+    let is_other = |node: &&String| {
+        **node != state.replica.me && !state.cluster.is_active(&Entity::Node((*node).into()))
+    };
+    let others: Vec<String> = state
+        .members
+        .keys()
+        .filter(is_other)
+        .map(|it| sanitize_name(it))
+        .collect();
+    if context.shares_state() && state.replica.is_ahead && !others.is_empty() {
+        context.log.warning(format!("only this node knows of it, because it could not be written to Consul: run the same command on {}", others.join(", ")));
+    }
+}
+
+fn warn_of_open_harm(context: &Context, cluster: &Cluster) {
+    let urgent = Topic::ALL
+        .into_iter()
+        .filter(|it| cluster.assessment().wakes_for(*it));
+    for incident in urgent.filter_map(|it| cluster.topic(it)?.incident.as_ref()) {
+        context.log.notice(format!("something urgent is not acknowledged, so repeats and escalation go on; to acknowledge it: petanotify ack {}", sanitize_name(&incident.id)));
+    }
 }
 
 /// Returns what these names stand for; everything that is open if there is no name.
@@ -89,21 +151,29 @@ fn select(state: &State, names: &[String]) -> Vec<Selection> {
             // Mails keep the id with which their thread began.
             let mut threads = state.notified.by_topic(category.topic());
             *name == incident.id
-                || name == category.as_str()
                 || (name == LAST && Some(incident.began) == latest)
-                || incident.has_id(category, name)
                 || threads.any(|(_, it)| it.thread_incident() == Some(name))
         };
-        if names.is_empty() || names.iter().any(is_its_name) {
+        let is_whole = names.is_empty() || names.iter().any(is_its_name);
+        if is_whole
+            || names
+                .iter()
+                .any(|it| it == category.as_str() || incident.has_id(category, it))
+        {
             return Some(Selection {
                 category,
                 only: Vec::new(),
+                is_whole,
             });
         }
         let problems = reported(&state.cluster, category);
         let named = problems.filter(|it| names.iter().any(|name| is_called(*it, name)));
         let only: Vec<Entity> = named.map(|(it, _)| it.clone()).collect();
-        (!only.is_empty()).then_some(Selection { category, only })
+        (!only.is_empty()).then_some(Selection {
+            category,
+            only,
+            is_whole,
+        })
     });
     selections.collect()
 }
@@ -141,7 +211,8 @@ fn ack_action(
     context: &Context,
     options: &cli::Ack,
     cluster: &Cluster,
-    Selection { category, only }: &Selection,
+    Selection { category, only, .. }: &Selection,
+    harms: Harms,
 ) -> Option<AdminAction> {
     let incident = cluster.topic(category.topic())?.incident.as_ref()?;
     let earlier = incident.acks.get(category);
@@ -161,13 +232,14 @@ fn ack_action(
         // A check has one reason, so commands for single problems would replace each other's.
         let is_reworded = |it: &Ack| only.is_empty() && (&it.why, &it.by) != (&ack.why, &ack.by);
         // Known problems may have led to new harm, which needs a new answer.
-        meant.any(|(_, it)| !it.is_acknowledged())
-            || matches!(Call::of(cluster, category.topic()), Call::Open(_))
+        meant.any(|(_, it)| !it.is_acknowledged_by_name())
+            || !cluster.assessment().known_harms.includes(&harms)
             || earlier.is_none_or(is_reworded)
     };
     is_change.then(|| AdminAction::Acknowledge {
         incident: incident.id_of(*category),
         only: only.iter().map(Entity::to_string).collect(),
+        harms: Some(harms),
         ack: (!options.undo).then_some(ack),
         revision: cluster.revision,
     })

@@ -131,6 +131,7 @@ fn to_json(context: &Context, state: &State) -> Value {
 fn reasons_to_json(context: &Context, cluster: &Cluster) -> Value {
     let writer = AnswerWriter {
         cluster,
+        counted: cluster.assessment(),
         catalog: &context.english,
         zone: &context.zone,
     };

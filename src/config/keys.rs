@@ -74,7 +74,7 @@ pub const SECTIONS: &[(&str, &str)] = &[
         "checks.health",
         "This check reports errors from Ceph, and the warnings that HEALTH CODES in petanotify-alerts(7) lists. It also reports missing \
         gateways, disks that may fail soon, and failed replication jobs of PetaSAN. Health checks that are muted in Ceph are not \
-        reported, unless they already stop clients. Full OSDs and pools are reported by the check capacity.",
+        reported. Full OSDs and pools are reported by the check capacity.",
     ),
     (
         "notify",

@@ -91,6 +91,11 @@ impl<'a> ProblemGroup<'a> {
         let silenced = topic_state
             .active()
             .filter(|(_, problem)| !problem.is_announced() && problem.is_silenced());
+        // A silence that is added during a failure makes no second entry of what follows from it.
+        let is_of_incident = topic_state
+            .announced()
+            .any(|(_, it)| it.is_silenced() && !it.is_background());
+        let silenced = silenced.filter(|(entity, _)| !is_of_incident || entity.is_node_or_osd());
         let open = topic_state.incident.as_ref();
         let announced = open.map(|it| (Some(it), topic_state.announced().collect()));
         let groups = announced.into_iter().chain([(None, silenced.collect())]);

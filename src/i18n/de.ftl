@@ -375,6 +375,7 @@ urgent = { $urgency ->
 }
 # Für einen Grund, den weder "Clients" noch "Daten" nennt.
 urgent-because = { $urgent }. Grund: { $reason }
+urgent-without-known = { $urgent } (ohne das, was schon bekannt ist)
 reason-elsewhere = { $what }. Das ist ein eigenes Problem; siehe petanotify status
 separate-alert = es gibt einen weiteren Alarm, „{ $what }“
 past-disk-errors = { $ids }: Der Plattenfehler kann wiederkommen
@@ -498,6 +499,7 @@ clients-were-blocked = unbekannt; bei der letzten Prüfung { $harm ->
 clients-own-pool = werden bedient; nur Cephs eigener Pool { $pool } ist blockiert
 clients-unverified = unbekannt; Ceph bezweifelt, dass sie alle OSDs erreichen
 clients-slow = können lesen und schreiben, aber manche Anfragen dauern über 30 s
+clients-known = schon bekannt: { $what }
 clients-muted = sind vielleicht blockiert; die Warnung dazu ist stummgeschaltet oder wird ignoriert
 clients-damaged-data = werden bedient, können die beschädigten Daten aber vielleicht nicht lesen
 clients-file-system = { $state ->

@@ -379,6 +379,8 @@ urgent = { $urgency ->
 }
 # For a reason that neither "Clients" nor "Data" shows.
 urgent-because = { $urgent }. Reason: { $reason }
+# Something worse is acknowledged or silenced.
+urgent-without-known = { $urgent } (not counting what is already known)
 reason-elsewhere = { $what }. That is another problem; to see it, run petanotify status
 separate-alert = there is a separate alert, "{ $what }"
 past-disk-errors = { $ids } had a disk error, and may fail again
@@ -511,6 +513,7 @@ clients-were-blocked = unknown; when last checked, { $harm ->
 clients-own-pool = are served; only Ceph's own pool { $pool } is blocked
 clients-unverified = unknown; Ceph doubts that they can connect to all OSDs
 clients-slow = can read and write, but some requests take more than 30 s
+clients-known = already known: { $what }
 clients-muted = may be blocked; the warning about that is muted or ignored
 clients-damaged-data = are served, but may be unable to read the damaged data
 clients-file-system = { $state ->

@@ -342,6 +342,7 @@ urgent = { $urgency ->
 }
 # 用于“客户端”和“数据”均未说明的原因。
 urgent-because = { $urgent }。原因：{ $reason }
+urgent-without-known = { $urgent }（不计已知的问题）
 reason-elsewhere = { $what }。这是另一个问题；参见 petanotify status
 separate-alert = 另有一条告警：“{ $what }”
 past-disk-errors = { $ids } 曾出现磁盘错误，可能再次故障
@@ -456,6 +457,7 @@ clients-were-blocked = 未知；上次检查时{ $harm ->
 clients-own-pool = 可以获得服务；只有 Ceph 自用的 Pool { $pool } 被阻塞
 clients-unverified = 未知；Ceph 怀疑客户端无法连接所有 OSD
 clients-slow = 可以读写，但部分请求耗时超过 30 秒
+clients-known = 已知：{ $what }
 clients-muted = 可能被阻塞；相关警告已被静音或忽略
 clients-damaged-data = 可以获得服务，但可能无法读取损坏的数据
 clients-file-system = { $state ->

@@ -441,6 +441,8 @@ impl WebhookMessage {
             ) && !notification.has_only_recoveries(),
             is_report: false,
             is_takeover: notification.takeover().is_some(),
+            ends_pages: notification.ends_pages(),
+            ends_ringing: notification.was_woken && !notification.cluster.assessment().wakes(),
             pages: notification.pager_keys(),
             events: notification.check_events(),
         }

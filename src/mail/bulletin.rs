@@ -76,6 +76,8 @@ impl Bulletin<'_> {
             is_alarm: false,
             is_report: true,
             is_takeover: false,
+            ends_pages: false,
+            ends_ringing: false,
             pages: Vec::new(),
             events: Vec::new(),
         }

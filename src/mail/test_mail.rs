@@ -63,6 +63,8 @@ impl TestMail<'_> {
             is_alarm: true,
             is_report: false,
             is_takeover: false,
+            ends_pages: false,
+            ends_ringing: false,
             pages: vec![format!("{}/{}", sanitize_name(self.cluster), self.id())],
             events: Vec::new(),
         }

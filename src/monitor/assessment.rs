@@ -15,7 +15,7 @@ use jiff::Timestamp;
 use self::statement::{Answer, Clients, Data, Other, Statement};
 use super::Topic;
 use super::codes::Concern;
-use super::harm::{Harm, HarmKind, HarmKinds, Urgency, Witness};
+use super::harm::{Harm, HarmKind, HarmKinds, Harms, Objects, Urgency, Witness};
 use super::memory::consequences::Consequences;
 use super::memory::impact::{ClientAccess, DataRedundancy, Impact};
 use super::problems::entity::Entity;
@@ -33,6 +33,12 @@ pub(crate) struct Assessment {
     pub(crate) consequences: Consequences,
     /// The kinds of problems that exist, and that Ceph's warnings may explain.
     pub(crate) concerns: BTreeSet<Concern>,
+    /// All that is urgent, or was reported as urgent and is now muted in Ceph.
+    pub(super) urgent_harms: Harms,
+    /// All that is acknowledged, silenced or muted.
+    pub(crate) known_harms: Harms,
+    /// `None` if no reason is known.
+    pub(super) unacknowledged: Option<Box<Assessment>>,
 }
 
 #[derive(Debug, Clone, PartialEq)]
@@ -42,9 +48,83 @@ pub(crate) struct Reason {
     pub topic: Topic,
     /// The first of the passes in a row that found it. `None` if that is not recorded.
     pub since: Option<Timestamp>,
+    pub objects: Objects,
+    pub sources: Sources,
+    /// Set if an administrator has acknowledged or silenced it.
+    pub is_known: bool,
+}
+
+/// The problems behind a reason. Empty for one that can wait.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(crate) struct Sources {
+    /// The problems that say the same, such as a health check.
+    pub reports: BTreeSet<Entity>,
+    /// The nodes and OSDs that may be the cause, even if they have just returned.
+    pub failures: BTreeSet<Entity>,
+}
+
+impl Reason {
+    pub(crate) fn is_urgent(&self) -> bool {
+        self.statement.urgency() == Urgency::Now
+    }
+
+    pub(crate) fn harm(&self) -> Option<(HarmKind, Objects)> {
+        Some((self.statement.kind()?, self.objects.clone()))
+    }
+
+    /// Returns its harm, and the lesser ones that go with it.
+    pub(super) fn implied_harms(&self) -> impl Iterator<Item = (HarmKind, Objects)> {
+        let kinds = self
+            .statement
+            .kind()
+            .into_iter()
+            .flat_map(HarmKind::with_implied);
+        kinds.map(|it| (it, Objects::default())).chain(self.harm())
+    }
+
+    pub(super) fn is_among(&self, harms: &Harms) -> bool {
+        self.statement
+            .kind()
+            .is_some_and(|it| harms.contains(it, &self.objects))
+    }
+
+    pub(crate) fn has_source(&self, entity: &Entity) -> bool {
+        self.sources.reports.contains(entity) || self.sources.failures.contains(entity)
+    }
 }
 
 impl Assessment {
+    /// Returns the assessment without the reasons that are known. Whatever wakes people follows
+    /// from this one.
+    pub(crate) fn unacknowledged(&self) -> &Assessment {
+        self.unacknowledged.as_deref().unwrap_or(self)
+    }
+
+    pub(crate) fn wakes(&self) -> bool {
+        self.unacknowledged().urgency() == Urgency::Now
+    }
+
+    pub(crate) fn wakes_for(&self, topic: Topic) -> bool {
+        self.unacknowledged().urgency_from(topic) == Urgency::Now
+    }
+
+    /// Returns whether this topic is urgent, but only for reasons that are known.
+    pub(crate) fn is_answered(&self, topic: Topic) -> bool {
+        self.urgency_from(topic) == Urgency::Now && !self.wakes_for(topic)
+    }
+
+    /// Returns whether no urgent harm lasts but these, whether it is known or not.
+    pub(crate) fn has_only(&self, harms: &Harms) -> bool {
+        // The statement about a known harm takes the place of "unknown".
+        let may_hide_more = self.doubts().any(|it| {
+            it.is_known
+                && (self.witness < Witness::Manager
+                    || !it.is_urgent()
+                    || it.statement.repeats_last_known())
+        });
+        harms.includes(&self.urgent_harms) && !may_hide_more
+    }
+
     /// Returns all reasons, the worst first. Among equals, those of "Clients" and "Data" lead.
     pub(crate) fn reasons(&self) -> Vec<&Reason> {
         let mut reasons: Vec<&Reason> = self.reasons.iter().collect();
@@ -259,6 +339,9 @@ mod tests {
                 statement: Statement::Clients(it),
                 topic: Topic::Outage,
                 since: None,
+                objects: Objects::default(),
+                sources: Sources::default(),
+                is_known: false,
             });
             let assessment = Assessment {
                 reasons: reasons.collect(),

@@ -14,6 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::Timestamp;
 
 use super::cluster::{CheckResult, CheckState, Cluster};
+use super::codes::{self, Source};
 use super::memory::forecast::UsageHistory;
 use super::memory::topology::OsdLiveness;
 use super::problems::entity::{Entity, Name};
@@ -21,7 +22,7 @@ use super::problems::incident::CategoryObservation;
 use super::problems::problem::{Problem, ProblemDetail, scope};
 use super::{Category, age};
 use crate::config::{CheckName, Checks, Notify};
-use crate::facts::{CheckError, OsdId};
+use crate::facts::{CheckError, Health, OsdId};
 use crate::monitor::timing::LONG_GAP;
 
 #[derive(Debug, Clone, Copy)]
@@ -131,6 +132,32 @@ impl Evaluation<'_> {
             Category::from_check(**check) == category && it.state == CheckState::Unknown
         });
         blind.map(|(_, it)| it.since).or(self.previous_pass)
+    }
+
+    /// Marks the reported problems that Ceph still has, but under a mute, and returns them. They
+    /// have not ended (promise 3). `code_of` returns the health check of one that stops clients.
+    fn mark_muted(
+        &mut self,
+        category: Category,
+        health: &Health,
+        code_of: impl for<'p> Fn(&'p Entity, &'p Problem) -> Option<&'p str>,
+    ) -> BTreeSet<Entity> {
+        let is_muted =
+            |code: &&str| health.muted.contains(*code) && !self.rules.checks.ignores(code);
+        let muted: BTreeMap<Entity, String> = (self.cluster.active(category))
+            .filter(|(_, it)| it.is_announced())
+            .filter_map(|(entity, it)| {
+                let is_unseen = |code: &&str| {
+                    it.is_muted && health.is_stale && codes::source(code) != Source::Monitors
+                };
+                let code = code_of(entity, it).filter(|code| is_muted(code) || is_unseen(code))?;
+                Some((entity.clone(), code.to_owned()))
+            })
+            .collect();
+        if let Some(topic_state) = self.cluster.topics.get_mut(&category.topic()) {
+            topic_state.record_mutes(category, &muted, self.now);
+        }
+        muted.into_keys().collect()
     }
 
     /// Updates the problems that belong to `category`, and lets mails report those that have lasted

@@ -10,6 +10,7 @@ use super::assessment::Assessment;
 use super::diagnosis::Diagnosis;
 use super::diagnosis::repair::RepairProgress;
 use super::harm::{Harm, HarmHold};
+use super::memory::acknowledged::AcknowledgedHarms;
 use super::memory::clues::Clues;
 use super::memory::consequences::Consequences;
 use super::memory::crashes::CrashCount;
@@ -144,6 +145,12 @@ pub struct Cluster {
         deserialize_with = "deserialize_or_default"
     )]
     pub spells: Spells,
+    /// `None` if release 1.5 or an earlier one has written the state.
+    #[serde(
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "deserialize_or_default"
+    )]
+    pub(crate) acknowledged: Option<AcknowledgedHarms>,
     /// OSDs that are down, and whose last slow requests Ceph still shows.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub outdated_slow_osds: Vec<OsdId>,

@@ -7,6 +7,8 @@ use jiff::Timestamp;
 
 use super::checks::{Evaluation, EvaluationRules};
 use super::cluster::Cluster;
+use super::codes::PG_AVAILABILITY;
+use super::diagnosis::pg_states::{self, STUCK};
 use super::diagnosis::questions::{FirstAnswers, Inquiry};
 use super::memory::impact::DataRedundancy;
 use super::memory::smart::SmartCursor;
@@ -97,7 +99,7 @@ impl Cluster {
         let previous_pass = self.last_evaluated;
         self.record_pass_time(observed.has_just_started, now);
         if let Some(Ok(health)) = &mut observed.health {
-            self.overrule_mutes(health);
+            overrule_mute(health);
         }
         if let (Some(Ok(health)), Some(Ok(tree))) = (&mut observed.health, &observed.osds) {
             health.awaited_osds = tree.awaited_osds();
@@ -258,5 +260,12 @@ impl Cluster {
         self.maintenance = seen.unwrap_or_default();
         let noout = self.maintenance.flags.contains(&Flag::Noout);
         self.noout_since = noout.then(|| self.noout_since.unwrap_or(now));
+    }
+}
+
+/// A mute covers one health check, and not the OSDs whose failure blocks placement groups.
+fn overrule_mute(health: &mut Health) {
+    if health.osds_down > 0 && pg_states::any(health, &[&STUCK]) {
+        health.muted.remove(PG_AVAILABILITY);
     }
 }

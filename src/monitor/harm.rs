@@ -1,11 +1,14 @@
 //! Rates how much clients and data suffer from all problems together.
 
+mod objects;
+
 use std::collections::BTreeSet;
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
+pub(crate) use self::objects::{Harms, Objects};
 use super::age;
 use crate::facts::GatewayKind;
 use crate::monitor::timing::REST;
@@ -123,6 +126,14 @@ impl HarmKind {
         [self].into_iter().chain(implied.iter().copied())
     }
 
+    pub(crate) fn stops_clients(self) -> bool {
+        use HarmKind::*;
+        !matches!(
+            self,
+            Space | Problem | NoCopy | LastCopy | NotRestored | LastMonitor
+        )
+    }
+
     /// Returns who must answer for a pass to see whether this harm has ended.
     pub(crate) fn witness(self) -> Witness {
         use HarmKind::*;
@@ -150,8 +161,8 @@ pub(crate) enum Witness {
     Manager,
 }
 
-/// The worst harm of the last minutes. A lower harm replaces it only after [`REST`], so
-/// that no all-clear leaves after one good minute. It decides when mails leave, never what they
+/// The worst unacknowledged harm of the last minutes. A lower harm replaces it only after [`REST`],
+/// so that no all-clear leaves after one good minute. It decides when mails leave, never what they
 /// say.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HarmHold {

@@ -1,6 +1,7 @@
 //! What the checks and the assessment remember from one pass to the next, as parts of
 //! [`Cluster`](super::cluster::Cluster). Some parts also have the rules that update them.
 
+pub(crate) mod acknowledged;
 pub(crate) mod clues;
 pub(crate) mod consequences;
 pub(crate) mod crashes;

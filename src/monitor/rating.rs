@@ -11,7 +11,9 @@ mod consequences;
 mod data;
 mod figures;
 mod impact;
+mod known;
 mod problems;
+mod sources;
 #[cfg(test)]
 mod tests;
 
@@ -22,7 +24,7 @@ pub(super) use self::impact::counting_rows;
 use super::assessment::statement::{Answer, Clients, Data, Other, Statement};
 use super::assessment::{Assessment, Reason};
 use super::cluster::Cluster;
-use super::harm::{Harm, Urgency, Witness};
+use super::harm::{Harm, HarmKind, Urgency, Witness};
 use super::memory::impact::{ClientAccess, DataRedundancy};
 use super::problems::entity::Entity;
 use super::timing::REST;
@@ -46,14 +48,17 @@ impl Assessment {
                     .into_iter()
                     .map(Statement::Other),
             );
-        Assessment {
+        let mut assessment = Assessment {
             reasons: statements.map(|it| cluster.reason(it)).collect(),
             figures: cluster.impact,
             pool_access,
             witness: cluster.witness(),
             consequences: cluster.consequences.clone(),
             concerns: cluster.concerns(),
-        }
+            ..Assessment::default()
+        };
+        cluster.mark_known(&mut assessment);
+        assessment
     }
 
     fn are_clients_harmed(&self) -> bool {
@@ -66,10 +71,27 @@ impl Cluster {
     pub(super) fn assess(&mut self, now: Timestamp) {
         self.locate_problems();
         let before = std::mem::take(&mut self.assessment);
-        self.record_spells(&before, &Assessment::of(self), now);
+        if self.acknowledged.is_none() {
+            self.inherit_acknowledgements();
+        }
+        let found = Assessment::of(self);
+        let harms = found
+            .reasons
+            .iter()
+            .flat_map(Reason::implied_harms)
+            .collect();
+        // These two take the place of the other statements about clients.
+        let is_all_said = found.has_harm(HarmKind::Paused) || found.has_harm(HarmKind::Everything);
+        self.acknowledged.get_or_insert_default().observe(
+            &harms,
+            |it| found.can_see(it) && !is_all_said,
+            now,
+        );
+        self.record_spells(&before, &found, now);
         // The times of the reasons are known only now.
         self.reassess();
-        let harm = match self.assessment.harm() {
+        self.record_urgency(&before, now);
+        let harm = match self.assessment.unacknowledged().harm() {
             // Mails wait an hour for a repair that no mail has promised.
             Harm::Copies if !self.is_recovery_overdue(now) => Harm::None,
             harm => harm,
@@ -81,6 +103,7 @@ impl Cluster {
     /// Makes the assessment again, after the state has been loaded or changed outside of a pass.
     pub(crate) fn reassess(&mut self) {
         self.assessment = Assessment::of(self);
+        self.mark_bearings();
     }
 
     /// Records a pass whose assessment has only these statements.
@@ -123,8 +146,13 @@ impl Cluster {
             }
         };
         let recorded = self.spells.statements.get(statement.name());
+        let since = since.or(recorded.copied());
+        let sources = self.sources(&statement, since);
         Reason {
-            since: since.or(recorded.copied()),
+            objects: self.objects(&statement, &sources),
+            sources,
+            is_known: false,
+            since,
             statement,
             topic,
         }
@@ -157,19 +185,36 @@ impl Cluster {
         ) {
             spells.clients_back = None;
         }
-        let is_urgent = |it: &Assessment| it.urgency() == Urgency::Now;
-        let is_harmful = |assessment: &Assessment| {
-            let mut urgent = assessment
-                .statements()
-                .filter(|it| it.urgency() == Urgency::Now);
-            urgent.any(|it| it.entity().is_none_or(|entity| !entity.is_check()))
-        };
-        let has_harm_begun = is_harmful(found) && !is_harmful(before);
-        spells.record_urgency((is_urgent(before), is_urgent(found)), has_harm_begun, now);
+
         match found.figures.map(|it| it.data) {
             None | Some(DataRedundancy::Complete) => spells.incomplete_since = None,
             Some(_) => _ = spells.incomplete_since.get_or_insert(incomplete_since),
         }
+    }
+
+    fn record_urgency(&mut self, before: &Assessment, now: Timestamp) {
+        let found = &self.assessment;
+        let is_harmful = |assessment: &Assessment| {
+            let mut urgent = assessment
+                .unacknowledged()
+                .reasons
+                .iter()
+                .filter(|it| it.is_urgent());
+            urgent.any(|it| {
+                it.statement
+                    .entity()
+                    .is_none_or(|entity| !entity.is_check())
+            })
+        };
+        let has_harm_begun = is_harmful(found) && !is_harmful(before);
+        // The end of an acknowledged harm needs its rest, too.
+        let has_eased = !found.urgent_harms.includes(&before.urgent_harms)
+            || (before.urgency() == Urgency::Now && found.urgency() < Urgency::Now);
+        self.spells.record_urgency(
+            (before.wakes() || has_eased, found.wakes()),
+            has_harm_begun,
+            now,
+        );
     }
 
     /// Records the machine of each node and OSD that is down.
@@ -194,15 +239,17 @@ impl Cluster {
     /// nothing has been urgent for [`REST`]. A problem that is over keeps its severity, so that
     /// recipients of only critical alerts learn of its end.
     fn rate_severities(&mut self, now: Timestamp) {
-        let is_felt = self
-            .assessment
-            .statements_of(Topic::Outage)
-            .any(|it| it.answer() == Answer::Clients && it.urgency() == Urgency::Now);
-        let is_resting =
-            self.assessment.urgency() == Urgency::Now || self.spells.calm_for(now) < REST;
+        let mut felt = self.assessment.reasons();
+        felt.retain(|it| {
+            it.topic == Topic::Outage && it.statement.answer() == Answer::Clients && it.is_urgent()
+        });
+        let is_resting = self.assessment.wakes() || self.spells.calm_for(now) < REST;
         let topic_states = self.topics.values_mut();
         let problems = topic_states.flat_map(|topic_state| &mut topic_state.problems);
         for (entity, problem) in problems.filter(|(_, it)| it.is_active()) {
+            let is_felt = felt
+                .iter()
+                .any(|it| it.has_source(entity) || !(it.is_known || problem.is_background()));
             let stays_critical = is_resting && problem.severity == Severity::Critical;
             problem.severity = if entity.is_node_or_osd() && (is_felt || stays_critical) {
                 Severity::Critical
@@ -223,6 +270,10 @@ impl<'de> Deserialize<'de> for Cluster {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let mut cluster = Cluster::deserialize(deserializer)?;
         cluster.reassess();
+        // Releases before 1.4 store too little for that, so the first pass does it.
+        if cluster.acknowledged.is_none() && !cluster.spells.statements.is_empty() {
+            cluster.inherit_acknowledgements();
+        }
         Ok(cluster)
     }
 }

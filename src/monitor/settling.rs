@@ -13,6 +13,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 
 use super::cluster::Cluster;
+use super::codes;
 use super::diagnosis::pg_states::{
     self, STUCK, has_missing_copies, is_in_transition, missing_percent,
 };
@@ -86,7 +87,18 @@ impl<'a> Settling<'a> {
             health.is_current =
                 failure.is_reflected_in_pg_stats(health, unchanged_for, received_at);
         }
-        let ignores = |code: &str| self.checks.ignores(code);
+        // A pause is waited out as it would be without an acknowledged harm.
+        let ignores = |code: &str| {
+            let entity = if codes::FULL.contains(&code) {
+                Entity::Full
+            } else {
+                Entity::Health(code.into())
+            };
+            self.checks.ignores(code)
+                || before
+                    .problem(&entity)
+                    .is_some_and(Problem::is_acknowledged)
+        };
         self.is_paused = has_pause(health, ignores);
         self.has_met_pause |= self.is_paused;
         // Waiting for a new failure would hide the pause, too.

@@ -147,9 +147,6 @@ pub(crate) const LAST_WARNING: Duration = minutes(30);
 /// Growth that needs longer than this to stop writes is left to the forecast.
 pub(crate) const RISE_HORIZON: Duration = days(4);
 
-/// A nightly job may begin this much earlier or later, also when summer time begins.
-pub(crate) const SAME_HOUR: Duration = hours(2);
-
 /// Rises are remembered for this long, so that a weekly backup is known.
 pub(crate) const RISE_MEMORY: Duration = days(8);
 
@@ -228,12 +225,8 @@ const _: () = assert!(FOLLOW_UP_HOLD.as_secs() + 4 * PASS.as_secs() <= minutes(1
 /// make it needless. The cause may end a pass later than the harm.
 pub(crate) const ALL_CLEAR_WAIT: Duration = REST.saturating_add(Duration::from_secs(90));
 
-/// Beside problems that are older than this, the end of another is worth a mail of its own.
-pub(crate) const LONG_STANDING: Duration = days(1);
-
-/// A warning that can wait gets at most one mail in this time, however it spreads. So does storage
-/// that passes one limit after the other, while the step stays the same.
-pub(crate) const SPREAD_PAUSE: Duration = days(1);
+/// A problem that has lasted this long is no part of a failure that begins now.
+pub(crate) const LONG_STANDING: Duration = FOLLOW_UP_WINDOW;
 
 /// The longest pause between two reminders, unless `notify.remind_every` is longer. After a longer
 /// pause, recipients might think that all is well.
@@ -252,9 +245,6 @@ pub(crate) const PASS_JITTER: Duration = Duration::from_secs(30);
 
 /// A mail that has waited this long counts as undeliverable, even if no server could be tried.
 pub(crate) const UNDELIVERABLE_AFTER: Duration = Duration::from_secs(2 * 60);
-
-/// An older acknowledgement is no news to those who were woken.
-pub(crate) const TAKEOVER_NEWS: Duration = Duration::from_secs(3600);
 
 // Delivery.
 

@@ -10,36 +10,32 @@ use std::time::Duration;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::monitor::timing::{
-    ALL_CLEAR_WAIT, FOLLOW_UP_HOLD, FOLLOW_UP_WINDOW, LONG_REST, RECOVERY_GRACE, REST,
-    SPREAD_PAUSE, STOP_FAR,
-};
+use crate::monitor::timing::{FOLLOW_UP_HOLD, FOLLOW_UP_WINDOW, LONG_REST, RECOVERY_GRACE, REST};
 
-/// Of several rows that are due, the first names the mail.
+/// Of several rows that are due, the first names the mail. The aliases are rows of release 1.5,
+/// which a queued mail may have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Row {
     SecondPerson,
     Harm,
-    CriticalProblem,
+    #[serde(alias = "critical_problem", alias = "finding")]
+    Worse,
     LargerOutage,
     FirstFailure,
-    Finding,
+    #[serde(alias = "storm", alias = "further_limit")]
     FurtherProblem,
-    Storm,
-    ReturningHarm,
-    BackAgain,
+    #[serde(alias = "returning_harm")]
     StaysDown,
+    #[serde(alias = "back_again", alias = "spread")]
+    MoreOfTheSame,
     BrokenPromise,
     NotRestored,
     AllClear,
     FailureOver,
+    #[serde(alias = "relief_before_all_clear", alias = "relief_after_relapses")]
     Relief,
-    ReliefBeforeAllClear,
-    ReliefAfterRelapses,
     PartSolved,
-    Spread,
-    FurtherLimit,
     Undelivered,
     TakenOver,
     Repeat,
@@ -48,14 +44,14 @@ pub enum Row {
 
 /// The name that the log, `check --dry-run`, `status` and `history` show; how long the news waits;
 /// and who gets it. Every message to a pager rings, so it gets only what needs somebody anew, and
-/// the all-clear, which closes its alerts.
+/// what closes its alerts.
 struct Entry(&'static str, Duration, Audience);
 
 #[derive(PartialEq)]
 enum Audience {
     All,
     NoPager,
-    /// No pager, and nobody if `notify.recovery` is off.
+    /// Nobody if `notify.recovery` is off, and a pager only if that ends one of its pages.
     GoodNews,
 }
 
@@ -65,31 +61,24 @@ impl Row {
         use Audience::{All, GoodNews, NoPager};
         const AT_ONCE: Duration = Duration::ZERO;
         match self {
-            Row::SecondPerson         => Entry("second person",       AT_ONCE,          All),
-            Row::Harm                 => Entry("new harm",            AT_ONCE,          All),
-            Row::CriticalProblem      => Entry("critical problem",    AT_ONCE,          All),
-            Row::LargerOutage         => Entry("larger outage",       AT_ONCE,          All),
-            Row::FirstFailure         => Entry("first failure",       AT_ONCE,          All),
-            Row::Finding              => Entry("new finding",         AT_ONCE,          All),
-            Row::FurtherProblem       => Entry("further problem",     FOLLOW_UP_HOLD,   All),
-            Row::Storm                => Entry("outage keeps growing", FOLLOW_UP_HOLD,  All),
-            Row::ReturningHarm        => Entry("harms take turns",    FOLLOW_UP_HOLD,   All),
-            Row::BackAgain            => Entry("back again",          FOLLOW_UP_WINDOW, All),
-            Row::StaysDown            => Entry("stays down",          FOLLOW_UP_HOLD,   All),
-            Row::BrokenPromise        => Entry("repair is stuck",     FOLLOW_UP_HOLD,   NoPager),
-            Row::NotRestored          => Entry("copies stay missing", RECOVERY_GRACE,   All),
-            Row::AllClear             => Entry("all-clear",           AT_ONCE,          All),
-            Row::FailureOver          => Entry("failure is over",     AT_ONCE,          GoodNews),
-            Row::Relief               => Entry("no longer urgent",    REST,             GoodNews),
-            Row::ReliefBeforeAllClear => Entry("no longer urgent",    ALL_CLEAR_WAIT,   GoodNews),
-            Row::ReliefAfterRelapses  => Entry("no longer urgent",    LONG_REST,        GoodNews),
-            Row::PartSolved           => Entry("partly solved",       LONG_REST,        GoodNews),
-            Row::Spread               => Entry("warning has spread",  SPREAD_PAUSE,     NoPager),
-            Row::FurtherLimit         => Entry("further limit",       STOP_FAR,         All),
-            Row::Undelivered          => Entry("still queued",        AT_ONCE,          All),
-            Row::TakenOver            => Entry("taken over",          AT_ONCE,          All),
-            Row::Repeat               => Entry("repeat",              AT_ONCE,          NoPager),
-            Row::Reminder             => Entry("reminder",            AT_ONCE,          NoPager),
+            Row::SecondPerson   => Entry("second person",       AT_ONCE,          All),
+            Row::Harm           => Entry("new harm",            AT_ONCE,          All),
+            Row::Worse          => Entry("worse",               AT_ONCE,          All),
+            Row::LargerOutage   => Entry("larger outage",       AT_ONCE,          All),
+            Row::FirstFailure   => Entry("first failure",       AT_ONCE,          All),
+            Row::FurtherProblem => Entry("further problem",     FOLLOW_UP_HOLD,   All),
+            Row::StaysDown      => Entry("stays down",          FOLLOW_UP_HOLD,   All),
+            Row::MoreOfTheSame  => Entry("more of the same",    FOLLOW_UP_WINDOW, All),
+            Row::BrokenPromise  => Entry("repair is stuck",     FOLLOW_UP_HOLD,   NoPager),
+            Row::NotRestored    => Entry("copies stay missing", RECOVERY_GRACE,   All),
+            Row::AllClear       => Entry("all-clear",           AT_ONCE,          All),
+            Row::FailureOver    => Entry("failure is over",     AT_ONCE,          GoodNews),
+            Row::Relief         => Entry("no longer urgent",    REST,             GoodNews),
+            Row::PartSolved     => Entry("partly solved",       LONG_REST,        GoodNews),
+            Row::Undelivered    => Entry("still queued",        AT_ONCE,          All),
+            Row::TakenOver      => Entry("taken over",          AT_ONCE,          All),
+            Row::Repeat         => Entry("repeat",              AT_ONCE,          NoPager),
+            Row::Reminder       => Entry("reminder",            AT_ONCE,          NoPager),
         }
     }
 
@@ -97,19 +86,20 @@ impl Row {
         self.entry().0
     }
 
-    pub(super) fn is_for(self, is_pager: bool, wants_recovery: bool) -> bool {
+    pub(super) fn is_for(self, is_pager: bool, wants_good_news: bool) -> bool {
         match self.entry().2 {
             Audience::All => true,
             Audience::NoPager => !is_pager,
-            Audience::GoodNews => !is_pager && wants_recovery,
+            Audience::GoodNews => wants_good_news,
         }
     }
 
     pub(super) fn is_relief(self) -> bool {
-        matches!(
-            self,
-            Row::Relief | Row::ReliefBeforeAllClear | Row::ReliefAfterRelapses
-        )
+        self == Row::Relief
+    }
+
+    pub(crate) fn is_good_news(self) -> bool {
+        self.entry().2 == Audience::GoodNews
     }
 
     /// Returns whether the news is about whether somebody has answered, and not about the cluster.

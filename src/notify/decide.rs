@@ -5,16 +5,14 @@ use jiff::Timestamp;
 
 use super::deadlines::{News, Row, later};
 use super::diff::ProblemRef;
-use super::news::Comparison;
+use super::news::{Comparison, carries};
 use super::on_call::Duty;
+use super::pages;
 use super::queue::MailKind;
 use crate::config::{Notify, Recipient};
-use crate::monitor::Topic;
-use crate::monitor::assessment::statement::Statement;
-use crate::monitor::harm::HarmKind;
+use crate::monitor::assessment::Reason;
 use crate::monitor::problems::entity::Entity;
-use crate::monitor::problems::incident::TopicState;
-use crate::monitor::problems::problem::Suppression;
+use crate::monitor::problems::problem::{Suppression, scope};
 use crate::monitor::timing::MAX_REMINDER_PAUSE;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -85,7 +83,8 @@ impl<'a> DecisionInput<'a> {
             .iter()
             .filter(|it| it.deadline <= now)
             .map(|it| it.row)
-            .min();
+            // A page cannot also acknowledge the earlier ones, so it follows that.
+            .min_by_key(|it| (!(self.recipient.is_pager() && *it == Row::TakenOver), *it));
         match due {
             Some(row @ Row::AllClear) => Decision::Send(MailKind::Cleared, row),
             Some(row @ (Row::Reminder | Row::Repeat | Row::TakenOver)) => {
@@ -123,7 +122,12 @@ impl<'a> DecisionInput<'a> {
     }
 
     fn is_for_recipient(&self, row: Row) -> bool {
-        row.is_for(self.recipient.is_pager(), self.notify.recovery)
+        let is_pager = self.recipient.is_pager();
+        let ends_page = || !pages::ended(self.comparison).is_empty();
+        row.is_for(
+            is_pager,
+            self.wants_all_clear() && (!is_pager || ends_page()),
+        )
     }
 
     fn first_news(&self) -> Vec<News> {
@@ -152,7 +156,7 @@ impl<'a> DecisionInput<'a> {
                 .chain(relief_alone)
                 .collect();
         }
-        let harms = found.harms().filter(|(_, it)| self.wants(&it.statement));
+        let harms = found.harms().filter(|(_, it)| self.wants(it));
         let returns = found
             .returns()
             .filter(|(_, it)| self.suppression(it).is_none());
@@ -189,12 +193,15 @@ impl<'a> DecisionInput<'a> {
         let well = self.ended().filter_map(|(_, it)| it.recovered_at()).max();
         let well = well.or(cluster.spells.urgent_ended).unwrap_or(now);
         let since = eased.or_else(|| self.comparison.settled(well))?;
-        (self.has_ended() && self.wants_all_clear()).then(|| Row::AllClear.since(since))
+        (self.has_ended() && self.wants_all_clear() && !self.comparison.is_alarm_answered())
+            .then(|| Row::AllClear.since(since))
     }
 
-    /// Nothing else closes the alert of a pager.
+    /// Nothing else closes the alert of a pager, or ends an emergency on a phone.
     fn wants_all_clear(&self) -> bool {
-        self.notify.recovery || self.recipient.is_pager()
+        self.notify.recovery
+            || self.recipient.is_pager()
+            || (self.recipient.has_emergencies() && self.comparison.known.is_awake())
     }
 
     fn has_ended(&self) -> bool {
@@ -226,11 +233,18 @@ impl<'a> DecisionInput<'a> {
 
     /// Returns the problems that still last, are new to the recipient, and may be reported now.
     fn reportable(&self) -> impl Iterator<Item = ProblemRef<'a>> {
+        let known = self.comparison.known;
+        let has_only_spread = move |(entity, it): &ProblemRef<'_>| {
+            it.spread > known.revision
+                && it.spread == it.changed
+                && known.listed.contains(entity)
+                && scope::can_pause(entity, &it.detail)
+        };
         // An event, such as a failed replication job, has no end that would close a page.
-        self.comparison.diff.new.iter().copied().filter(|it| {
+        self.comparison.diff.new.iter().copied().filter(move |it| {
             it.1.is_active()
                 && self.suppression(it).is_none()
-                && !(self.recipient.is_pager() && it.0.is_event())
+                && !(self.recipient.is_pager() && (it.0.is_event() || has_only_spread(it)))
         })
     }
 
@@ -253,32 +267,9 @@ impl<'a> DecisionInput<'a> {
             .filter(|it| self.suppression(it).is_none())
     }
 
-    /// Returns whether this harm may come from a problem that the recipient wants to hear of. An
-    /// acknowledgement covers no harm that is new.
-    fn wants(&self, harm: &Statement) -> bool {
-        let is_announced = |is_own: &dyn Fn(&Entity) -> bool| {
-            let outage = self.comparison.cluster.topic(Topic::Outage).into_iter();
-            let mut announced = outage.flat_map(TopicState::announced);
-            announced.any(|(entity, it)| is_own(entity) && it.suppressed.is_none())
-        };
+    fn wants(&self, harm: &Reason) -> bool {
         self.wanted()
-            .any(|(entity, problem)| match (harm.entity(), harm.kind()) {
-                (Some(own), _) => own == entity,
-                // Every planned reboot takes a spare copy or monitor away.
-                (_, Some(HarmKind::LastCopy | HarmKind::LastMonitor)) => entity.is_node_or_osd(),
-                // Only this node may be cut off, so `notify.blind_after` counts.
-                (_, Some(HarmKind::NoMonitor)) => {
-                    entity.node().is_some() || problem.detail.is_of_silent_monitors()
-                }
-                // These have problems of their own, which a silence or a hold keeps back.
-                (_, Some(HarmKind::Iscsi)) => {
-                    is_announced(&|it| matches!(it, Entity::IscsiDisk(_)))
-                }
-                (_, Some(HarmKind::Gateways { kind, .. })) => {
-                    is_announced(&|it| *it == Entity::Gateways(kind))
-                }
-                _ => true,
-            })
+            .any(|it| carries(self.comparison.cluster, it, harm))
     }
 
     /// Returns news if a mail that is already in the queue still has something to report.
@@ -294,16 +285,8 @@ impl<'a> DecisionInput<'a> {
     }
 
     fn takeover(&self) -> Option<News> {
-        let (Comparison { known, now, .. }, is_pager) =
-            (self.comparison, self.recipient.is_pager());
-        // For a pager, the message would take the place of the page about a new problem.
-        let can_hear = if is_pager {
-            self.reportable().next().is_none()
-        } else {
-            self.recipient.is_person()
-        };
-        let news = self.duty.takeover(known, is_pager, now);
-        news.filter(|_| can_hear && self.wanted().next().is_some())
+        let news = self.duty.takeover(self.comparison, self.recipient);
+        news.filter(|_| !self.recipient.is_program() && self.wanted().next().is_some())
     }
 
     fn repeat(&self) -> Option<News> {
@@ -368,9 +351,7 @@ impl<'a> DecisionInput<'a> {
         let mut waiting = self
             .comparison
             .of_new_problems(self.reportable(), self.notify.flapping);
-        let early = waiting.find(|(news, _)| {
-            !matches!(news.row, Row::Spread | Row::FurtherLimit | Row::BackAgain)
-        });
+        let early = waiting.find(|(news, _)| news.row != Row::MoreOfTheSame);
         let early = early.map(|(_, (entity, it))| WaitReason::Early(entity.clone(), it.since));
         let suppressed = diff
             .suppressed

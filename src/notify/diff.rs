@@ -107,7 +107,7 @@ impl<'a> ProblemDiff<'a> {
         for (entity, problem) in &topic_state.problems {
             let is_simply_wrong = matches!(problem.state, ProblemState::Firing(_))
                 && problem.suppressed.is_none()
-                && problem.acknowledged.is_none()
+                && !problem.is_acknowledged()
                 && last_notified.dropped.is_none();
             if !is_simply_wrong && !problem.is_resolved() {
                 diff.suppressed.push((entity, problem));
@@ -164,12 +164,13 @@ impl<'a> ProblemDiff<'a> {
         self.new.is_empty() && self.unchanged.is_empty()
     }
 
-    /// Returns whether a failure has ended, and only warnings remain that can wait and that belong
-    /// to none.
+    /// Returns whether a failure has ended, and all that remains predates it.
     pub(crate) fn is_failure_over(&self) -> bool {
-        let is_side_issue = |(_, problem): &ProblemRef<'_>| problem.detail.is_side_issue();
-        self.new.iter().chain(&self.unchanged).all(is_side_issue)
-            && !self.resolved.iter().all(is_side_issue)
+        let began = self.resolved.iter().map(|(_, it)| it.since).max();
+        let mut left = self.new.iter().chain(&self.unchanged);
+        began.is_some_and(|began| {
+            left.all(|(_, it)| it.predates(began) || it.detail.is_side_issue())
+        })
     }
 
     /// Returns the highest severity of the new problems. Symptoms do not count, nor do problems

@@ -115,7 +115,7 @@ impl Extent {
             return Some(Row::LargerOutage);
         }
         let row = if self.machines > FEW_MACHINES {
-            Row::Storm
+            Row::FurtherProblem
         } else {
             Row::LargerOutage
         };

@@ -12,7 +12,7 @@ use super::extent::Extent;
 use super::open_alerts::OpenAlerts;
 use crate::config::{CheckName, Severity};
 use crate::monitor::assessment::Assessment;
-use crate::monitor::harm::{Harm, HarmKind, HarmKinds, Urgency};
+use crate::monitor::harm::{Harm, HarmKind, HarmKinds, Harms, Urgency};
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::timing::{DROP_SUPPRESSION, FLAP_WINDOW};
 use crate::monitor::{Category, Topic, age};
@@ -92,7 +92,7 @@ impl ProblemList {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Answers {
-    /// Set if the mail said "now", and it falls to this thread to take that back.
+    /// Set if a mail has said "now", and this thread has yet to take that back.
     #[serde(skip_serializing_if = "is_default")]
     pub is_urgent: bool,
     /// Set if the mail said that nobody has to act now.
@@ -103,6 +103,22 @@ pub struct Answers {
     /// Who the mail said has taken over, see [`Call::taker`](super::on_call::Call::taker).
     #[serde(skip_serializing_if = "is_default")]
     pub taker: Option<u64>,
+}
+
+/// What a recipient knows of harms, beyond their kinds.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Alarm {
+    /// The harms to clients in the last mail.
+    #[serde(skip_serializing_if = "is_default")]
+    pub objects: Harms,
+    /// The harms that the last urgent mail did not count, because they were known. "Now" is over
+    /// when only these are left.
+    #[serde(skip_serializing_if = "is_default")]
+    pub beside: Harms,
+    /// The kinds that have been acknowledged since the last mail. They are news once they are not.
+    #[serde(skip_serializing_if = "is_default")]
+    pub answered: HarmKinds,
 }
 
 /// What a recipient will know once this mail has arrived. This is saved before the mail is sent, in
@@ -128,6 +144,12 @@ pub struct SentMail {
         skip_serializing_if = "Option::is_none"
     )]
     pub harms: Option<HarmKinds>,
+    #[serde(
+        default,
+        deserialize_with = "deserialize_or_default",
+        skip_serializing_if = "is_default"
+    )]
+    pub alarm: Alarm,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub answers: Option<Answers>,
     /// A hash of everything that the mail reports, to notice changes. See
@@ -175,6 +197,12 @@ pub struct LastNotified {
         skip_serializing_if = "Option::is_none"
     )]
     pub harms: Option<HarmKinds>,
+    #[serde(
+        default,
+        deserialize_with = "deserialize_or_default",
+        skip_serializing_if = "is_default"
+    )]
+    pub alarm: Alarm,
     /// `None` if an earlier release sent the last mail.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub answers: Option<Answers>,
@@ -237,7 +265,50 @@ impl LastNotified {
         self.severity == Some(Severity::Critical) || (self.has_open_alert() && self.was_relieved)
     }
 
-    /// Returns whether the recipient believes that they must act now.
+    /// Returns whether the recipient was woken, and this pass has seen the reason end. An
+    /// acknowledgement ends nothing (promise 3).
+    pub(crate) fn is_relieved_by(&self, assessment: &Assessment) -> bool {
+        self.is_alarm_over(assessment) && assessment.unacknowledged().has_seen_clients_work()
+    }
+
+    pub(crate) fn alarm_after_mail(&self, topic: Topic, assessment: &Assessment) -> Alarm {
+        let of_clients = assessment
+            .harms()
+            .filter(|(kind, it)| kind.stops_clients() && !is_default(&it.objects));
+        let beside = if assessment.wakes() {
+            assessment.known_harms.clone()
+        } else if self.is_alarm_over(assessment) {
+            // This thread has yet to report the end of its own acknowledged harms.
+            let is_own = |kind| {
+                assessment
+                    .harms()
+                    .any(|(it, reason)| it == kind && reason.topic == topic)
+            };
+            self.alarm
+                .beside
+                .iter()
+                .filter(|(kind, _)| !is_own(*kind))
+                .collect()
+        } else {
+            self.alarm.beside.clone()
+        };
+        Alarm {
+            objects: of_clients.filter_map(|(_, it)| it.harm()).collect(),
+            beside,
+            answered: HarmKinds::new(),
+        }
+    }
+
+    pub(crate) fn is_alarm_over(&self, assessment: &Assessment) -> bool {
+        self.was_urgent() && !assessment.wakes() && assessment.has_only(&self.alarm.beside)
+    }
+
+    /// Returns whether the last mail woke the recipient, or said who has taken over.
+    pub(crate) fn is_awake(&self) -> bool {
+        self.was_urgent() && !self.answers.is_some_and(|it| it.is_calm)
+    }
+
+    /// Returns whether the recipient was told to act now, and has not heard that this is over.
     pub(crate) fn was_urgent(&self) -> bool {
         let by_harm = self.harm.is_some_and(|it| it >= Harm::Soon);
         self.has_open_alert() && self.answers.map_or(by_harm, |it| it.is_urgent)
@@ -351,6 +422,7 @@ impl LastNotified {
             severity: sent.severity,
             harm: sent.harm,
             harms: sent.harms.clone(),
+            alarm: sent.alarm.clone(),
             alerted: self
                 .alerted
                 .or(last.copied())
@@ -409,6 +481,18 @@ impl NotificationLog {
         {
             known.adopt_harms(assessment);
         }
+    }
+
+    pub(super) fn record_answered(&mut self, assessment: &Assessment) {
+        let answered = assessment
+            .harms()
+            .filter(|(_, it)| it.is_known && it.is_urgent());
+        let kinds: HarmKinds = answered
+            .map(|(kind, _)| kind)
+            .filter(|it| !assessment.unacknowledged().has_harm(*it))
+            .collect();
+        self.values_mut()
+            .for_each(|it| it.alarm.answered.extend(&kinds));
     }
 
     pub(crate) fn rename(&mut self, old: &str, new: &str) {

@@ -3,24 +3,24 @@
 
 use std::cell::LazyCell;
 use std::collections::HashMap;
+use std::mem::discriminant;
 
 use jiff::Timestamp;
 
 use super::deadlines::{News, Row, later};
 use super::diff::{ProblemDiff, ProblemRef};
-use super::log::LastNotified;
-use super::stages;
+use super::log::{Alarm, LastNotified};
 use crate::config::Severity;
 use crate::monitor::assessment::Reason;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::Effect;
-use crate::monitor::harm::{Harm, HarmKind, Urgency};
+use crate::monitor::harm::{Harm, HarmKind};
 use crate::monitor::memory::spells::HarmSpell;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::problem::Problem;
 use crate::monitor::timing::{
-    FOLLOW_UP_WINDOW, LONG_REST, LONG_STANDING, REST, SAME_FAILURE_WINDOW,
+    ALL_CLEAR_WAIT, FOLLOW_UP_WINDOW, LONG_REST, REST, SAME_FAILURE_WINDOW,
 };
 use crate::monitor::{Topic, age};
 
@@ -45,29 +45,37 @@ impl<'a> Comparison<'a> {
         self.known.alerted.unwrap_or(self.last_mail()).min(self.now)
     }
 
-    /// Returns each kind of harm that the last mail does not have, or that has begun again since.
+    /// Returns each unacknowledged harm that the last mail lacks, or that has begun again since.
     pub(super) fn harms(self) -> impl Iterator<Item = (News, &'a Reason)> {
         let is_awake = self.known.answers.is_some_and(|it| !it.is_calm);
-        let harms = self.cluster.assessment().harms();
+        let harms = self.cluster.assessment().unacknowledged().harms();
         harms
             .filter(move |(_, it)| it.topic == self.topic)
             .filter_map(move |(kind, reason)| {
                 let spell = self.cluster.spells.harm(kind);
-                let news = if self
+                let Alarm {
+                    objects, answered, ..
+                } = &self.known.alarm;
+                let has_new_object = objects
+                    .get(kind)
+                    .is_some_and(|it| !it.includes(&reason.objects));
+                let news = if has_new_object || answered.contains(&kind) {
+                    Row::Harm.since(self.now)
+                } else if self
                     .known
                     .harms
                     .as_ref()
                     .is_some_and(|it| it.contains(&kind))
                 {
                     spell.filter(|it| it.since > self.last_mail())?;
-                    Row::BackAgain.since(self.last_mail())
+                    Row::MoreOfTheSame.since(self.last_mail())
                 } else if kind == HarmKind::NotRestored {
                     Row::NotRestored.since(self.cluster.lacks_copies_since.unwrap_or(self.now))
                 } else if let Some(relapse) =
                     spell.and_then(HarmSpell::relapse).filter(|_| is_awake)
                 {
                     // Otherwise two harms that take turns would each be news every time.
-                    Row::ReturningHarm.since(relapse)
+                    Row::StaysDown.since(relapse)
                 } else {
                     Row::Harm.since(self.now)
                 };
@@ -102,44 +110,50 @@ impl<'a> Comparison<'a> {
                 age(*it, problem.since).max(age(problem.since, *it)) < SAME_FAILURE_WINDOW
             };
             let is_after_rest = |calm| age(calm, problem.last_onset()) >= REST;
-            let news = if is_renewed && problem.spread == problem.renewed {
-                Row::Spread.since(alerted)
-            } else if damps_flapping && self.has_known_step((entity, problem), &self.diff.unchanged)
-            {
-                Row::FurtherLimit.since(alerted)
-            } else if is_renewed {
-                Row::Finding.since(self.now)
-            } else if problem.detail.is_symptom() || failures.any(is_close) {
-                // A symptom is news only by its harm, and a node and its OSDs are one failure.
-                return None;
-            } else if self.known.listed.severity(entity) == Some(Severity::Critical)
-                && problem.since <= self.last_mail()
-            {
-                Row::BackAgain.since(self.last_mail())
-            } else if self.is_critical_news(entity, problem) {
-                Row::CriticalProblem.since(self.now)
-            } else if !damps_flapping
-                || (entity.is_node_or_osd() && calm_since.is_some_and(is_after_rest))
-            {
-                Row::FirstFailure.since(self.now)
+            let (told, severity) = (
+                self.known.listed.severity(entity),
+                problem.detail.severity(),
+            );
+            let is_told = told >= Some(severity) && problem.since <= self.last_mail();
+            // A symptom is news only by its harm, and a node and its OSDs are one failure.
+            let is_own = !problem.detail.is_symptom() && !failures.any(is_close);
+            let is_new = is_own && !is_told;
+            let is_higher = is_new && !self.has_told_level(entity, problem);
+            let is_worse = (is_renewed && problem.spread != problem.renewed)
+                || (is_higher && self.is_critical_news(entity, problem));
+            let is_first = !damps_flapping
+                || (entity.topic() == Topic::Outage
+                    && !problem.detail.is_side_issue()
+                    && calm_since.is_some_and(is_after_rest));
+            // A failure has to last, but a limit of the storage stays passed.
+            let further = if self.topic == Topic::Capacity {
+                alerted
             } else {
-                let first = Row::FirstFailure.since(later(alerted, FOLLOW_UP_WINDOW));
-                first.min(Row::FurtherProblem.since(problem.last_onset()))
+                problem.last_onset()
             };
+            let rows = [
+                is_worse.then(|| Row::Worse.since(self.now)),
+                (is_new && is_first).then(|| Row::FirstFailure.since(self.now)),
+                is_higher.then(|| Row::FirstFailure.since(later(alerted, FOLLOW_UP_WINDOW))),
+                is_higher.then(|| Row::FurtherProblem.since(further)),
+                is_own.then(|| Row::MoreOfTheSame.since(alerted)),
+            ];
+            let news = rows
+                .into_iter()
+                .flatten()
+                .min_by_key(|it| (it.deadline.max(self.now), it.row))?;
             Some((news, (entity, problem)))
         })
     }
 
-    /// Returns whether the recipient knows of a lack of space `among` these that needs the same
-    /// step, as soon.
-    fn has_known_step(self, (entity, problem): ProblemRef<'_>, among: &[ProblemRef<'_>]) -> bool {
-        let was_there = |it: &Problem| it.recovered_at().is_none_or(|end| problem.since <= end);
-        self.topic == Topic::Capacity
-            && among.iter().any(|(other, it)| {
-                self.known.listed.contains(other)
-                    && was_there(it)
-                    && stages::covers(self.cluster, (other, &it.detail), (entity, &problem.detail))
-            })
+    /// Returns whether this is one more pool at a level that the recipient knows of another pool.
+    fn has_told_level(self, entity: &Entity, problem: &Problem) -> bool {
+        let is_alike = |(other, level): &(Entity, Severity)| {
+            discriminant(other) == discriminant(entity) && *level == Severity::Warning
+        };
+        matches!(entity, Entity::Pool(_) | Entity::Quota(_))
+            && problem.detail.severity() == Severity::Warning
+            && self.known.listed.iter().any(is_alike)
     }
 
     /// A check that cannot run harms nobody, so it adds little to a mail that was critical.
@@ -159,7 +173,7 @@ impl<'a> Comparison<'a> {
             .chain(&self.diff.resolved)
             .chain(unreported);
         let mut failures = earlier
-            .filter(|(_, it)| !it.detail.is_side_issue())
+            .filter(|(_, it)| !it.detail.is_side_issue() && !it.predates(self.now))
             .peekable();
         if failures.peek().is_some() && self.cluster.topic(self.topic)?.is_flapping(self.now) {
             return None;
@@ -196,7 +210,9 @@ impl<'a> Comparison<'a> {
         let returned = self.diff.unchanged.iter().filter(move |(entity, it)| {
             let is_stay_reported = (1..self.known.revision).contains(&it.stayed);
             let is_unreported = it.shown_gone >= self.known.revision
-                || (entity.is_node_or_osd() && !is_stay_reported);
+                || (entity.topic() == Topic::Outage
+                    && !it.detail.is_side_issue()
+                    && !is_stay_reported);
             it.is_active() && it.last_onset() > last && !it.detail.is_symptom() && is_unreported
         });
         returned.map(|it| (Row::StaysDown.since(it.1.last_onset()), *it))
@@ -213,29 +229,36 @@ impl<'a> Comparison<'a> {
         let ended = spells
             .urgent_ended
             .or(self.known.answers.map(|_| Timestamp::MIN))?;
-        let is_all_clear_near = self.diff.active().next().is_none()
+        let resting = self.diff.unchanged.iter().filter(|(_, it)| !it.is_active());
+        let began = resting.map(|(_, it)| it.since).min();
+        let is_end_near = self
+            .diff
+            .active()
+            .all(|(_, it)| began.is_some_and(|time| it.predates(time)))
             && self.diff.eased.is_empty()
             && !self.lacks_copies();
-        let row = if damps_flapping && spells.is_restless() {
-            Row::ReliefAfterRelapses
-        } else if is_all_clear_near {
-            Row::ReliefBeforeAllClear
+        let rest = if damps_flapping && spells.is_restless() {
+            LONG_REST
+        } else if is_end_near {
+            ALL_CLEAR_WAIT
         } else {
-            Row::Relief
+            REST
         };
-        self.is_relief().then(|| row.since(ended))
+        self.is_relief()
+            .then(|| Row::Relief.since(later(ended, rest - REST)))
     }
 
     /// Returns whether a mail would only report that something is better.
     pub(crate) fn is_good_news(self) -> bool {
         let is_relief = self.is_relief();
         let is_better = is_relief || !self.diff.resolved.is_empty() || !self.diff.eased.is_empty();
-        let is_foreseen = |new: &ProblemRef<'_>| {
-            let mut lists = [&self.diff.unchanged, &self.diff.resolved].into_iter();
-            lists.any(|among| self.has_known_step(*new, among))
-        };
+
         let mut new = self.diff.new.iter();
-        let has_new_problem = new.any(|it| !is_relief || (it.1.is_active() && !is_foreseen(it)));
+        // The limits that a writer has passed matter less than that it has stopped.
+        let has_new_problem = new.any(|it| {
+            !is_relief
+                || (it.1.is_active() && self.topic == Topic::Outage && !it.1.is_acknowledged())
+        });
         // Beside the end of "now", a harm that can wait is the smaller news.
         let harms = self.harms().map(|(it, _)| it).filter(|_| !is_relief);
         let mut bad_news = harms
@@ -249,10 +272,29 @@ impl<'a> Comparison<'a> {
 
     /// Returns whether the last mail said "now", and this pass has seen that to be over.
     pub(crate) fn is_relief(self) -> bool {
+        self.known.is_relieved_by(self.cluster.assessment())
+    }
+
+    /// Returns whether what woke the recipient lasts, although it is acknowledged.
+    pub(super) fn is_alarm_answered(self) -> bool {
         let assessment = self.cluster.assessment();
         self.known.was_urgent()
-            && assessment.urgency() < Urgency::Now
-            && assessment.has_seen_clients_work()
+            && assessment.is_answered(self.topic)
+            && !self.is_harm_silenced()
+            && !assessment.has_only(&self.known.alarm.beside)
+    }
+
+    /// A silenced harm may last for days, so the all-clear does not wait for it.
+    fn is_harm_silenced(self) -> bool {
+        let mut problems = self
+            .cluster
+            .topic(self.topic)
+            .into_iter()
+            .flat_map(TopicState::active);
+        problems.any(|(_, it)| {
+            it.is_silenced()
+                && (it.detail.is_symptom() || it.detail.severity() == Severity::Critical)
+        })
     }
 
     fn lacks_copies(self) -> bool {
@@ -262,24 +304,15 @@ impl<'a> Comparison<'a> {
     /// Returns from when a mail may say that a failure is over, whose cause ended at `well`. Returns
     /// `None` while clients suffer (promise 3).
     pub(super) fn settled(self, well: Timestamp) -> Option<Timestamp> {
-        let mut problems = self
-            .cluster
-            .topic(self.topic)
-            .into_iter()
-            .flat_map(TopicState::active);
-        // A silenced harm may last for days, so the all-clear does not wait for it.
-        let is_harm_silenced = problems.any(|(_, it)| {
-            it.is_silenced()
-                && (it.detail.is_symptom() || it.detail.severity() == Severity::Critical)
-        });
         // Full storage has a thread of its own, and the subject of the all-clear names it.
         let doubts = self
             .cluster
             .assessment()
+            .unacknowledged()
             .doubts()
             .filter(|it| it.topic == Topic::Outage);
         let in_doubt_since = doubts.map(|it| it.since.unwrap_or(well)).max();
-        if self.topic == Topic::Capacity || is_harm_silenced {
+        if self.topic == Topic::Capacity || self.is_harm_silenced() {
             Some(self.now)
         } else if self.cluster.harm_hold.harm >= Harm::Waiting {
             None
@@ -325,15 +358,12 @@ impl<'a> Comparison<'a> {
         let reported: Vec<ProblemRef<'_>> = reported.collect();
         let ends = || reported.iter().filter_map(|(_, it)| it.recovered_at());
         let (first, last) = ends().min().zip(ends().max())?;
-        let has_failure_ended = reported.iter().any(|(_, it)| !it.detail.is_side_issue());
-        let mut others = self.diff.new.iter().chain(&self.diff.unchanged);
         // What has just become better may soon be over, too.
-        let is_old = |(_, it): &ProblemRef<'_>| {
-            it.is_active()
-                && it.eased <= self.known.revision
-                && age(it.since, self.now) >= LONG_STANDING
-        };
-        let is_over = others.all(is_old) || (self.diff.is_failure_over() && has_failure_ended);
+        let is_over = self.diff.is_failure_over()
+            && self
+                .diff
+                .active()
+                .all(|(_, it)| it.eased <= self.known.revision);
         let over = self
             .settled(last)
             .filter(|_| is_over)
@@ -345,5 +375,31 @@ impl<'a> Comparison<'a> {
             .next()
             .map(|_| Row::PartSolved.since(first.max(self.last_mail())));
         over.into_iter().chain(part).min()
+    }
+}
+
+/// Returns whether those who hear of this problem must also hear of the harm. Otherwise the harm
+/// waits for a problem of its own, so an old problem does not turn one bad pass into an alarm.
+pub(super) fn carries(cluster: &Cluster, (entity, problem): ProblemRef<'_>, harm: &Reason) -> bool {
+    match (harm.statement.entity(), harm.statement.kind()) {
+        (Some(own), _) => own == entity,
+        // Every planned reboot takes a spare copy or monitor away.
+        (_, Some(HarmKind::LastCopy | HarmKind::LastMonitor)) => {
+            entity.is_node_or_osd() && !problem.is_background()
+        }
+        // Only this node may be cut off, so `notify.blind_after` counts.
+        (_, Some(HarmKind::NoMonitor)) => {
+            entity.node().is_some() || problem.detail.is_of_silent_monitors()
+        }
+        // These have problems of their own, which a silence or a hold keeps back.
+        (_, Some(HarmKind::Iscsi | HarmKind::Gateways { .. })) => {
+            let mut reports = harm
+                .sources
+                .reports
+                .iter()
+                .filter_map(|it| cluster.problem(it));
+            reports.any(|it| it.is_announced() && it.suppressed.is_none())
+        }
+        _ => harm.has_source(entity) || harm.since.is_none_or(|it| !problem.predates(it)),
     }
 }

@@ -6,12 +6,13 @@ use jiff::Timestamp;
 
 use super::deadlines::{News, Row, later};
 use super::log::LastNotified;
-use crate::config::Severity;
+use super::news::{Comparison, carries};
+use crate::config::Recipient;
+use crate::monitor::Topic;
+use crate::monitor::assessment::Reason;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::harm::Urgency;
-use crate::monitor::problems::incident::Ack;
-use crate::monitor::timing::{PASS_JITTER, TAKEOVER_NEWS};
-use crate::monitor::{Topic, age};
+use crate::monitor::problems::incident::{Ack, TopicState};
+use crate::monitor::timing::PASS_JITTER;
 use crate::text::short_hash;
 
 /// Whether a topic needs somebody now, and whether it has them.
@@ -22,12 +23,11 @@ pub(crate) enum Call<'a> {
     /// Since this time, it has been urgent in a way that nobody has acknowledged.
     Open(Timestamp),
     Answered(&'a Ack),
-    /// Nothing is urgent, and each reported cause is acknowledged or silenced.
+    /// Nothing is urgent, and each cause of the latest failure is acknowledged or silenced.
     Attended(&'a Ack),
 }
 
 impl<'a> Call<'a> {
-    /// An acknowledgement answers the harms and failures that began before it.
     pub(crate) fn of(cluster: &'a Cluster, topic: Topic) -> Self {
         let Some((state, incident)) = cluster
             .topic(topic)
@@ -35,55 +35,23 @@ impl<'a> Call<'a> {
         else {
             return Call::Calm;
         };
-        let ack = incident.last_ack();
-        let unattended = || {
-            let reported = state
-                .active()
-                .filter(|(_, it)| it.is_announced() && it.suppressed.is_none());
-            reported.filter(|(_, it)| !it.is_acknowledged() && !it.detail.is_symptom())
-        };
-        let assessment = cluster.assessment();
-        if assessment.urgency_from(topic) < Urgency::Now {
-            return ack
-                .filter(|_| unattended().next().is_none())
-                .map_or(Call::Calm, Call::Attended);
+        if cluster.assessment().wakes_for(topic) {
+            return incident.called.map_or(Call::Calm, Call::Open);
         }
-        let urgent = assessment.reasons().into_iter();
-        let urgent =
-            urgent.filter(|it| it.topic == topic && it.statement.urgency() == Urgency::Now);
-        let harms = urgent.map(|reason| {
-            let spell = reason
-                .statement
-                .kind()
-                .and_then(|it| cluster.spells.harm(it));
-            spell
-                .map(|it| it.since)
-                .or(reason.since)
-                .unwrap_or(incident.began)
-        });
-        let Some(ack) = ack else {
-            // One harm may have taken the place of another. The onset is that of the whole cluster.
-            let mut others = Topic::ALL.into_iter().filter(|it| *it != topic);
-            let is_own = others.all(|it| assessment.urgency_from(it) < Urgency::Now);
-            let onset = cluster.spells.urgent_onsets.last().filter(|_| is_own);
-            let onset = onset.map(|it| incident.began.max(*it));
-            return Call::Open(harms.chain(onset).min().unwrap_or(incident.began));
+        let is_answered =
+            cluster.assessment().is_answered(topic) || state.active().any(|(_, it)| it.is_muted);
+        let acknowledged = state.announced().filter(|(_, it)| it.is_acknowledged());
+        let newest = acknowledged.map(|(_, it)| it.since).max();
+        let is_attended = |began| {
+            state
+                .active()
+                .all(|(_, it)| !it.awaits_answer() || it.detail.is_symptom() || it.predates(began))
         };
-        let failures = unattended().filter(|(entity, it)| {
-            entity.is_node_or_osd() || it.detail.severity() == Severity::Critical
-        });
-        let unseen = failures.filter_map(|(entity, it)| {
-            // The command has named this check, but could not know what a running pass was finding.
-            let was_meant = incident.acks.get(&entity.category()) == Some(ack);
-            let known_until = if was_meant {
-                2 * PASS_JITTER
-            } else {
-                Duration::ZERO
-            };
-            Some(it.unbroken_since()).filter(|since| later(*since, known_until) > ack.at)
-        });
-        let onsets = harms.filter(|it| *it > ack.at).chain(unseen);
-        onsets.min().map_or(Call::Answered(ack), Call::Open)
+        match incident.last_ack() {
+            Some(ack) if is_answered => Call::Answered(ack),
+            Some(ack) if newest.is_some_and(is_attended) => Call::Attended(ack),
+            _ => Call::Calm,
+        }
     }
 
     pub(super) fn open_since(self) -> Option<Timestamp> {
@@ -122,8 +90,8 @@ pub(crate) struct Duty<'a> {
 
 impl Duty<'_> {
     pub(super) fn repeat(self, known: &LastNotified, every: Duration) -> Option<News> {
-        let last = self.call.open_since().and(known.mails.last())?;
-        Some(Row::Repeat.since(later(*last, every.saturating_sub(PASS_JITTER))))
+        let last = self.call.open_since()?.max(*known.mails.last()?);
+        Some(Row::Repeat.since(later(last, every.saturating_sub(PASS_JITTER))))
     }
 
     /// Returns when a second person is woken. Whoever is up anyway reads in each mail that this topic
@@ -135,9 +103,7 @@ impl Duty<'_> {
         now: Timestamp,
     ) -> Option<News> {
         let due = match self.call {
-            Call::Open(_) | Call::Answered(_) if self.is_awake_elsewhere && !known.was_urgent() => {
-                now
-            }
+            Call::Open(_) if self.is_awake_elsewhere && !known.was_urgent() => now,
             Call::Open(since) if self.is_first_unreached => now.min(later(since, after)),
             Call::Open(since) => later(since, after),
             Call::Calm | Call::Answered(_) | Call::Attended(_) => return None,
@@ -159,23 +125,45 @@ impl Duty<'_> {
     }
 
     /// A pager keeps ringing until it is told, so it hears even of what is not urgent.
-    pub(super) fn takeover(
-        self,
-        known: &LastNotified,
-        is_pager: bool,
-        now: Timestamp,
-    ) -> Option<News> {
-        let ack = self
-            .call
-            .ack()
-            .filter(|it| age(it.at, now) < TAKEOVER_NEWS)?;
+    pub(super) fn takeover(self, found: Comparison<'_>, recipient: &Recipient) -> Option<News> {
+        let Comparison { known, now, .. } = found;
+        let ack = self.call.ack()?;
         // It answers no later alert. One of the pass that was running may have left just after it.
         let is_answer =
             known.alerted.or(known.mails.last().copied()) <= Some(later(ack.at, PASS_JITTER));
-        let was_woken =
-            matches!(self.call, Call::Answered(_)) && self.are_several_awake && known.was_urgent();
-        let is_wanted = is_answer && (is_pager || was_woken);
+        let was_woken = matches!(self.call, Call::Answered(_))
+            && (self.are_several_awake || recipient.has_emergencies())
+            && known.is_awake();
+        // A further cause of an acknowledged harm has paged, and is mended.
+        let is_answered_again =
+            recipient.is_pager() && known.is_awake() && found.is_alarm_answered();
+        let is_wanted = is_answered_again || (is_answer && (recipient.is_pager() || was_woken));
         let is_known = known.answers.and_then(|it| it.taker) == self.call.taker();
         (is_wanted && !is_known).then(|| Row::TakenOver.since(now))
+    }
+}
+
+/// Starts the clock of repeats and escalation with the first urgent message. Stops it once nobody
+/// `is_waiting` for that harm to end or to be acknowledged, so a short break does not.
+pub(super) fn update_clock(cluster: &mut Cluster, topic: Topic, is_waiting: bool, now: Timestamp) {
+    let assessment = cluster.assessment();
+    let is_reported = |harm: &Reason| {
+        let mut problems = cluster
+            .topic(topic)
+            .into_iter()
+            .flat_map(TopicState::active);
+        problems.any(|it| {
+            it.1.is_announced() && it.1.suppressed.is_none() && carries(cluster, it, harm)
+        })
+    };
+    let starts = (assessment.unacknowledged().harms())
+        .any(|(_, it)| it.topic == topic && it.is_urgent() && is_reported(it));
+    let runs = is_waiting || assessment.wakes_for(topic);
+    if let Some(incident) = cluster
+        .topics
+        .get_mut(&topic)
+        .and_then(|it| it.incident.as_mut())
+    {
+        incident.called = incident.called.filter(|_| runs).or(starts.then_some(now));
     }
 }

@@ -4,10 +4,10 @@
 //! alert for each check, as `status --json` lists them, from `raised` to `cleared`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 
+use super::pages::Pages;
 use crate::monitor::Category;
 use crate::stored::is_default;
 
@@ -31,6 +31,9 @@ pub struct OpenAlerts {
     /// What the cluster was called when pages were opened, if it was renamed since.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) former_names: BTreeSet<String>,
+    /// Lacks the pages of release 1.5 and of other nodes, which end with the all-clear.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) pages: Pages,
 }
 
 impl OpenAlerts {
@@ -40,6 +43,7 @@ impl OpenAlerts {
         self.inherited_checks.extend(other.inherited_checks);
         self.inherited_pages.extend(other.inherited_pages);
         self.former_names.extend(other.former_names);
+        self.pages.extend(other.pages);
     }
 
     pub(crate) fn record_former_name(&mut self, name: &str) {
@@ -51,6 +55,7 @@ impl OpenAlerts {
     /// Adds the alerts of another node. Unlike [`OpenAlerts::extend`], keeps both ids of a check.
     pub(super) fn inherit(&mut self, mut other: OpenAlerts) {
         let checks = std::mem::take(&mut other.checks);
+        other.pages.clear();
         self.extend(other);
         self.inherited_checks.extend(checks);
         self.inherited_checks
@@ -71,7 +76,7 @@ impl OpenAlerts {
 /// Returns the keys of these pages of an incident.
 pub(crate) fn page_keys(
     incident: &str,
-    numbers: RangeInclusive<u32>,
+    numbers: impl Iterator<Item = u32>,
 ) -> impl Iterator<Item = String> {
     numbers.map(move |number| format!("{incident}/{number}"))
 }

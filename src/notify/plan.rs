@@ -9,9 +9,11 @@ use lettre::Address;
 use super::deadlines::Row;
 use super::decide::{Decision, DecisionInput, Wait, WaitReason};
 use super::diff::{ProblemDiff, Subscription};
-use super::log::{Answers, DroppedMail, LastNotified, NotificationLog, SentMail, recipient_key};
+use super::log::{
+    Alarm, Answers, DroppedMail, LastNotified, NotificationLog, SentMail, recipient_key,
+};
 use super::news::Comparison;
-use super::on_call::{Call, Duty};
+use super::on_call::{Call, Duty, update_clock};
 use super::queue::{MailId, MailKind, Queue, QueuedMail};
 use crate::config::{CheckName, Notify, Recipient, Severity};
 use crate::monitor::Topic;
@@ -80,6 +82,7 @@ impl Planner<'_> {
             self.log.retain(|to, _, _| people.contains(to));
         }
         self.log.adopt_harms(cluster.assessment(), |_| true);
+        self.log.record_answered(cluster.assessment());
         let mut plan = Plan::default();
         // Earlier releases could queue several mails to a recipient about the same topic. Keep one
         // of them.
@@ -96,6 +99,12 @@ impl Planner<'_> {
             self.end_acknowledgements(topic, topic_state);
             let mut is_queued = false;
             if topic_state.incident.is_some() {
+                update_clock(
+                    cluster,
+                    topic,
+                    self.is_anybody_waiting(topic, cluster, &waiting),
+                    now,
+                );
                 let needed = self.needed_mails(topic, cluster, &mut waiting, rules, &mut plan, now);
                 // Keep the incident open while its all-clear waits for clients and data to recover.
                 let mut waits = plan.waits.iter();
@@ -125,6 +134,24 @@ impl Planner<'_> {
         plan
     }
 
+    /// Returns whether somebody was woken for a harm that has paused, and "no longer urgent" is not
+    /// due yet.
+    fn is_anybody_waiting(
+        &self,
+        topic: Topic,
+        cluster: &Cluster,
+        queued: &QueuedByRecipient,
+    ) -> bool {
+        let assessment = cluster.assessment();
+        self.log.by_topic(topic).any(|(to, it)| {
+            let mail = queued.get(&(Some(to.to_owned()), topic));
+            it.is_awake()
+                && it.answers.is_none_or(|answers| answers.taker.is_none())
+                && assessment.has_only(&it.alarm.beside)
+                && mail.is_none()
+        })
+    }
+
     /// "Now" is over for the whole cluster, so a mail about the outage says it for both topics.
     fn merge_reliefs(&mut self) {
         let to = |mail: &QueuedMail| mail.address().map(recipient_key);
@@ -135,7 +162,7 @@ impl Planner<'_> {
         let informed: HashSet<Option<String>> = leaving.map(to).collect();
         self.queue.0.retain(|it| {
             let is_relief = it.topic() == Topic::Capacity && it.row.is_some_and(Row::is_relief);
-            !is_relief || !informed.contains(&to(it))
+            !is_relief || it.is_to_pager() || !informed.contains(&to(it))
         });
     }
 
@@ -206,7 +233,7 @@ impl Planner<'_> {
                     .checks
                     .iter()
                     .any(|it| (*it == CheckName::Capacity) == (topic == Topic::Capacity));
-                awake += usize::from(known.is_some_and(LastNotified::was_urgent));
+                awake += usize::from(known.is_some_and(LastNotified::is_awake));
                 reachable.extend((is_subscribed && !has_failed).then_some(recipient.after));
             }
         }
@@ -362,8 +389,10 @@ impl Planner<'_> {
             diff = ProblemDiff::new(topic_state, &subscription, &known, needed_since);
         }
         let mut other_topics = Topic::ALL.into_iter().filter(|it| *it != topic);
-        let is_awake_elsewhere =
-            other_topics.any(|it| self.log.get(&to, it).is_some_and(LastNotified::was_urgent));
+        let is_awake_elsewhere = other_topics.any(|it| {
+            cluster.assessment().wakes_for(it)
+                && self.log.get(&to, it).is_some_and(LastNotified::is_awake)
+        });
         let input = DecisionInput {
             comparison: Comparison {
                 cluster,
@@ -436,7 +465,7 @@ impl Planner<'_> {
             return;
         };
         let topic = mail.topic();
-        let Some(topic_state) = cluster.topics.get_mut(&topic) else {
+        let Some(topic_state) = cluster.topic(topic) else {
             return;
         };
         let to = mail.address().map(recipient_key).unwrap_or_default();
@@ -452,7 +481,7 @@ impl Planner<'_> {
             for other in Topic::ALL.into_iter().filter(|it| *it != topic) {
                 if let Some(mut known) = self.log.get(&to, other).cloned() {
                     known.keep_harms(sent);
-                    if calms && known.was_urgent() {
+                    if calms && !mail.is_to_pager() && known.is_alarm_over(cluster.assessment()) {
                         known.calm_down();
                     }
                     self.log.set(&to, other, known);
@@ -480,7 +509,9 @@ impl Planner<'_> {
             }
         };
         self.log.set(&to, topic, last_notified);
-        self.end_acknowledgements(topic, topic_state);
+        if let Some(changed) = cluster.topics.get_mut(&topic) {
+            self.end_acknowledgements(topic, changed);
+        }
     }
 }
 
@@ -542,7 +573,7 @@ fn is_urgent(found: Comparison<'_>, read: &LastNotified) -> bool {
     if diff.is_all_clear() && topic == Topic::Outage {
         return read.awaits_critical_all_clear();
     }
-    diff.severity() == Severity::Critical && cluster.assessment().urgency() == Urgency::Now
+    diff.severity() == Severity::Critical && cluster.assessment().wakes()
 }
 
 /// Returns what a recipient knows if the unconfirmed mail `sent` has arrived. But that mail may
@@ -588,6 +619,15 @@ fn assume_delivered(
         harms: last_notified.harms.clone().or(Some(HarmKinds::new())),
         revision: read.revision.max(sent.revision),
         listed: listed.into_iter().collect(),
+        alarm: Alarm {
+            beside: read.alarm.beside.clone(),
+            ..last_notified.alarm.clone()
+        },
+        answers: if last_notified.was_urgent() && !read.was_urgent() {
+            last_notified.answers
+        } else {
+            read.answers
+        },
         open_alerts,
         ..read
     };

@@ -133,6 +133,10 @@ impl QueuedMail {
         self.to.as_ref().map(Destination::address)
     }
 
+    pub(crate) fn is_to_pager(&self) -> bool {
+        self.to.as_ref().is_some_and(Destination::is_pager)
+    }
+
     pub fn topic(&self) -> Topic {
         self.category.topic()
     }

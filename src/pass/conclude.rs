@@ -14,7 +14,6 @@ use crate::config::CheckName;
 use crate::ha::replica::{self, PassResult};
 use crate::monitor::Category;
 use crate::monitor::cluster::CheckState;
-use crate::monitor::harm::Urgency;
 use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::runtime::locked_state::LockedState;
@@ -155,7 +154,7 @@ fn has_just_lost_monitors(state: &State) -> bool {
 
 /// If administrators must act now anyway, no mail waits for another node's opinion.
 fn monitor_loss(state: &State) -> MonitorLoss {
-    if state.cluster.assessment().urgency() == Urgency::Now {
+    if state.cluster.assessment().wakes() {
         MonitorLoss::Confirmed
     } else {
         MonitorLoss::Unconfirmed

@@ -9,7 +9,6 @@ use crate::config::{CheckName, Recipient};
 use crate::history::damage_log::Growth;
 use crate::mail;
 use crate::monitor::foresight::risks::is_disk_silenced;
-use crate::monitor::harm::Urgency;
 use crate::notify::log::recipient_key;
 use crate::runtime::context::Context;
 use crate::runtime::locked_state::LockedState;
@@ -37,7 +36,7 @@ pub(crate) fn due<'a>(
     // may be down for weeks, and another failing disk then matters most.
     let is_due = is_smart_wanted(context)
         && state.history.damage.is_mail_due(context.now)
-        && state.cluster.assessment().urgency() != Urgency::Now
+        && !state.cluster.assessment().wakes()
         && !may_be_sent_twice(state);
     if !is_due {
         return Vec::new();

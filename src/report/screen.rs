@@ -211,6 +211,7 @@ impl<'a> Screen<'a> {
     fn answers(&self) -> AnswerWriter<'_> {
         AnswerWriter {
             cluster: &self.state.cluster,
+            counted: self.state.cluster.assessment(),
             catalog: self.catalog,
             zone: &self.view.zone,
         }
@@ -373,6 +374,7 @@ impl<'a> Screen<'a> {
         if urgency == Urgency::Now {
             paint = Style::red;
         }
+        found.extend(self.answers().harm_in_the_background());
         if found.is_empty() && urgency > Urgency::No {
             found.extend(self.answers().worst_answer());
         }

@@ -91,6 +91,7 @@ impl Verdict {
         }
         let answers = AnswerWriter {
             cluster,
+            counted: cluster.assessment(),
             catalog,
             zone: &TimeZone::UTC,
         };
@@ -99,6 +100,11 @@ impl Verdict {
             .filter(|_| warnings.is_empty() && urgency > Urgency::No);
         let is_excused = is_planned_reboot(cluster, last_pass.started) || is_all_withheld(cluster);
         let is_pressing = effect.is_some() && (urgency == Urgency::Now || !is_excused);
+        // Administrators ignore a health check to be rid of it, so that raises no level.
+        let mut background = answers.harm_in_the_background();
+        warnings.extend(
+            background.take_if(|_| !cluster.assessment().consequences.is_harm_only_ignored),
+        );
         let obstacles = obstacles(state, last_pass);
         warnings.extend(describe_obstacles(&obstacles));
         warnings.extend(describe_held_back(catalog, cluster));
@@ -122,7 +128,7 @@ impl Verdict {
             warnings,
             blind,
             remarks(catalog, cluster),
-            Vec::from_iter(effect),
+            Vec::from_iter(effect.or(background)),
         ]
         .concat();
         if found.is_empty() {

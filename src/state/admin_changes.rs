@@ -14,12 +14,14 @@ use serde_json::json;
 
 use super::State;
 use crate::history::event::{Event, MailOutcome};
+use crate::monitor::harm::Harms;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::incident::Ack;
 use crate::monitor::problems::silence::{Silence, add_silence};
 use crate::monitor::{Category, age};
 use crate::notify::plan::QueueExit;
 use crate::notify::queue::MailId;
+use crate::stored::deserialize_or_default;
 use crate::text::short_hash;
 
 /// Changes from another copy of the state are ignored if they are older than this. This copy may
@@ -52,6 +54,13 @@ pub enum AdminAction {
         /// The names of the problems that are meant, or none for all. Release 1.4 ignores this.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         only: Vec<String>,
+        /// The harms that the problems cause. `None` if release 1.5 or an earlier one wrote this.
+        #[serde(
+            default,
+            skip_serializing_if = "Option::is_none",
+            deserialize_with = "deserialize_or_default"
+        )]
+        harms: Option<Harms>,
         /// Who acknowledged the incident, when and why. `None` withdraws the acknowledgement.
         ack: Option<Ack>,
         /// The value of `Cluster::revision` when the command ran. It shows which changes the
@@ -115,9 +124,11 @@ impl State {
             AdminAction::Acknowledge {
                 incident,
                 only,
+                harms,
                 ack,
                 revision,
             } => {
+                let mut is_open = false;
                 for (topic, topic_state) in &mut self.cluster.topics {
                     let Some(open) = &topic_state.incident else {
                         continue;
@@ -125,8 +136,9 @@ impl State {
                     let is_meant = |category: &Category| open.has_id(*category, incident);
                     let categories: Vec<Category> = topic.categories().filter(is_meant).collect();
                     let is_named = |it: &Entity| only.is_empty() || only.contains(&it.to_string());
-                    topic_state.acknowledge_some(&categories, is_named, ack.as_ref(), *revision);
+                    topic_state.acknowledge(&categories, is_named, ack.as_ref(), *revision);
                     if !categories.is_empty() {
+                        is_open = true;
                         let event = Event::of_ack(ack.as_ref(), only, change.id, change.at);
                         self.history.record(*topic, &event);
                     }
@@ -139,6 +151,12 @@ impl State {
                             problem.acknowledged = None;
                         }
                     }
+                }
+                match (harms, ack) {
+                    _ if !is_open => {}
+                    (Some(harms), Some(_)) => self.cluster.acknowledge_harms(harms, *revision),
+                    (Some(harms), None) => self.cluster.unacknowledge_harms(harms),
+                    (None, _) => self.cluster.inherit_acknowledgements(),
                 }
             }
             AdminAction::Drop { mails, revision } => {

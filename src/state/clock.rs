@@ -164,6 +164,9 @@ impl ClockJump {
         self.shift_past(cluster.topology.monitors_down.values_mut());
         self.shift_past(cluster.iscsi.times_mut());
         self.shift_past(cluster.spells.times_mut());
+        if let Some(acknowledged) = &mut cluster.acknowledged {
+            self.shift_past(acknowledged.times_mut());
+        }
         self.shift_past(
             cluster
                 .gateways
@@ -187,6 +190,7 @@ impl ClockJump {
         self.shift_past(&mut topic_state.ended);
         if let Some(incident) = &mut topic_state.incident {
             self.shift_past([&mut incident.began]);
+            self.shift_past(&mut incident.called);
             self.shift_past(incident.acks.values_mut().map(|ack| &mut ack.at));
         }
         for problem in topic_state.problems.values_mut() {

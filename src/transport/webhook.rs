@@ -30,6 +30,9 @@ const MAX_RETRY_AFTER: Duration = Duration::from_secs(3600);
 /// A longer answer to a message that was taken is not logged.
 const MAX_CONFIRMATION_BYTES: usize = 120;
 
+/// After this many passes, a message no longer waits for a cancellation that fails.
+const CANCELLATION_RETRIES: u32 = 2;
+
 /// With these, a receiver says that it does not understand a request, rather than its sender.
 const NOT_UNDERSTOOD: [u16; 5] = [400, 404, 405, 415, 422];
 
@@ -230,8 +233,25 @@ impl Transport for WebhookTransport<'_> {
                 webhook_message.kind,
                 Some(MailKind::Updated | MailKind::Reminder)
             );
-        if service.is_pager && is_old && !webhook_message.is_takeover {
+        if service.is_pager && is_old && !webhook_message.is_takeover && !webhook_message.ends_pages
+        {
             return DeliveryOutcome::Sent("nothing new for a pager".to_owned());
+        }
+        let cancellation = (service.cancellation)(&webhook_message.cluster, &self.webhook.target())
+            .filter(|_| webhook_message.ends_ringing);
+        // It comes first, because a second cancellation does no harm, unlike a second message.
+        let uncancelled = cancellation.and_then(|it| match self.post_once(&it, until) {
+            DeliveryOutcome::Sent(_) => None,
+            failure => Some(failure),
+        });
+        if let Some(
+            DeliveryOutcome::Deferred(cause)
+            | DeliveryOutcome::TransportDown(cause)
+            | DeliveryOutcome::Unconfirmed(cause),
+        ) = &uncancelled
+            && message.attempts < CANCELLATION_RETRIES
+        {
+            return DeliveryOutcome::Deferred(cause.clone());
         }
         let mut outcome = DeliveryOutcome::Sent(String::new());
         // A signature needs the time of sending.
@@ -243,6 +263,9 @@ impl Transport for WebhookTransport<'_> {
                 // recognize a duplicate.
                 break;
             }
+        }
+        if let (DeliveryOutcome::Sent(answer), Some(failure)) = (&mut outcome, uncancelled) {
+            *answer += &format!("; the emergency was not cancelled: {}", failure.message());
         }
         outcome
     }

@@ -9,6 +9,7 @@ use jiff::Timestamp;
 use super::groups::{CauseGroup, is_included, partition_active};
 use super::headline::Ranking;
 use super::reader::Reader;
+use super::stages;
 use crate::facts::Deployment;
 use crate::monitor::assessment::statement::{Clients, Data};
 use crate::monitor::cluster::Cluster;
@@ -23,7 +24,6 @@ use crate::monitor::problems::osd_cause::common_crash_error;
 use crate::monitor::problems::problem::{Problem, ProblemDetail};
 use crate::monitor::{Category, codes};
 use crate::notify::diff::ProblemRef;
-use crate::notify::stages;
 
 /// What the steps against a cause achieve, in the order in which a mail lists them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -88,6 +88,18 @@ impl<'a> Agenda<'a> {
                 }
             })
             .collect();
+        // The steps for a new failure begin as they would without the old problems.
+        if items
+            .iter()
+            .any(|it| it.is_news || !it.cause.is_background())
+        {
+            for old in items
+                .iter_mut()
+                .filter(|it| !it.is_news && it.cause.is_background())
+            {
+                old.purpose = Purpose::CanWait;
+            }
+        }
         items.sort_by_cached_key(|it| it.place(cluster));
 
         let main = Ranking::of(&reader.diff.new, &reader.lasting_problems(cluster))
@@ -139,8 +151,10 @@ impl Item<'_> {
             self.purpose,
             // What failed last has the newest copies.
             Reverse(self.last_awaited_failure()),
-            // A warning that has lasted for weeks must not push the news aside. Damage may.
-            self.purpose >= Purpose::Repair && !is_news && !self.cause.is_of_damage(),
+            // What the reader knows must not push the news aside. Recent damage may.
+            self.purpose >= Purpose::Repair
+                && !is_news
+                && (self.cause.is_background() || !self.cause.is_of_damage()),
             self.cause.is_silenced(),
             !self.cause.gives_the_urgency(cluster),
             self.purpose == Purpose::Safeguard && self.cause.entity.osd().is_some() && !is_news,
@@ -162,7 +176,9 @@ impl Item<'_> {
         }
         match &own.problem.detail {
             ProblemDetail::Node(_) | ProblemDetail::Osd(_) => {
-                other.is_symptom() && !other.has_cause_of_its_own() && !other.has_slow_osds(cluster)
+                other.is_explained_by(std::slice::from_ref(own))
+                    && !other.has_cause_of_its_own()
+                    && !other.has_slow_osds(cluster)
             }
             ProblemDetail::Iscsi(IscsiFault::Leaderless) => *other.entity == Entity::ConsulLeader,
             detail @ ProblemDetail::Filling(filling) if !filling.has_stopped_writes() => {
@@ -183,7 +199,7 @@ impl Item<'_> {
 
 impl Purpose {
     fn of(cause: &CauseGroup<'_>, is_news: bool, cluster: &Cluster) -> Purpose {
-        let (assessment, detail) = (cluster.assessment(), &cause.problem.detail);
+        let (assessment, detail) = (cause.assessment(cluster), &cause.problem.detail);
         let is_urgent = assessment.urgency() == Urgency::Now;
         let is_setting = matches!(
             cause.restriction(),
@@ -195,7 +211,7 @@ impl Purpose {
                 .finding()
                 .is_some_and(|it| it.urgency() == Urgency::Now);
         let safeguards = if cause.entity.is_node_or_osd() {
-            let is_missed = !assessment.data().eq([&Data::Complete])
+            let is_missed = !cluster.assessment().data().eq([&Data::Complete])
                 || (assessment.has_harm(HarmKind::LastMonitor) && cause.may_have_monitor(cluster));
             (is_news || is_missed) && !cause.is_silenced()
         } else {
@@ -224,7 +240,7 @@ impl Purpose {
 }
 
 fn do_clients_wait_for(cause: &CauseGroup<'_>, cluster: &Cluster) -> bool {
-    let assessment = cluster.assessment();
+    let assessment = cause.assessment(cluster);
     let is_urgent = assessment.urgency() == Urgency::Now;
     let is_to_blame = || {
         is_urgent
@@ -292,7 +308,7 @@ fn concerns_reader(
     entity: &Entity,
     problem: &Problem,
 ) -> bool {
-    let (assessment, topic) = (cluster.assessment(), reader.topic);
+    let (assessment, topic) = (reader.assessment(cluster), reader.topic);
     let is_alert = !reader.gets_all_clear();
     let is_urgent = assessment.urgency() == Urgency::Now;
     let is_open = is_alert && !problem.is_acknowledged() && !problem.is_silenced();
@@ -322,7 +338,9 @@ fn concerns_reader(
         let mut alone = CauseGroup::group(&[(entity, problem)]).into_iter();
         problem.is_announced() && alone.any(|it| Purpose::of(&it, false, cluster) <= Purpose::Avert)
     };
-    (is_reason && is_open) || (is_urgent && is_elsewhere && (is_at_quota || cannot_wait()))
+    let is_known =
+        problem.is_acknowledged() || assessment.urgency_from(entity.topic()) < Urgency::Now;
+    (is_reason && is_open) || (!is_known && is_elsewhere && (is_at_quota || cannot_wait()))
 }
 
 /// What brings a node or an OSD back. This order holds unless [`Item::place`] decides.
@@ -334,7 +352,7 @@ enum Remedy {
     EndMaintenance,
 }
 
-/// Makes separate faults of nodes or OSDs that need different remedies.
+/// Makes separate faults of nodes or OSDs that are old, or need different remedies.
 fn split_by_remedy<'a>(cluster: &Cluster, cause: CauseGroup<'a>) -> Vec<CauseGroup<'a>> {
     if !cause.entity.is_node_or_osd() {
         return vec![cause];
@@ -343,7 +361,7 @@ fn split_by_remedy<'a>(cluster: &Cluster, cause: CauseGroup<'a>) -> Vec<CauseGro
     let are_loops_apart = !cluster.assessment().are_pools_blocked()
         && common_crash_error(cause.entities.iter().map(|(_, it)| &it.cause)).is_none();
     cause.split_by(|it| {
-        if it.cause.blames_disk() {
+        let remedy = if it.cause.blames_disk() {
             Remedy::CheckDisk
         } else if it.is_silenced() {
             Remedy::EndMaintenance
@@ -351,7 +369,8 @@ fn split_by_remedy<'a>(cluster: &Cluster, cause: CauseGroup<'a>) -> Vec<CauseGro
             Remedy::FixCrash
         } else {
             Remedy::Start
-        }
+        };
+        (it.is_background(), remedy)
     })
 }
 
@@ -366,7 +385,9 @@ fn group_for_steps<'a>(
     let groups = CauseGroup::group(&problems).into_iter();
     let mut causes: Vec<_> = groups.flat_map(|it| split_by_remedy(cluster, it)).collect();
     // A failure stands for its symptoms, unless these have a better step.
-    let is_any_down = causes.iter().any(|it| it.entity.is_node_or_osd());
+    let is_any_down = causes
+        .iter()
+        .any(|it| it.entity.is_node_or_osd() && !it.is_background());
     problems.retain(|(_, it)| it.detail.is_symptom());
     let mut symptoms = CauseGroup::group(&problems);
     let are_groups_blocked = symptoms.iter().any(CauseGroup::is_of_pools);

@@ -38,10 +38,23 @@ impl<'a> Brief<'a> {
         cluster: &'a Cluster,
         watcher: Watcher<'_>,
     ) -> impl Iterator<Item = Self> {
+        let assessment = cluster.assessment();
+        // Whoever has taken over blocked data still needs the step that frees it.
+        let takeover = move |topic| {
+            let is_open =
+                topic == Topic::Outage && assessment.are_pools_blocked() && !assessment.wakes();
+            cluster
+                .topic(topic)?
+                .incident
+                .as_ref()?
+                .last_ack()
+                .filter(|_| is_open)
+        };
         let mut topics = Topic::ALL;
         topics.sort_by_key(|topic| {
             Reverse((
-                cluster.assessment().urgency_from(*topic),
+                takeover(*topic).is_some(),
+                assessment.unacknowledged().urgency_from(*topic),
                 *topic == Topic::Outage,
             ))
         });
@@ -51,7 +64,7 @@ impl<'a> Brief<'a> {
                 cluster,
                 Reader {
                     topic,
-                    occasion: Occasion::News,
+                    occasion: takeover(topic).map_or(Occasion::News, Occasion::TakenOver),
                     diff,
                 },
             );

@@ -47,7 +47,7 @@ pub(crate) struct Explanation<'a> {
 pub(crate) enum UrgencyNote {
     /// What follows if the storage fills up further.
     StorageOutlook,
-    /// The reason belongs to the other incident, and is silenced or acknowledged there.
+    /// The reason belongs to the other incident, and gets no step in this mail.
     OtherIncident,
 }
 
@@ -172,7 +172,7 @@ impl<'a> Explanation<'a> {
             reader,
             ..
         } = outline;
-        let assessment = cluster.assessment();
+        let assessment = outline.assessment();
         let mut named: Vec<_> = agenda.faults.iter().take(MAX_FAULTS).collect();
         // The fault for which the mail is sent is always named.
         if let Some(place @ MAX_FAULTS..) = agenda.faults.iter().position(|it| agenda.is_news(it)) {

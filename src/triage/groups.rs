@@ -10,6 +10,7 @@ use jiff::Timestamp;
 use crate::config::CheckName;
 use crate::facts::{CheckError, Domain, OsdId};
 use crate::monitor::assessment::statement::{Clients, Data, Statement};
+use crate::monitor::assessment::{Assessment, Reason};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::harm::Harm;
@@ -123,7 +124,10 @@ impl<'a> CauseGroup<'a> {
         let harm = causes.iter().find(|it| {
             it.blocks_clients() && !it.problem.is_removed() && !it.is_explained_by(causes)
         });
-        Some(harm.filter(|_| first.is_bystander()).unwrap_or(first))
+        Some(
+            harm.filter(|_| first.is_bystander() || first.is_background())
+                .unwrap_or(first),
+        )
     }
 
     fn includes(&self, problem: &Problem) -> bool {
@@ -239,6 +243,29 @@ impl<'a> CauseGroup<'a> {
         groups.collect()
     }
 
+    pub(crate) fn is_background(&self) -> bool {
+        self.entities.iter().all(|(_, it)| it.is_background())
+    }
+
+    /// Returns the reasons that count beside this fault. A known harm counts only beside its own
+    /// sources.
+    pub(crate) fn assessment<'c>(&self, cluster: &'c Cluster) -> &'c Assessment {
+        let whole = cluster.assessment();
+        let is_own = |it: &&Reason| {
+            it.is_known
+                && it.is_urgent()
+                && self
+                    .entities
+                    .iter()
+                    .any(|(entity, _)| it.has_source(entity))
+        };
+        if !whole.wakes() && whole.reasons().iter().any(is_own) {
+            whole
+        } else {
+            whole.unacknowledged()
+        }
+    }
+
     pub(crate) fn is_silenced(&self) -> bool {
         self.entities.iter().all(|(_, it)| it.is_silenced())
     }
@@ -313,14 +340,14 @@ impl<'a> CauseGroup<'a> {
     }
 
     pub(crate) fn gives_the_urgency(&self, cluster: &Cluster) -> bool {
-        let urgent = cluster.assessment().urgent_problem();
+        let urgent = self.assessment(cluster).urgent_problem();
         self.entities.iter().any(|(it, _)| Some(*it) == urgent)
     }
 
     /// Returns whether clients suffer, and this failure is not the reason. The subject, "Cause" and
     /// the order of the steps then put the harm first.
     pub(crate) fn is_beside_the_harm(&self, cluster: &Cluster) -> bool {
-        let reasons = cluster.assessment().reasons().into_iter();
+        let reasons = self.assessment(cluster).reasons().into_iter();
         let mut harms = reasons
             .filter_map(|it| match &it.statement {
                 Statement::Clients(harm)
@@ -336,6 +363,9 @@ impl<'a> CauseGroup<'a> {
 
     fn may_cause(&self, harm: &Clients, since: Option<Timestamp>, cluster: &Cluster) -> bool {
         let is_of_iscsi = matches!(harm, Clients::IscsiUnreachable(_) | Clients::IscsiEnding);
+        if self.is_background() {
+            return false;
+        }
         if self.is_bystander() {
             // PetaSAN needs Consul for its disks, and one more monitor may have been one too many.
             return match self.problem.detail {
@@ -424,7 +454,9 @@ impl<'a> CauseGroup<'a> {
     /// Returns whether this is a symptom, and one of `causes` can be its reason.
     pub(crate) fn is_explained_by(&self, causes: &[CauseGroup<'_>]) -> bool {
         let mut failures = causes.iter().filter(|it| it.is_failure());
-        self.is_symptom() && failures.any(|it| !(it.is_bystander() && self.blocks_clients()))
+        self.is_symptom()
+            && failures
+                .any(|it| !((it.is_bystander() || it.is_background()) && self.blocks_clients()))
     }
 
     /// Returns whether this symptom is about more than OSDs, for example about a file system or a
@@ -513,7 +545,18 @@ pub(crate) fn evidence_of_harm(cluster: &Cluster) -> Vec<ProblemRef<'_>> {
 /// Returns whether `entities` contains another problem that implies this one. For example, a full
 /// OSD is also nearly full.
 pub(crate) fn is_included(entity: &Entity, entities: &[ProblemRef<'_>]) -> bool {
-    let is_there = |step: Entity| entities.iter().any(|(other, _)| **other == step);
+    // A pool at its quota says nothing about OSDs.
+    let is_of_quota = |it: &Problem| it.detail.fullness().is_some_and(|it| it.is_quota);
+    let is_itself_of_quota = || {
+        entities
+            .iter()
+            .any(|(other, it)| *other == entity && is_of_quota(it))
+    };
+    let is_there = |step: Entity| {
+        entities
+            .iter()
+            .any(|(other, it)| **other == step && (!is_of_quota(it) || is_itself_of_quota()))
+    };
     match entity {
         Entity::NearlyFull => is_there(Entity::BackfillFull) || is_there(Entity::Full),
         Entity::BackfillFull => is_there(Entity::Full),

@@ -1,6 +1,7 @@
 //! Chooses the fault that a one-line summary is about, and the consequence that it names.
 
 use super::groups::{CauseGroup, Kind, is_included, partition_active};
+use super::stages;
 use crate::config::Severity;
 use crate::facts::GatewayKind;
 use crate::monitor::assessment::statement::Clients;
@@ -11,7 +12,6 @@ use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::timing::FOLLOW_UP_HOLD;
 use crate::monitor::{Category, Topic, age};
 use crate::notify::diff::ProblemRef;
-use crate::notify::stages;
 
 pub(crate) struct Headline<'a> {
     /// The most serious new fault, or a known one if none is new.
@@ -98,7 +98,7 @@ impl<'a> Ranking<'a> {
         let mut all = CauseGroup::group(&active);
         let new = CauseGroup::group(&new);
         // A symptom leads only if no failure explains it, and a mere warning only if nothing harms.
-        let is_harmed = all.iter().any(CauseGroup::is_symptom);
+        let is_harmed = all.iter().any(|it| it.is_symptom() && !it.is_background());
         let main = new.iter().find(|cause| {
             if cause.is_symptom() {
                 !cause.is_explained_by(&all)
@@ -156,7 +156,7 @@ impl<'a> Headline<'a> {
             Consequence::of(cluster, &main, &new).map(|it| (it, Link::of(cluster, &main)));
         if let Some((_, link)) = consequence {
             others.retain(
-                |other| match cluster.assessment().newest_harm_to_clients() {
+                |other| match main.assessment(cluster).newest_harm_to_clients() {
                     Some(Clients::NoGateway { kind, .. }) => {
                         *other.entity != Entity::Gateways(*kind)
                     }
@@ -183,7 +183,7 @@ fn more_urgent<'a>(
     others: &[CauseGroup<'a>],
 ) -> Option<CauseGroup<'a>> {
     // A warning that has lasted for weeks must not push the news aside.
-    let is_now = cluster.assessment().urgency() == Urgency::Now;
+    let is_now = main.assessment(cluster).urgency() == Urgency::Now;
     let urgent = others.iter().find(|fault| {
         (is_now || fault.problem.detail.is_of_missing_monitors())
             && fault.gives_the_urgency(cluster)
@@ -197,7 +197,7 @@ fn more_urgent<'a>(
 
 impl Link {
     fn of(cluster: &Cluster, main: &CauseGroup<'_>) -> Link {
-        match cluster.assessment().newest_harm_to_clients() {
+        match main.assessment(cluster).newest_harm_to_clients() {
             _ if main.is_beside_the_harm(cluster) => Link::Overshadows,
             // A monitor or Consul does not keep Ceph from restoring copies.
             None if main.is_bystander() => Link::Unrelated,
@@ -215,7 +215,7 @@ impl<'a> Consequence<'a> {
         main: &CauseGroup<'_>,
         new: &[CauseGroup<'_>],
     ) -> Option<Self> {
-        let assessment = cluster.assessment();
+        let assessment = main.assessment(cluster);
         let is_stranded = assessment.consequences.stranded_groups > 0;
         if main.is_of_pools() && is_stranded {
             return Some(Consequence::DataStranded);
@@ -253,7 +253,7 @@ impl<'a> Consequence<'a> {
 
     /// What one more failure would do stays out of a subject, because it would get people out of bed.
     fn while_clients_work(cluster: &Cluster, main: &CauseGroup<'_>) -> Option<Self> {
-        let assessment = cluster.assessment();
+        let assessment = main.assessment(cluster);
         if assessment.has_harm(HarmKind::IscsiEnding) && main.is_beside_the_harm(cluster) {
             return Some(Consequence::NoConsulLeader);
         }

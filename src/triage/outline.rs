@@ -5,6 +5,7 @@ use super::groups::{CauseGroup, is_included, partition_active, pending_problems}
 use super::headline::Headline;
 use super::reader::{Occasion, Reader};
 use crate::monitor::Topic;
+use crate::monitor::assessment::Assessment;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::Urgency;
 use crate::notify::diff::{ProblemDiff, ProblemRef};
@@ -65,8 +66,12 @@ impl<'a> Outline<'a> {
         self.reader.topic == Topic::Outage && !self.is_all_clear()
     }
 
+    pub(crate) fn assessment(&self) -> &'a Assessment {
+        self.reader.assessment(self.cluster)
+    }
+
     pub(crate) fn urgency(&self) -> Urgency {
-        self.cluster.assessment().urgency()
+        self.assessment().urgency()
     }
 
     /// Returns the new problems, and then the known ones.
@@ -141,9 +146,8 @@ impl<'a> Outline<'a> {
     /// Returns what makes the other topic a reason to get up, if it is one.
     pub(crate) fn urgent_elsewhere(&self) -> Option<UrgentElsewhere<'a>> {
         let cluster = self.cluster;
-        let is_urgent = |topic: &Topic| {
-            *topic != self.reader.topic && cluster.assessment().urgency_from(*topic) == Urgency::Now
-        };
+        let is_urgent =
+            |topic: &Topic| *topic != self.reader.topic && cluster.assessment().wakes_for(*topic);
         let problems: Vec<_> = cluster
             .topic(Topic::ALL.into_iter().find(is_urgent)?)?
             .active()
@@ -161,7 +165,7 @@ impl<'a> Outline<'a> {
 
     /// Returns whether a subject about the faults of the agenda already shows why to get up.
     pub(crate) fn shows_the_urgency(&self) -> bool {
-        let (assessment, topic) = (self.cluster.assessment(), self.reader.topic);
+        let (assessment, topic) = (self.assessment(), self.reader.topic);
         assessment.urgency_from(topic) == Urgency::Now
             || (topic == Topic::Outage && assessment.newest_harm_to_clients().is_some())
             || self

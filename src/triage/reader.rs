@@ -2,8 +2,10 @@
 
 use super::groups::evidence_of_harm;
 use crate::monitor::Topic;
+use crate::monitor::assessment::Assessment;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::problems::incident::Ack;
+use crate::monitor::problems::problem::Bearing;
 use crate::notify::diff::{ProblemDiff, ProblemRef};
 
 #[derive(Debug, Clone)]
@@ -21,7 +23,7 @@ pub(crate) enum Occasion<'a> {
     Reminder,
     /// The incident goes on, but nobody has to get up any more.
     Relief,
-    /// Only warnings remain that can wait and that belong to no failure.
+    /// A failure has ended, and only problems remain that predate it.
     FailureOver,
     AllClear {
         /// Cleared if the incident ended before the reader's first mail.
@@ -38,6 +40,10 @@ pub(crate) struct Watcher<'a> {
 }
 
 impl<'a> Reader<'a> {
+    pub(crate) fn assessment<'c>(&self, cluster: &'c Cluster) -> &'c Assessment {
+        assessment_for(cluster, matches!(self.occasion, Occasion::TakenOver(_)))
+    }
+
     pub(crate) fn gets_all_clear(&self) -> bool {
         matches!(self.occasion, Occasion::AllClear { .. })
     }
@@ -58,7 +64,18 @@ impl<'a> Reader<'a> {
             return Vec::new();
         }
         let mut harms = evidence_of_harm(cluster);
-        harms.retain(|(_, it)| !it.is_announced() && !it.is_silenced());
+        harms.retain(|(_, it)| {
+            !it.is_announced() && !it.is_silenced() && it.bearing != Bearing::AcknowledgedHarm
+        });
         harms
+    }
+}
+
+/// Returns the reasons that a message counts. Only a takeover is about what is acknowledged.
+pub(crate) fn assessment_for(cluster: &Cluster, is_takeover: bool) -> &Assessment {
+    if is_takeover {
+        cluster.assessment()
+    } else {
+        cluster.assessment().unacknowledged()
     }
 }

@@ -68,7 +68,7 @@ pub(super) fn plan(outline: &Outline<'_>, watcher: Watcher<'_>) -> Vec<Step> {
     steps.append_deferred();
 
     let needs_action = outline.urgency() == Urgency::Now
-        || cluster.assessment().urgency_from(outline.reader.topic) > Urgency::No;
+        || outline.assessment().urgency_from(outline.reader.topic) > Urgency::No;
     if steps.is_empty() && needs_action {
         steps.push(Action::ReadHealthDetail.quoting(Command::HealthDetail));
     }

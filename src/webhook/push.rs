@@ -8,7 +8,7 @@ use super::answer::{if_confirmed, unless_web_page};
 use super::chats::slack_text;
 use super::markup::Limit;
 use super::{Acceptance, Alert, BASIC, Mood, Priority, Request, Service, Target};
-use crate::text::truncate;
+use crate::text::{short_hash, truncate};
 
 pub(super) const NTFY: Service = Service {
     names: "ntfy",
@@ -106,6 +106,7 @@ pub(super) const PUSHOVER: Service = Service {
         }
     },
     requests: pushover_message,
+    cancellation: pushover_cancellation,
     read: |answer| match if_confirmed(answer, answer.json["status"] == 1) {
         Acceptance::Unconfirmed if answer.json["status"] == 0 => Acceptance::Refused,
         acceptance => acceptance,
@@ -126,7 +127,7 @@ fn pushover_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
     };
     let url = target.url;
     let mut message = json!({
-        "token": target.key.map(str::to_owned).or_else(|| url.parameter("token")),
+        "token": pushover_token(target),
         "title": truncate(alert.subject, 250),
         "message": Limit::Chars(1024).cut(alert.flowing_text),
         "priority": priority,
@@ -138,10 +139,7 @@ fn pushover_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
     }
     // An emergency rings again until it is confirmed on the phone. Pushover refuses one without
     // these two times in seconds, or with a `retry` below 30 (Pushover's Message API).
-    let is_emergency = url
-        .parameter("priority")
-        .is_some_and(|it| it == "2" || it == "emergency");
-    if is_emergency && alert.priority == Priority::Now {
+    if has_emergencies(target) && alert.priority == Priority::Now {
         let seconds = |name, usual: u32| {
             url.parameter(name)
                 .and_then(|it| it.parse().ok())
@@ -149,8 +147,42 @@ fn pushover_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
                 .clamp(30, 10_800)
         };
         message["priority"] = json!(2);
+        message["tags"] = json!(emergency_tag(alert.cluster));
         message["retry"] = json!(seconds("retry", 60));
         message["expire"] = json!(seconds("expire", 3600));
     }
     vec![Request::json(url.without_query(), &message)]
+}
+
+fn pushover_token(target: &Target<'_>) -> Option<String> {
+    target
+        .key
+        .map(str::to_owned)
+        .or_else(|| target.url.parameter("token"))
+}
+
+fn has_emergencies(target: &Target<'_>) -> bool {
+    target
+        .url
+        .parameter("priority")
+        .is_some_and(|it| it == "2" || it == "emergency")
+}
+
+/// A tag needs no stored receipt, so any node can cancel. Clusters may share an application.
+fn emergency_tag(cluster: &str) -> String {
+    format!("petanotify-{:x}", short_hash(cluster.as_bytes()))
+}
+
+/// See "Canceling Emergency-Priority Retries" in Pushover's Receipts API.
+fn pushover_cancellation(cluster: &str, target: &Target<'_>) -> Option<Request> {
+    let api = target
+        .url
+        .without_query()
+        .trim_end_matches('/')
+        .strip_suffix("/messages.json")?;
+    let url = format!(
+        "{api}/receipts/cancel_by_tag/{}.json",
+        emergency_tag(cluster)
+    );
+    has_emergencies(target).then(|| Request::json(url, &json!({"token": pushover_token(target)})))
 }

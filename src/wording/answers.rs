@@ -16,6 +16,7 @@ use super::titles::cause_titles;
 use crate::facts::GatewayKind;
 use crate::i18n::Catalog;
 use crate::monitor::Category;
+use crate::monitor::assessment::Assessment;
 use crate::monitor::assessment::statement::{Answer, Clients, Data, Other, Repair, Statement};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::diagnosis::margins::{PoolList, PoolMargin};
@@ -23,6 +24,7 @@ use crate::monitor::diagnosis::placement::Placement;
 use crate::monitor::harm::{Harm, Urgency};
 use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
 use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::incident::TopicState;
 use crate::text::format_clock_time;
 use crate::tr;
 use crate::triage::groups::CauseGroup;
@@ -35,6 +37,8 @@ const MAX_ISCSI_DISKS: usize = 10;
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct AnswerWriter<'a> {
     pub cluster: &'a Cluster,
+    /// The reasons that give the urgency: for a message, only those that are not known.
+    pub counted: &'a Assessment,
     pub catalog: &'a Catalog,
     pub zone: &'a TimeZone,
 }
@@ -42,11 +46,15 @@ pub(crate) struct AnswerWriter<'a> {
 impl AnswerWriter<'_> {
     /// Returns the answer "Urgent" without a reason.
     pub(crate) fn urgency(&self, is_all_clear: bool) -> String {
-        let urgency = match self.cluster.assessment().urgency() {
+        let urgency = match self.counted.urgency() {
             Urgency::No if is_all_clear => "Over",
             urgency => urgency.selector(),
         };
-        tr!(self.catalog, "urgent", urgency)
+        let urgent = tr!(self.catalog, "urgent", urgency);
+        if self.counted.urgency() < self.cluster.assessment().urgency() {
+            return tr!(self.catalog, "urgent-without-known", urgent);
+        }
+        urgent
     }
 
     /// Returns the answer "Urgent", with its reason unless another answer shows that.
@@ -63,10 +71,7 @@ impl AnswerWriter<'_> {
     }
 
     pub(crate) fn hidden_reason(&self) -> Option<String> {
-        self.cluster
-            .assessment()
-            .hidden_reason()
-            .map(|it| self.describe(it))
+        self.counted.hidden_reason().map(|it| self.describe(it))
     }
 
     /// Returns the one answer that gives the urgency, for a headline.
@@ -77,6 +82,29 @@ impl AnswerWriter<'_> {
             Answer::Data => self.impact_lines().pop()?,
             Answer::Other => return Some(self.describe(worst)),
         };
+        Some(format!("{label}: {answer}"))
+    }
+
+    /// Returns the answer "Clients" if it has a harm that a summary of the problems leaves out: one
+    /// that is muted, or acknowledged while another problem leads.
+    pub(crate) fn harm_in_the_background(&self) -> Option<String> {
+        let assessment = self.cluster.assessment();
+        let is_outdone = |topic| {
+            let mut problems = self
+                .cluster
+                .topic(topic)
+                .into_iter()
+                .flat_map(TopicState::active);
+            problems.any(|(_, it)| it.awaits_answer() && !it.is_acknowledged())
+        };
+        let is_left_out = assessment.consequences.is_harm_muted
+            || assessment
+                .doubts()
+                .any(|it| it.is_known && it.is_urgent() && is_outdone(it.topic));
+        let (label, answer) = is_left_out
+            .then(|| self.impact_lines())?
+            .into_iter()
+            .next()?;
         Some(format!("{label}: {answer}"))
     }
 
@@ -135,7 +163,17 @@ impl AnswerWriter<'_> {
 
     /// Returns a clause for each statement about clients. The zones of one kind share a clause.
     fn client_clauses(&self) -> Vec<String> {
-        let statements: Vec<&Clients> = self.cluster.assessment().clients().collect();
+        let (statements, known): (Vec<&Clients>, Vec<&Clients>) =
+            self.cluster.assessment().clients().partition(|it| {
+                !it.is_urgent() || self.counted.clients().any(|counted| counted == *it)
+            });
+        let known = known.into_iter().map(|it| {
+            tr!(
+                self.catalog,
+                "clients-known",
+                what = self.describe_clients(it)
+            )
+        });
         let kind_of = |it: &Clients| it.lost_zone().map(|(kind, _)| kind);
         let groups = statements.chunk_by(|a, b| kind_of(a).is_some() && kind_of(a) == kind_of(b));
         let clauses = groups.filter_map(|group| {
@@ -157,9 +195,10 @@ impl AnswerWriter<'_> {
             )
         };
         let may_become_urgent =
-            statements.iter().any(is_open) && self.cluster.assessment().urgency() != Urgency::Now;
+            statements.iter().any(is_open) && self.counted.urgency() != Urgency::Now;
         clauses
             .chain(may_become_urgent.then(|| tr!(self.catalog, "clients-urgent-if-lasting")))
+            .chain(known)
             .collect()
     }
 

@@ -45,9 +45,9 @@ fn format_time_left(catalog: &Catalog, left: Duration) -> String {
     tr!(catalog, "in-about", number, unit)
 }
 
-/// Returns whether the last pass found the pool at its limit, before Ceph's warning.
+/// Returns whether the pool is at its limit by its last figures, although Ceph does not say so.
 fn is_out_of_room(cluster: &Cluster, filling: &Filling) -> bool {
-    filling.stop.is_some() && filling.stop == cluster.last_evaluated
+    filling.stop.is_some() && filling.stop <= cluster.last_evaluated
 }
 
 /// Returns alternative titles, the most detailed first. Only an urgent one speaks of the stop.

@@ -299,7 +299,13 @@ fn relief_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
     stopped
         .map(|names| tr!(catalog, "title-names", what = what.as_str(), names))
         .chain(left.map(|title| tr!(catalog, "relief-title-still", title)))
-        .chain([tr!(catalog, "relief-title-served")])
+        .chain([
+            if outline.cluster.assessment().are_clients_served() == Some(true) {
+                tr!(catalog, "relief-title-served")
+            } else {
+                what.clone()
+            },
+        ])
         .collect()
 }
 
@@ -329,8 +335,8 @@ fn all_clear_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> 
     }
     let over = CauseGroup::group(&diff.resolved);
     let mut left = pending_problems(cluster);
-    let is_any_down = left.iter().any(|(_, it)| it.detail.finding().is_none());
     left.extend(diff.active());
+    let is_any_down = left.iter().any(|(_, it)| it.detail.finding().is_none());
     let number = CauseGroup::group(&left).len();
     let up = recovered_cause(&over).filter(|_| {
         !is_any_down

@@ -107,7 +107,7 @@ pub(super) fn arrange<'a>(
     if !fits(to_block(rows.iter().filter(|row| {
         row.weight != Weight::Background || causes.texts.len() > 2
     }))) {
-        causes.reason = answers(writer).hidden_reason();
+        causes.reason = answers(writer, brief).hidden_reason();
         rows = to_rows(writer, brief, &causes);
     }
     let mut above: Vec<usize> = (0..rows.len()).collect();
@@ -122,8 +122,9 @@ pub(super) fn arrange<'a>(
     (causes, blocks)
 }
 
-fn answers(writer: LineWriter<'_>) -> AnswerWriter<'_> {
+fn answers<'a>(writer: LineWriter<'a>, brief: &Brief<'a>) -> AnswerWriter<'a> {
     AnswerWriter {
+        counted: brief.outline.assessment(),
         cluster: writer.cluster,
         catalog: writer.catalog,
         zone: writer.zone,
@@ -169,7 +170,7 @@ fn describe_causes<'a>(
     if let number @ 1.. = explanation.omitted {
         causes.texts.push(tr!(catalog, "cause-more", number));
     }
-    let reason = answers(writer).hidden_reason();
+    let reason = answers(writer, brief).hidden_reason();
     // The same words are not printed twice in a row.
     if let [only] = &causes.texts[..] {
         let separator = tr!(catalog, "note-separator");
@@ -211,7 +212,7 @@ fn to_rows(writer: LineWriter<'_>, brief: &Brief<'_>, causes: &Causes<'_>) -> Ve
         weight,
     };
     let urgent =
-        answers(writer).urgent_because(brief.outline.is_all_clear(), causes.reason.clone());
+        answers(writer, brief).urgent_because(brief.outline.is_all_clear(), causes.reason.clone());
     let mut rows = vec![row(tr!(catalog, "answer-urgent"), &urgent, Weight::Urgency)];
     let silence = note_on_silence(writer, brief);
     rows.extend(
@@ -228,7 +229,7 @@ fn to_rows(writer: LineWriter<'_>, brief: &Brief<'_>, causes: &Causes<'_>) -> Ve
             }),
     );
 
-    let mut impact = answers(writer)
+    let mut impact = answers(writer, brief)
         .impact_lines()
         .into_iter()
         .map(|(label, it)| row(label, &it, Weight::Harm));

@@ -44,6 +44,12 @@ pub struct WebhookMessage {
     /// Set if the message only says who has taken over.
     #[serde(skip)]
     pub is_takeover: bool,
+    /// Set if the message resolves its `pages`, although the incident goes on.
+    #[serde(skip)]
+    pub ends_pages: bool,
+    /// Set if the recipient was woken, and nothing unacknowledged is urgent any more.
+    #[serde(skip)]
+    pub ends_ringing: bool,
     /// Keys of the alerts that this message opens or closes in a pager such as PagerDuty.
     #[serde(skip)]
     pub pages: Vec<String>,
@@ -57,6 +63,7 @@ impl WebhookMessage {
         let priority = match (self.kind, self.urgency) {
             _ if self.is_report => Priority::Report,
             _ if self.is_takeover => Priority::TakenOver,
+            _ if self.ends_pages => Priority::Solved,
             (None, _) => Priority::Test,
             (Some(MailKind::Cleared), _) => Priority::Solved,
             (_, Urgency::Now) => Priority::Now,

@@ -279,13 +279,12 @@ impl Play {
     }
 
     pub(crate) fn acknowledged(mut self, part: Category, why: Option<&str>) -> Self {
-        let topic_state = self.state.cluster.topics.get_mut(&part.topic()).unwrap();
         let ack = Ack {
             at: self.now,
             why: why.map(str::to_owned),
             by: Some("ann".to_owned()),
         };
-        topic_state.acknowledge(&[part], Some(&ack), u64::MAX);
+        self.state.cluster.acknowledge(part.topic(), &[part], &ack);
         self
     }
 

@@ -199,6 +199,20 @@ impl Statement {
         }
     }
 
+    /// Returns whether it is urgent only because of what an earlier pass saw.
+    pub(crate) fn repeats_last_known(&self) -> bool {
+        matches!(
+            self,
+            Statement::Clients(
+                Clients::WereBlocked(_)
+                    | Clients::NoMonitor {
+                        is_confirmed: false,
+                        were_harmed: true
+                    }
+            )
+        )
+    }
+
     /// Returns the problem that the statement is about, if it is about a single one.
     pub(crate) fn entity(&self) -> Option<&Entity> {
         match self {

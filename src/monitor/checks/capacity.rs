@@ -13,6 +13,7 @@ use crate::monitor::harm::Urgency;
 use crate::monitor::memory::forecast::UsageHistory;
 use crate::monitor::memory::shrinkage::Shrinkage;
 use crate::monitor::problems::entity::{Entity, Name, any_of};
+use crate::monitor::problems::filling::Limit;
 use crate::monitor::problems::finding::Fullness;
 use crate::monitor::problems::incident::CategoryObservation;
 use crate::monitor::problems::problem::ProblemDetail;
@@ -48,14 +49,18 @@ fn full_problems(
     let full_pool = pool
         .clone()
         .filter(|(_, urgency, _)| *urgency == Urgency::Now);
-    let nearly_full_pools = [pool, said(codes::POOL_NEAR_FULL)];
+    // A pool may stay at its quota for weeks, and must not hide OSDs that become nearly full.
+    let nearly_full_pools = [
+        pool.filter(|_| full_pool.is_none()),
+        said(codes::POOL_NEAR_FULL),
+    ];
     let mut stages = BTreeMap::new();
     for (stage, osds, pools) in [
         (Entity::Full, full, [full_pool, None]),
         (Entity::BackfillFull, backfill_full, [None, None]),
         (Entity::NearlyFull, nearly_full, nearly_full_pools),
     ] {
-        let is_quota = osds.is_none();
+        let is_quota = osds.is_none() && !health.checks.contains_key(codes::OSD_FULL);
         let checks = osds.into_iter().chain(pools.into_iter().flatten());
         let (ceph_messages, urgencies, details): (Vec<_>, Vec<_>, Vec<_>) = checks.collect();
         let fullness = Fullness {
@@ -71,6 +76,22 @@ fn full_problems(
         }
     }
     stages
+}
+
+/// Returns the health check that shows when this problem stops writes.
+fn code_of_refused_writes(detail: &ProblemDetail) -> Option<&'static str> {
+    let is_quota = match detail {
+        ProblemDetail::Full(it) if it.quota.is_none_or(|quota| quota.used >= quota.limit) => {
+            it.is_quota
+        }
+        ProblemDetail::Filling(it) if it.has_stopped_writes() => it.limit != Limit::FullOsd,
+        _ => return None,
+    };
+    Some(if is_quota {
+        codes::POOL_FULL
+    } else {
+        codes::OSD_FULL
+    })
 }
 
 /// Returns the three fullest pools. A pool with a quota is as full as its quota, if that is more.
@@ -108,7 +129,11 @@ impl Evaluation<'_> {
         let knows_full = !wrong.is_empty();
         // Do not report pools while an OSD is full. Ceph then reports every pool on it as full,
         // even an empty one.
-        let sees_pools = is_evaluated && !wrong.contains_key(&Entity::Full);
+        let sees_pools = is_evaluated
+            && wrong
+                .get(&Entity::Full)
+                .and_then(ProblemDetail::fullness)
+                .is_none_or(|it| it.is_quota);
         if is_evaluated {
             wrong.extend(self.full_storages());
         }
@@ -140,9 +165,18 @@ impl Evaluation<'_> {
             self.cluster.rises.fillings.clear();
         }
         self.expect_nearly_full_osds(&wrong);
+        self.forget_nearly_full_pools(&wrong);
+        let muted = health
+            .map(|it| {
+                self.mark_muted(Category::Capacity, it, |entity, problem| {
+                    code_of_refused_writes(&problem.detail).filter(|_| !wrong.contains_key(entity))
+                })
+            })
+            .unwrap_or_default();
         let seen = CategoryObservation {
             problems: wrong,
             is_unobserved: &|entity| match entity {
+                _ if muted.contains(entity) => true,
                 Entity::Storage | Entity::Class(_) => !is_evaluated,
                 Entity::Pool(_) => !sees_pools,
                 Entity::Quota(_) => !sees_quotas,
@@ -168,6 +202,22 @@ impl Evaluation<'_> {
             error: error.map(String::from),
             ..CheckResult::default()
         })
+    }
+
+    /// A pool that has reached its quota is no longer nearly full, but no mail may call that solved.
+    fn forget_nearly_full_pools(&mut self, found: &BTreeMap<Entity, ProblemDetail>) {
+        let entity = Entity::NearlyFull;
+        let known = self
+            .cluster
+            .problem(&entity)
+            .and_then(|it| it.detail.fullness());
+        if known.is_some_and(|it| it.is_quota)
+            && found.contains_key(&Entity::Full)
+            && !found.contains_key(&entity)
+            && let Some(topic_state) = self.cluster.topics.get_mut(&entity.topic())
+        {
+            topic_state.problems.remove(&entity);
+        }
     }
 
     /// In a storage above its critical limit, one OSD after the other becomes nearly full. Each is a

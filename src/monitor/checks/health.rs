@@ -96,6 +96,12 @@ impl Evaluation<'_> {
         };
         let ignore = &rules.scope.ignore;
         let retired = self.update_gateways(&health);
+        let muted = self.mark_muted(Category::Health, &health, |entity, problem| {
+            let finding = problem.detail.finding()?;
+            entity
+                .health_code()
+                .filter(|_| finding.blocks_clients() && !finding.is_mute_overruled)
+        });
         let others = self.other_checks(&health);
         let (findings, left_out) = select_findings(&health, &rules.scope, &others);
         let crashes = self.new_crashes(&health, evidence, left_out.contains(RECENT_CRASH));
@@ -105,6 +111,7 @@ impl Evaluation<'_> {
             .map(|(code, mut finding)| {
                 finding.laggy_servers =
                     health.laggy_servers.get(&code).cloned().unwrap_or_default();
+                finding.is_mute_overruled = self.cluster.maintenance.mutes.contains(&code);
                 (Entity::Health(Name(code)), finding)
             })
             .chain(crashes.map(|it| (Entity::Crashes, it)))
@@ -141,7 +148,9 @@ impl Evaluation<'_> {
                 Entity::Disk(disk) => {
                     !ignore.contains(SMART) && has_no_smart_answer(disks.as_ref(), disk)
                 }
-                Entity::Health(_) | Entity::Gateways(_) => hidden.contains(entity),
+                Entity::Health(_) | Entity::Gateways(_) => {
+                    hidden.contains(entity) || muted.contains(entity)
+                }
                 Entity::Node(_) | Entity::Osd(_) | any_of!(Capacity) | any_of!(Other) => true,
             },
             // Ceph still reports the health checks in `left_out`, but petanotify does not. They

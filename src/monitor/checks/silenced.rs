@@ -26,9 +26,7 @@ impl Cluster {
         hosts: &Hosts,
     ) -> bool {
         // A recipient of only nodes and OSDs hears of harm to clients by these.
-        let is_lifted = |it: &Silence| {
-            it.is_planned && self.assessment().urgency_from(Topic::Outage) == Urgency::Now
-        };
+        let is_lifted = |it: &Silence| it.is_planned && self.assessment().wakes_for(Topic::Outage);
         let covers_rest = |silence: &Silence| {
             let is_harmless =
                 || !problem.detail.is_symptom() && problem.detail.severity() == Severity::Warning;
@@ -206,5 +204,6 @@ impl Cluster {
                 problem.suppressed.get_or_insert(Suppression::Silenced);
             }
         }
+        self.reassess();
     }
 }

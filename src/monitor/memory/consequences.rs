@@ -53,6 +53,12 @@ pub(crate) struct Consequences {
     /// Set if clients would count as harmed but for a health check that is muted or ignored.
     #[serde(skip_serializing_if = "is_default")]
     pub is_harm_muted: bool,
+    /// Set if that health check is in `checks.health.ignore`.
+    #[serde(skip_serializing_if = "is_default")]
+    pub is_harm_only_ignored: bool,
+    /// Set if placement groups are in a state that usually passes within seconds.
+    #[serde(skip_serializing_if = "is_default")]
+    pub are_groups_paused: bool,
     /// The most likely time until all copies are restored. Half or double is as possible.
     #[serde(skip_serializing_if = "is_default")]
     pub repair_seconds: Option<u64>,

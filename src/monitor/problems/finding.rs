@@ -32,6 +32,9 @@ pub struct Finding {
     /// Set for a warning that can wait and that belongs to no failure. It holds no all-clear back.
     #[serde(default, skip_serializing_if = "is_default")]
     pub is_side_issue: bool,
+    /// Set if the health check is muted in Ceph, and counts only because OSDs are down.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub is_mute_overruled: bool,
     /// The first lines of `ceph health detail`.
     #[serde(default, skip_serializing_if = "is_default")]
     pub details: Vec<String>,
@@ -55,6 +58,7 @@ impl Finding {
             effect,
             urgency: None,
             is_side_issue: false,
+            is_mute_overruled: false,
             details: Vec::new(),
             disk: None,
             disk_osds: None,

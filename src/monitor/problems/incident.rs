@@ -29,6 +29,8 @@ pub struct Incident {
     pub id: String,
     pub began: Timestamp,
     pub acks: BTreeMap<Category, Ack>,
+    /// When the first urgent message was due. `None` after an acknowledgement or "no longer urgent".
+    pub called: Option<Timestamp>,
     /// The ids of parts that began as incidents of their own in release 1.1 or earlier. Mails,
     /// pagers and scripts know these ids, so they stay.
     inherited_ids: BTreeMap<Category, String>,
@@ -40,6 +42,7 @@ impl Incident {
             id: format!("{topic}-{}", now.strftime("%Y%m%dT%H%M%SZ")),
             began: now,
             acks: BTreeMap::new(),
+            called: None,
             inherited_ids: BTreeMap::new(),
         }
     }
@@ -76,8 +79,8 @@ pub struct TopicState {
     /// therefore have the same id.
     pub incidents: u32,
     pub problems: BTreeMap<Entity, Problem>,
-    /// Times at which a problem appeared while all was well, oldest first. If there are three of
-    /// them within two hours, the incident stays open for longer ([`TopicState::is_flapping`]).
+    /// Times at which a problem appeared beside none but old ones, oldest first. If there are three
+    /// within two hours, the incident stays open for longer ([`TopicState::is_flapping`]).
     pub begun: Vec<Timestamp>,
     /// When the last recipient was notified of the end of the previous incident.
     pub ended: Option<Timestamp>,
@@ -144,6 +147,36 @@ impl TopicState {
         }
     }
 
+    /// Records which reported problems of `category` are muted in Ceph, each with the code of its
+    /// health check. A mute counts as an acknowledgement, so that pagers and phones stop.
+    pub(crate) fn record_mutes(
+        &mut self,
+        category: Category,
+        muted: &BTreeMap<Entity, String>,
+        now: Timestamp,
+    ) {
+        for (entity, problem) in self
+            .problems
+            .iter_mut()
+            .filter(|(it, _)| it.category() == category)
+        {
+            if let Some((code, incident)) = muted.get(entity).zip(self.incident.as_mut())
+                && !problem.is_acknowledged()
+            {
+                let why = Some(format!("ceph health mute {code}"));
+                incident.acks.insert(
+                    category,
+                    Ack {
+                        at: now,
+                        why,
+                        by: None,
+                    },
+                );
+            }
+            problem.is_muted = muted.contains_key(entity);
+        }
+    }
+
     /// Records that the problems of `category` may have ended soon after `last_look`.
     pub(crate) fn record_gap(&mut self, category: Category, last_look: Timestamp) {
         for (entity, problem) in &mut self.problems {
@@ -182,7 +215,7 @@ impl TopicState {
         let mut is_any_wrong = self
             .problems
             .values()
-            .any(|p| matches!(p.state, ProblemState::Firing(_)));
+            .any(|p| matches!(p.state, ProblemState::Firing(_)) && !p.predates(now));
         let was_open = is_open;
         let ended = self.ended.filter(|_| self.incident.is_none());
         let may_continue = !ignores_flapping && ended.is_none_or(|it| age(it, now) <= FLAP_WINDOW);
@@ -196,7 +229,7 @@ impl TopicState {
                 continue;
             }
             is_back |= problem.has_come_back(FAILURE_MEMORY);
-            if !is_any_wrong {
+            if !is_any_wrong && !problem.predates(now) {
                 is_any_wrong = true;
                 self.begun.retain(|then| age(*then, now) <= FLAP_WINDOW);
                 self.begun.push(now);
@@ -286,16 +319,11 @@ impl TopicState {
         self.problems.get(entity).is_some_and(Problem::is_active)
     }
 
-    /// Marks the problems of these parts as acknowledged. If `ack` is `None`, removes the marks.
+    /// Marks the meant problems of these parts as acknowledged. With no `ack`, removes the marks.
     ///
     /// Skips problems that changed after `revision`, because the administrator did not know of the
     /// change.
-    pub fn acknowledge(&mut self, categories: &[Category], ack: Option<&Ack>, revision: u64) {
-        self.acknowledge_some(categories, |_| true, ack, revision);
-    }
-
-    /// Like [`TopicState::acknowledge`], for only those problems of the parts that are meant.
-    pub(crate) fn acknowledge_some(
+    pub(crate) fn acknowledge(
         &mut self,
         categories: &[Category],
         is_meant: impl Fn(&Entity) -> bool,
@@ -307,7 +335,7 @@ impl TopicState {
                 continue;
             }
             if ack.is_none() {
-                problem.acknowledged = None;
+                (problem.acknowledged, problem.is_known_cause) = (None, false);
             } else if problem.changed <= revision {
                 problem.acknowledged = problem.announced_severity();
             }
@@ -322,7 +350,7 @@ impl TopicState {
                 .filter(|(it, _)| it.category() == *category);
             match ack {
                 Some(ack) => _ = incident.acks.insert(*category, ack.clone()),
-                None if left.any(|(_, it)| it.is_acknowledged()) => {}
+                None if left.any(|(_, it)| it.is_acknowledged_by_name()) => {}
                 None => _ = incident.acks.remove(category),
             }
         }
@@ -401,6 +429,8 @@ pub(crate) mod stored {
         began: Timestamp,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         ack: Option<Ack>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        called: Option<Timestamp>,
     }
 
     #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -437,6 +467,7 @@ pub(crate) mod stored {
                     .map(|incident| StoredIncident {
                         id: incident.id_of(category),
                         began: incident.began,
+                        called: incident.called,
                         ack: incident.acks.get(&category).cloned(),
                     });
                 let stored = Stored {
@@ -506,12 +537,14 @@ pub(crate) mod stored {
             id: id.clone(),
             began: found.began,
             acks: BTreeMap::new(),
+            called: None,
             inherited_ids: BTreeMap::new(),
         });
         // Parts with inherited ids are stored with the same beginning, but the id has their own.
         if (found.began, &id) < (whole.began, &whole.id) {
             (whole.id, whole.began) = (id, found.began);
         }
+        whole.called = whole.called.or(found.called);
         whole.inherited_ids.insert(category, found.id);
         whole.acks.extend(found.ack.map(|ack| (category, ack)));
     }

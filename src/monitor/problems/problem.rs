@@ -22,7 +22,8 @@ use crate::monitor::age;
 use crate::monitor::effect::Effect;
 use crate::monitor::harm::Urgency;
 use crate::monitor::timing::{
-    AUTOMATIC_RESTART, FAILURE_MEMORY, FLAP_WINDOW, FOLLOW_UP_HOLD, LONG_REST, REST, RETURNING_FOR,
+    AUTOMATIC_RESTART, FAILURE_MEMORY, FLAP_WINDOW, FOLLOW_UP_HOLD, LONG_REST, LONG_STANDING, REST,
+    RETURNING_FOR,
 };
 use crate::stored::{deserialize_or_default, is_default};
 
@@ -188,6 +189,19 @@ pub enum Suppression {
     Early,
 }
 
+/// What a problem has to do with the assessment of the last pass. Of several, the last counts.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Bearing {
+    /// It is old or silenced, and neither wakes anybody nor keeps data in danger.
+    Background,
+    #[default]
+    Current,
+    /// It reports a harm that is acknowledged, perhaps through the failure that causes it.
+    AcknowledgedHarm,
+    /// It was acknowledged, but the harm that it reports now was not.
+    NewHarm,
+}
+
 /// The stage of the maintenance during which an OSD went down.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -239,7 +253,7 @@ pub struct Problem {
     /// the same. 0 if none has.
     #[serde(default, skip_serializing_if = "is_default")]
     pub renewed: u64,
-    /// Equal to `renewed` if that pass learnt only that a warning which can wait has spread.
+    /// Equal to `renewed` if that pass learnt only that it has spread to more daemons or pools.
     #[serde(default, skip_serializing_if = "is_default")]
     pub spread: u64,
     /// The number of the first pass that found it back for [`FOLLOW_UP_HOLD`]. 0 if none has.
@@ -270,6 +284,14 @@ pub struct Problem {
     pub cause: OsdCause,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub acknowledged: Option<Severity>,
+    /// Set if this node or OSD was down when a harm that it may cause was acknowledged.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub is_known_cause: bool,
+    /// Set while the health check of this reported harm is muted in Ceph.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub is_muted: bool,
+    #[serde(skip)]
+    pub(crate) bearing: Bearing,
     #[serde(
         default,
         skip_serializing_if = "Option::is_none",
@@ -312,6 +334,9 @@ impl Problem {
             maintenance: None,
             cause: OsdCause::default(),
             acknowledged: None,
+            is_known_cause: false,
+            is_muted: false,
+            bearing: Bearing::default(),
             suppressed: None,
             held_by: None,
             machine: None,
@@ -333,9 +358,9 @@ impl Problem {
         )
     }
 
-    /// Returns whether the problem is no passing state. Only what has lasted is announced.
+    /// Returns whether the assessment counts the problem: it is no passing state, and not muted.
     pub(crate) fn has_lasted(&self) -> bool {
-        self.is_confirmed || self.is_announced()
+        (self.is_confirmed || self.is_announced()) && !self.is_muted
     }
 
     pub(crate) fn is_resolved(&self) -> bool {
@@ -366,10 +391,38 @@ impl Problem {
         }
     }
 
-    /// Returns whether an administrator has acknowledged the problem. The acknowledgement does not
-    /// count if the problem has become more severe.
-    pub(crate) fn is_acknowledged(&self) -> bool {
+    /// Returns whether an acknowledgement has named the problem, and it is no more severe now.
+    pub(crate) fn is_acknowledged_by_name(&self) -> bool {
         self.is_announced() && self.acknowledged >= self.announced_severity()
+    }
+
+    pub(crate) fn is_acknowledged(&self) -> bool {
+        match self.bearing {
+            Bearing::NewHarm => false,
+            Bearing::AcknowledgedHarm => self.is_announced(),
+            Bearing::Background | Bearing::Current => {
+                self.is_muted || self.is_acknowledged_by_name()
+            }
+        }
+    }
+
+    /// Returns whether mails report it, and no administrator has seen to it or to its harm.
+    pub(crate) fn awaits_answer(&self) -> bool {
+        self.is_announced()
+            && !self.is_silenced()
+            && !self.is_known_cause
+            && !self.is_acknowledged_by_name()
+    }
+
+    /// Returns whether it lasts, and is no part of a failure that begins at `time`: it is much older,
+    /// or a warning that belongs to no failure.
+    pub(crate) fn predates(&self, time: Timestamp) -> bool {
+        self.is_active()
+            && (self.detail.is_side_issue() || age(self.last_onset(), time) >= LONG_STANDING)
+    }
+
+    pub(crate) fn is_background(&self) -> bool {
+        self.is_active() && self.bearing == Bearing::Background
     }
 
     pub(crate) fn is_silenced(&self) -> bool {
@@ -449,7 +502,7 @@ impl Problem {
             }
             ProblemState::Resolved(_) | ProblemState::Removed(_) => {
                 (self.since, self.passes, self.renewed, self.stayed) = (now, 0, 0, 0);
-                self.scope = AnnouncedScope::default();
+                (self.scope, self.is_known_cause) = (AnnouncedScope::default(), false);
                 if std::mem::take(&mut self.is_abandoned) {
                     (self.acknowledged, self.machine) = (None, None);
                 }
@@ -482,9 +535,9 @@ impl Problem {
     /// Ends an acknowledgement from `acknowledged_at` if the problem has rested since, and now stays.
     /// It was meant for the earlier failure, and this one may be for good.
     pub(super) fn outlive_acknowledgement(&mut self, acknowledged_at: Timestamp, now: Timestamp) {
-        let has_rested = self.unbroken_since() > self.since.max(acknowledged_at);
+        let has_rested = self.unbroken_since() > acknowledged_at;
         if self.is_active() && has_rested && age(self.last_onset(), now) >= FOLLOW_UP_HOLD {
-            self.acknowledged = None;
+            (self.acknowledged, self.is_known_cause) = (None, false);
         }
     }
 

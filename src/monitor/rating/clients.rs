@@ -23,7 +23,11 @@ pub(super) fn statements(cluster: &Cluster) -> Vec<Clients> {
         .unwrap_or_default();
     let is_urgent = of_pools.iter().any(Clients::is_urgent);
     let is_ending = cluster.leaderless.is_some() && !cluster.iscsi.running.is_empty();
-    if is_ending && !is_urgent && services.is_empty() {
+    let is_said = |it: &Clients| {
+        it.harm() == Harm::Unreachable
+            && !matches!(it, Clients::FileSystem(_) | Clients::NoGateway { .. })
+    };
+    if is_ending && !of_pools.iter().chain(&services).any(is_said) {
         services.push(Clients::IscsiEnding);
     }
     // Good news about the pools must not distract from a service that is out of reach.
@@ -216,6 +220,9 @@ fn services_out_of_reach(cluster: &Cluster, access: ClientAccess) -> Vec<Clients
     let file_system = found
         .file_system()
         .filter(|_| !may_be_takeover && !is_all_said);
+    // That may be another file system.
+    let read_only = Some(Restriction::FileSystemReadOnly)
+        .filter(|it| found.has(*it) && file_system.is_some_and(|worst| worst != *it));
     let lost = cluster
         .gateways
         .iter()
@@ -239,10 +246,13 @@ fn services_out_of_reach(cluster: &Cluster, access: ClientAccess) -> Vec<Clients
         })
     });
     let disks = Some(unserved_disks(cluster, true)).filter(|it| !it.is_empty());
-    (file_system.map(Clients::FileSystem).into_iter())
-        .chain(gateways)
-        .chain(disks.map(Clients::IscsiUnreachable))
-        .collect()
+    (file_system
+        .into_iter()
+        .chain(read_only)
+        .map(Clients::FileSystem))
+    .chain(gateways)
+    .chain(disks.map(Clients::IscsiUnreachable))
+    .collect()
 }
 
 fn unserved_disks(cluster: &Cluster, have_lasted: bool) -> Vec<Name> {

@@ -6,15 +6,20 @@ use crate::monitor::Category;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::codes::Concern;
 use crate::monitor::effect::Restriction;
-use crate::monitor::harm::Harm;
+use crate::monitor::harm::{Harm, Urgency};
 use crate::monitor::memory::impact::{ClientAccess, DataRedundancy, Impact};
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::problem::Problem;
 
 impl Cluster {
-    /// Returns whether clients suffer, or did minutes ago. Their warnings outlast the harm.
+    /// Returns whether clients suffer, or did minutes ago, unless that is acknowledged. Their
+    /// warnings outlast the harm.
     pub(in crate::monitor) fn have_clients_suffered(&self) -> bool {
-        let harm = self.impact.map_or(Harm::None, Impact::harm);
+        let is_known = self.assessment.urgency() == Urgency::Now && !self.assessment.wakes();
+        let harm = self
+            .impact
+            .filter(|_| !is_known)
+            .map_or(Harm::None, Impact::harm);
         harm.max(self.harm_hold.harm) >= Harm::Waiting
     }
 

@@ -35,8 +35,12 @@ impl Consequences {
             .collect();
         let is_unreachable = impact.clients == ClientAccess::Unreachable;
         let stuck = pg_states::count(health, &[&STUCK]);
+        let are_groups_paused = pg_states::any(health, &[&PAUSED]);
+        // Beside a file system that is down, `impact` does not show that.
+        let has_pause_lasted = before.file_system().is_none() || before.are_groups_paused;
+
         // Clients may be stopped by something else, while only ignored groups are idle.
-        let are_groups_idle = stuck > 0 || pg_states::any(health, &[&PAUSED]);
+        let are_groups_idle = stuck > 0 || (are_groups_paused && has_pause_lasted);
         if is_unreachable && are_groups_idle && !ignores(codes::PG_AVAILABILITY) {
             restrictions.insert(Restriction::Pools);
         }
@@ -48,6 +52,7 @@ impl Consequences {
         let unfound = unfound.and_then(|check| leading_number(&check.summary));
         let mut found = Consequences {
             restrictions,
+            are_groups_paused,
             do_requests_hang: rows.iter().any(|(_, it)| *it == Some(Effect::Waiting)),
             may_be_takeover: matches!(of_file_systems[..], [row] if row.is_transient)
                 && before.file_system().is_none(),

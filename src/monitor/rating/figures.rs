@@ -8,7 +8,7 @@ use crate::facts::{CheckError, Health, OsdId, OsdTree};
 use crate::monitor::age;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::codes::{self, PG_AVAILABILITY, SLOW_OPS, subjects};
-use crate::monitor::diagnosis::pg_states::{self, STUCK, UNKNOWN};
+use crate::monitor::diagnosis::pg_states::{self, UNKNOWN};
 use crate::monitor::diagnosis::repair::RepairProgress;
 use crate::monitor::effect::{Outlook, Restriction};
 use crate::monitor::harm::Harm;
@@ -43,22 +43,6 @@ impl Cluster {
             self.outdated_slow_osds = gone;
             health.checks.remove(SLOW_OPS);
         }
-    }
-
-    /// Takes the mute off each health check that already stops clients. A mute ends no harm, so it
-    /// must bring neither a relief nor an all-clear (promise 3).
-    pub(in crate::monitor) fn overrule_mutes(&self, health: &mut Health) {
-        let are_groups_blocked = health.osds_down > 0 && pg_states::any(health, &[&STUCK]);
-        let stops_clients = |code: &str| {
-            let problem = self.problem(&Entity::Health(code.into()));
-            let effect = problem
-                .filter(|it| it.is_active())
-                .and_then(|it| it.detail.effect());
-            effect.is_some_and(|it| it.harm() >= Harm::Waiting)
-                || (code == PG_AVAILABILITY && are_groups_blocked)
-                || (codes::FULL.contains(&code) && self.is_active(&Entity::Full))
-        };
-        health.muted.retain(|code| !stops_clients(code));
     }
 
     /// `ignores` returns whether administrators ignore a health check.
@@ -131,15 +115,20 @@ impl Cluster {
             .map(String::as_str)
             .chain([PG_AVAILABILITY]);
         let is_any_unwanted = codes.any(|code| !health.is_wanted(code, ignores));
-        found.is_harm_muted = is_any_unwanted && shown.harm() == Harm::None && !is_only_own && {
+        let is_harm_hidden = |counts_ignored: bool| {
             let unmuted = Health {
                 muted: BTreeSet::new(),
                 ..health.clone()
             };
-            let clients = Impact::from_health(&unmuted, |_| false, self.impact).clients;
+            let clients =
+                Impact::from_health(&unmuted, |it| !counts_ignored && ignores(it), self.impact)
+                    .clients;
             // A mere doubt shows no harm, and administrators mute it where it is unfounded.
             clients != shown.clients && clients != ClientAccess::Unknown
         };
+        found.is_harm_muted =
+            is_any_unwanted && shown.harm() == Harm::None && !is_only_own && is_harm_hidden(true);
+        found.is_harm_only_ignored = found.is_harm_muted && !is_harm_hidden(false);
         let is_unreported = found.pools.in_doubt.count > 0 && !health.is_stale;
         let is_stuck = found.outlook().is_some_and(Outlook::is_certainly_stuck);
         let is_overdue = self.is_recovery_overdue(now);

@@ -87,6 +87,7 @@ impl Night {
         let sender = self.0.sender(Language::English);
         let writer = AnswerWriter {
             cluster: &self.0.state.cluster,
+            counted: self.0.state.cluster.assessment(),
             catalog: &sender.catalog,
             zone: &sender.zone,
         };

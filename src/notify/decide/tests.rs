@@ -142,6 +142,7 @@ impl Reader {
         if let Decision::Send(kind, _) = decision {
             self.known = self.known.after_mail(&SentMail {
                 is_on_call: false,
+                alarm: Default::default(),
                 id: String::new(),
                 at: now,
                 revision: revision_of_mail,

@@ -43,7 +43,8 @@ const SHIFTED: &str = "
     Spells.incomplete_since Spells.statements Spells.urgent_ended Spells.urgent_onsets
     PendingReport.last_failure PendingReport.previous Progress.well_since ReportLog.begun
     KnownRisk.ended Look.at RiskLog.failed_look RiskLog.failed_mail HarmSpell.ended HarmSpell.returns HarmSpell.since
-    LastNotified.alerted Problem.recoveries Replica.lost_monitors Spells.pauses";
+    LastNotified.alerted Problem.recoveries Replica.lost_monitors Spells.pauses
+    Easing.since Incident.called";
 
 /// Types that are converted before they are stored, and so do not derive `Serialize`.
 const CONVERTED: [&str; 2] = ["Incident", "TopicState"];
@@ -83,6 +84,8 @@ fn fill(state: &mut State) {
         from_value(json!({"situation": 1, "first": THEN, "last": THEN})).unwrap();
     let repair = json!({"began": THEN, "fell": THEN, "first_count": 2, "count": 1, "osds": [1, 0]});
     cluster.repair = from_value(repair).unwrap();
+    cluster.acknowledged =
+        from_value(json!([{"kind": "paused", "objects": {}, "easing": {"since": THEN}}])).unwrap();
     cluster.spells.pauses.push(THEN);
     cluster.topology.monitors_down.insert("a".into(), THEN);
     cluster.iscsi = from_value(json!({"forgotten": {"1": THEN}, "looked": THEN})).unwrap();
@@ -95,6 +98,7 @@ fn fill(state: &mut State) {
         topic_state.begun.push(THEN);
         topic_state.ended = Some(THEN);
         if let Some(incident) = &mut topic_state.incident {
+            incident.called = Some(THEN);
             incident.acks.insert(Category::Osds, ack.clone());
         }
     }
@@ -116,6 +120,7 @@ fn fill(state: &mut State) {
         });
     }
     let acknowledge = AdminAction::Acknowledge {
+        harms: None,
         only: Vec::new(),
         incident: "osds".to_owned(),
         ack: Some(ack),

@@ -41,6 +41,7 @@ pub(super) fn add_steps(cluster: &Cluster, fault: &CauseGroup<'_>, steps: &mut S
     steps.extend(
         cluster
             .active(Category::Capacity)
+            .filter(|(_, it)| !(it.is_acknowledged() && it.is_background()))
             .filter_map(|(it, _)| stop_writer(cluster, it)),
     );
     if details().any(is_of_quota) {

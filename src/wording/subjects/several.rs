@@ -111,7 +111,14 @@ fn parts(
         Consequence::of(cluster, fault, &[]).map(|it| describe_consequence(catalog, cluster, it))
     };
     let mut named_harm = None;
-    let is_harmed = cluster.assessment().newest_harm_to_clients().is_some();
+    let is_harmed =
+        agenda.faults.iter().any(|it| {
+            !it.is_background() && it.assessment(cluster).newest_harm_to_clients().is_some()
+        }) || cluster
+            .assessment()
+            .unacknowledged()
+            .newest_harm_to_clients()
+            .is_some();
     if let Some(place) = agenda
         .faults
         .iter()

@@ -10,7 +10,8 @@ use crate::monitor::codes::details::FailedDaemon;
 use crate::monitor::codes::{self, Concern, leading_number};
 use crate::monitor::memory::gateways::GatewayService;
 use crate::monitor::problems::entity::Name;
-use crate::monitor::problems::problem::ProblemDetail;
+use crate::monitor::problems::incident::TopicState;
+use crate::monitor::problems::problem::{Problem, ProblemDetail};
 use crate::monitor::timing::REPORT_LAG;
 use crate::monitor::{Category, age};
 use crate::text::is_same_machine;
@@ -45,7 +46,27 @@ impl Evaluation<'_> {
         if cluster.topology.monitors_down.is_empty() {
             concerns.remove(&Concern::Monitors);
         }
+        // A warning that begins beside none but old problems is no sign of these.
+        let mut problems = cluster.topics.values().flat_map(TopicState::active);
+        let is_old = |it: &Problem| {
+            it.predates(self.now)
+                || !(it.is_announced() || it.is_silenced() || it.detail.is_symptom())
+        };
+        let is_all_old = problems.clone().any(|(_, it)| it.predates(self.now))
+            && problems.all(|(_, it)| is_old(it))
+            && !cluster.have_clients_suffered();
+        let was_left_out = |code: &String| {
+            self.before
+                .get(&CheckName::Health)
+                .is_some_and(|it| it.left_out.contains(code))
+        };
         OtherChecks {
+            unrelated: health
+                .checks
+                .keys()
+                .filter(|it| is_all_old && !was_left_out(it))
+                .cloned()
+                .collect(),
             daemons: self.are_failed_daemons_reported(health),
             concerns,
             announced: announced.map(|(entity, _)| entity.key().0).collect(),

@@ -13,7 +13,7 @@ use crate::monitor::problems::problem::{Problem, ProblemDetail};
 /// Returns whether an administrator has acknowledged the problem, and it is no worse now.
 fn is_accepted(problem: &Problem, now: Finding) -> bool {
     let severity = ProblemDetail::Health(now).severity();
-    problem.is_acknowledged() && problem.acknowledged >= Some(severity)
+    problem.is_acknowledged_by_name() && problem.acknowledged >= Some(severity)
 }
 
 fn lost_zones(known: &BTreeMap<GatewayKind, GatewayService>) -> BTreeSet<(GatewayKind, String)> {

@@ -27,6 +27,8 @@ pub(crate) struct OtherChecks {
     pub daemons: bool,
     /// The kinds of problems that exist now. Mails about them quote the checks that explain them.
     pub concerns: BTreeSet<Concern>,
+    /// Health checks that began long after these problems.
+    pub unrelated: BTreeSet<String>,
     /// Set if every monitor that is down runs on a machine that is down as well. The alert about
     /// the machine is then enough.
     pub monitors: bool,
@@ -57,7 +59,9 @@ impl OtherChecks {
         if !is_announced && self.already_report(row, &check) {
             return None;
         }
-        let is_quoted = !is_announced && row.explains.iter().any(|it| self.concerns.contains(it));
+        let is_quoted = !is_announced
+            && !self.unrelated.contains(code)
+            && row.explains.iter().any(|it| self.concerns.contains(it));
         let counts = match row.mailed {
             Mailed::After(_) => !is_quoted,
             Mailed::OnceStuck if self.lack_copies => true,

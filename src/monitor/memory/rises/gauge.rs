@@ -2,7 +2,7 @@
 //!
 //! Nobody can see when an import will end. But what has already taken much room will probably take
 //! as much again, so a rise is urgent once that would be too much. A rise is usual if one as large
-//! began at the same time on an earlier day, and ended in time.
+//! has ended by itself in the last days, and that much still fits.
 
 use std::time::Duration;
 
@@ -13,8 +13,8 @@ use crate::monitor::age;
 use crate::monitor::harm::Urgency;
 use crate::monitor::problems::filling::{Filling, Limit};
 use crate::monitor::timing::{
-    DAY, LAST_WARNING, MAX_RISE_PAUSE, RISE_END, RISE_HORIZON, RISE_MEMORY, SAME_HOUR, STOP_FAR,
-    STOP_SOON, STOP_TODAY,
+    LAST_WARNING, MAX_RISE_PAUSE, RISE_END, RISE_HORIZON, RISE_MEMORY, STOP_FAR, STOP_SOON,
+    STOP_TODAY,
 };
 use crate::stored::is_default;
 
@@ -244,13 +244,9 @@ impl Gauge {
     }
 
     fn is_usual(&self, rise: &Rise, room: u64, left: Duration) -> bool {
-        let is_same_hour = |earlier: &&EarlierRise| {
-            let apart = age(earlier.since, rise.since) + SAME_HOUR;
-            (DAY..=RISE_MEMORY).contains(&apart)
-                && apart.as_secs() % DAY.as_secs() <= 2 * SAME_HOUR.as_secs()
-        };
+        let is_recent = |it: &&EarlierRise| age(it.since, rise.since) <= RISE_MEMORY;
         let (taken, room) = (rise.total.taken as f64, room as f64);
-        let mut models = self.earlier.iter().filter(is_same_hour);
+        let mut models = self.earlier.iter().filter(is_recent);
         models.any(|earlier| {
             let (usual, most) = (earlier.taken as f64, USUAL_FACTOR * earlier.taken as f64);
             let has_margin = most - taken < room || left > LAST_WARNING;

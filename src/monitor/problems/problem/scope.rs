@@ -8,6 +8,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{Problem, ProblemDetail};
+use crate::config::Severity;
 use crate::facts::HealthSeverity;
 use crate::monitor::age;
 use crate::monitor::codes::{Mailed, leading_number, subjects};
@@ -55,7 +56,7 @@ impl Measure {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Growth {
-    /// A warning that can wait is about more daemons, hosts or pools.
+    /// The same level has reached more daemons, hosts or pools, and none of them is down.
     Spread,
     Worse,
 }
@@ -128,7 +129,7 @@ fn missing_gateways(summary: &str) -> Option<(Measure, u64)> {
 }
 
 /// Returns whether this is a warning whose repetition is held back for [`WARNING_PAUSE`].
-fn can_pause(entity: &Entity, detail: &ProblemDetail) -> bool {
+pub(crate) fn can_pause(entity: &Entity, detail: &ProblemDetail) -> bool {
     match detail {
         ProblemDetail::Health(finding) => {
             finding.is_side_issue
@@ -297,7 +298,7 @@ impl AnnouncedScope {
             let memory = if is_count { LONG_REST } else { WARNING_PAUSE };
             if mark.observe(*value, lasted.as_secs(), memory) >= Some(hold(measure, entity, detail))
             {
-                let has_spread = can_pause(entity, detail) && *measure != Measure::Urgency;
+                let has_spread = is_same_level(measure, detail);
                 growth = growth.max(Some(if has_spread {
                     Growth::Spread
                 } else {
@@ -325,4 +326,15 @@ fn hold(measure: &Measure, entity: &Entity, detail: &ProblemDetail) -> Duration 
         (.., Some(Mailed::After(hold))) => hold,
         _ => Duration::ZERO,
     }
+}
+
+/// Returns whether growth in this measure is only more of the same.
+fn is_same_level(measure: &Measure, detail: &ProblemDetail) -> bool {
+    let is_down = matches!(
+        detail.effect(),
+        Some(Effect::Monitors { .. } | Effect::Daemon)
+    );
+    matches!(measure, Measure::Name(_) | Measure::Parts(_))
+        && !is_down
+        && detail.severity() == Severity::Warning
 }

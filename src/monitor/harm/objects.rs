@@ -1,0 +1,136 @@
+//! A harm has an object: refused writes in the pool `scratch` and in the pool `vms` are two harms.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::HarmKind;
+use crate::stored::is_default;
+
+/// Limits the size of the state. More objects are compared only by their number.
+const MAX_NAMES: usize = 10;
+
+/// The pools, file systems, iSCSI disks or problems that one kind of harm is about. The default
+/// means that they are unknown, or that the harm is to the whole cluster.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Objects {
+    #[serde(skip_serializing_if = "is_default")]
+    count: u64,
+    /// Ceph counts them at once, but may name them later, or never.
+    #[serde(skip_serializing_if = "is_default")]
+    names: BTreeSet<String>,
+}
+
+impl Objects {
+    pub(crate) const ALL: Objects = Objects {
+        count: u32::MAX as u64,
+        names: BTreeSet::new(),
+    };
+
+    pub(crate) fn new(count: u64, names: impl IntoIterator<Item = String>) -> Self {
+        let names = BTreeSet::from_iter(names);
+        Objects {
+            count: count.max(names.len() as u64),
+            names: names.into_iter().take(MAX_NAMES).collect(),
+        }
+    }
+
+    fn has_all_names(&self) -> bool {
+        self.names.len() as u64 >= self.count
+    }
+
+    /// Returns whether `other` has no object that is known to be missing here.
+    pub(crate) fn includes(&self, other: &Objects) -> bool {
+        let has_its_names = !self.has_all_names() || other.names.is_subset(&self.names);
+        self.count == 0 || (other.count <= self.count && has_its_names)
+    }
+
+    pub(crate) fn union(&self, other: &Objects) -> Objects {
+        Objects::new(self.count.max(other.count), &self.names | &other.names)
+    }
+
+    /// Returns `None` if no object is known to be left.
+    pub(crate) fn difference(&self, other: &Objects) -> Option<Objects> {
+        Some(Objects::new(0, &self.names - &other.names))
+            .filter(|it| it.count > 0 && !other.includes(it))
+    }
+
+    /// Returns `None` if the two are not known to share an object.
+    pub(crate) fn intersection(&self, other: &Objects) -> Option<Objects> {
+        if self.includes(other) {
+            return Some(other.clone());
+        }
+        Some(Objects::new(0, &self.names & &other.names)).filter(|it| it.count > 0)
+    }
+}
+
+/// A set of harms. It is stored as a list, because a key of JSON can only be a string.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "Vec<(HarmKind, Objects)>", into = "Vec<(HarmKind, Objects)>")]
+pub struct Harms(BTreeMap<HarmKind, Objects>);
+
+impl Harms {
+    pub(crate) fn get(&self, kind: HarmKind) -> Option<&Objects> {
+        self.0.get(&kind)
+    }
+
+    pub(crate) fn contains(&self, kind: HarmKind, objects: &Objects) -> bool {
+        self.get(kind).is_some_and(|it| it.includes(objects))
+    }
+
+    pub(crate) fn includes(&self, other: &Harms) -> bool {
+        other.0.iter().all(|(kind, it)| self.contains(*kind, it))
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (HarmKind, Objects)> {
+        self.0.iter().map(|(kind, it)| (*kind, it.clone()))
+    }
+}
+
+impl FromIterator<(HarmKind, Objects)> for Harms {
+    fn from_iter<I: IntoIterator<Item = (HarmKind, Objects)>>(harms: I) -> Self {
+        let mut all: BTreeMap<HarmKind, Objects> = BTreeMap::new();
+        for (kind, objects) in harms {
+            let known = all.entry(kind).or_default();
+            *known = known.union(&objects);
+        }
+        Harms(all)
+    }
+}
+
+impl From<Vec<(HarmKind, Objects)>> for Harms {
+    fn from(list: Vec<(HarmKind, Objects)>) -> Self {
+        list.into_iter().collect()
+    }
+}
+
+impl From<Harms> for Vec<(HarmKind, Objects)> {
+    fn from(harms: Harms) -> Self {
+        harms.0.into_iter().collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn pools(count: u64, names: &str) -> Objects {
+        Objects::new(count, names.split_whitespace().map(str::to_owned))
+    }
+
+    #[test]
+    fn object_is_new_by_its_name_or_by_the_count() {
+        for (known, found, is_new) in [
+            (pools(1, "a"), pools(1, "b"), true),
+            (pools(1, "a"), pools(2, ""), true),
+            (pools(1, "a"), Objects::ALL, true),
+            (pools(2, "a b"), pools(1, "b"), false),
+            (pools(1, ""), pools(1, "a"), false),
+            (pools(1, "a"), pools(1, ""), false),
+            (Objects::default(), pools(2, "a b"), false),
+        ] {
+            assert_eq!(!known.includes(&found), is_new, "{known:?}, {found:?}");
+        }
+    }
+}

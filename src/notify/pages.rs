@@ -1,0 +1,113 @@
+//! Follows what each page of a pager is about, so that it ends with its own problems, and not only
+//! with the last problem of the incident.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::deadlines::Row;
+use super::diff::ProblemRef;
+use super::log::ProblemList;
+use super::news::Comparison;
+use crate::monitor::problems::entity::Name;
+
+/// Limits the size of the state. A page about more problems stays open until the all-clear.
+const MAX_PROBLEMS: usize = 200;
+
+/// The keys of the problems that were new in each open page, by its number. A page without any is
+/// about a harm, and ends when that does.
+pub(crate) type Pages = BTreeMap<u32, BTreeSet<Name>>;
+
+fn lasting<'a>(found: Comparison<'a>) -> BTreeMap<Name, ProblemRef<'a>> {
+    found
+        .diff
+        .unresolved()
+        .into_iter()
+        .map(|it| (it.0.key(), it))
+        .collect()
+}
+
+/// Returns the numbers of the pages that good news resolves.
+pub(crate) fn ended(found: Comparison<'_>) -> BTreeSet<u32> {
+    let pages = &found.known.open_alerts.pages;
+    if pages.is_empty() || found.cluster.assessment().wakes_for(found.topic) {
+        return BTreeSet::new();
+    }
+    let (lasting, is_calm) = (
+        lasting(found),
+        !found.known.was_urgent() || found.is_relief(),
+    );
+    // An acknowledged problem that was worse for a while still has its first page.
+    let holds = |number: u32, key: &Name| {
+        lasting.get(key).is_some_and(|(_, it)| {
+            !(is_calm && it.is_acknowledged())
+                || pages.range(..number).all(|(_, keys)| !keys.contains(key))
+        })
+    };
+    let over = pages.iter().filter(|(number, keys)| {
+        (is_calm || !keys.is_empty()) && !keys.iter().any(|it| holds(**number, it))
+    });
+    over.map(|(number, _)| *number).collect()
+}
+
+/// Returns the numbers of the pages that a takeover leaves ringing, because it is about others.
+pub(crate) fn unanswered(found: Comparison<'_>) -> BTreeSet<u32> {
+    let lasting = lasting(found);
+    let is_open = |key| {
+        lasting
+            .get(key)
+            .is_some_and(|(_, it)| it.awaits_answer() && !it.is_acknowledged())
+    };
+    let pages = found.known.open_alerts.pages.iter();
+    let open = pages.filter(|(_, keys)| !keys.is_empty() && keys.iter().all(is_open));
+    open.map(|(number, _)| *number).collect()
+}
+
+/// Returns whether a message of this row only acknowledges or resolves pages.
+pub(crate) fn is_silent(row: Option<Row>) -> bool {
+    row.is_some_and(|it| it.is_good_news() || matches!(it, Row::TakenOver | Row::AllClear))
+}
+
+/// Returns the pages that are open after a message of this row.
+pub(crate) fn after_message(found: Comparison<'_>, row: Option<Row>) -> Pages {
+    let mut pages = found.known.open_alerts.pages.clone();
+    let number = found.known.number.saturating_add(1);
+    match row {
+        Some(Row::AllClear) => pages.clear(),
+        Some(Row::TakenOver) => {}
+        Some(Row::SecondPerson) => _ = pages.insert(number, BTreeSet::new()),
+        Some(it) if it.is_good_news() => {
+            let ended = ended(found);
+            pages.retain(|it, _| !ended.contains(it));
+        }
+        _ => {
+            let mut about = found.diff.new.clone();
+            // Missing copies have no end of their own.
+            if about.is_empty() && !found.cluster.assessment().wakes() {
+                about.extend(found.diff.active().filter(|(_, it)| !it.is_background()));
+            }
+            if about.len() <= MAX_PROBLEMS {
+                pages.insert(number, about.iter().map(|(it, _)| it.key()).collect());
+            }
+        }
+    }
+    pages
+}
+
+/// A [silent](is_silent) message tells nobody of a new problem, which so still gets its page.
+pub(crate) fn without_unpaged(found: Comparison<'_>, listed: &ProblemList) -> ProblemList {
+    let is_unpaged = |(entity, it): &&ProblemRef<'_>| {
+        let has_only_spread = it.spread == it.changed && found.known.listed.contains(entity);
+        !has_only_spread && it.awaits_answer()
+    };
+    let unpaged: BTreeSet<_> = found
+        .diff
+        .new
+        .iter()
+        .filter(is_unpaged)
+        .map(|(it, _)| *it)
+        .collect();
+    listed
+        .iter()
+        .filter(|(it, _)| !unpaged.contains(it))
+        .cloned()
+        .collect()
+}
