@@ -19,6 +19,7 @@ mod support;
 #[path = "../simulation"]
 mod simulation {
     mod answer_histories;
+    mod independence;
     mod model;
     mod seeds;
     mod sender;

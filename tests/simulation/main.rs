@@ -7,6 +7,7 @@
 
 mod answer_histories;
 mod filling;
+mod independence;
 mod model;
 mod month;
 mod seeds;

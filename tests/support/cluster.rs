@@ -11,11 +11,12 @@ use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::sync::{Mutex, RwLock};
+use std::sync::{Arc, Mutex, RwLock};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use jiff::{SignedDuration, Timestamp};
+use petanotify::clients::ceph::SimulatedCeph;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::process::{Pid, PidfdFlags, pidfd_open};
 use serde_json::Value;
@@ -207,6 +208,13 @@ impl Cluster {
         if !is_end_to_end() {
             cluster.in_process = Some(InProcess::new(cluster.ceph.in_process()));
         }
+        cluster
+    }
+
+    /// Like [`Self::for_story`], with a Ceph that computes its answers.
+    pub(crate) fn with_simulated_ceph(ceph: Arc<dyn SimulatedCeph>) -> Self {
+        let mut cluster = Self::new();
+        cluster.in_process = Some(InProcess::new(ceph));
         cluster
     }
 

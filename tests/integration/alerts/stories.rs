@@ -159,13 +159,13 @@ impl Story {
 
     fn acknowledge(&mut self) {
         let ack = Ack {
-            at: Timestamp::UNIX_EPOCH,
+            at: self.state.cluster.last_evaluated.unwrap(),
             why: None,
             by: None,
         };
-        let watch = self.state.cluster.topics.get_mut(&Topic::Outage);
-        let parts = [Category::Health];
-        watch.unwrap().acknowledge(&parts, Some(&ack), u64::MAX);
+        self.state
+            .cluster
+            .acknowledge(Topic::Outage, &[Category::Health], &ack);
     }
 }
 

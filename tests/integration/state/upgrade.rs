@@ -47,7 +47,7 @@ fn calm(cluster: &Cluster) -> Vec<String> {
 #[test]
 fn state_survives_an_upgrade() {
     for release in [
-        "89b39a7", "65bb65c", "8b840a0", "651488f", "107f675", "86ef457",
+        "89b39a7", "65bb65c", "8b840a0", "651488f", "107f675", "86ef457", "c85e152",
     ] {
         println!("{release}");
         let mut cluster = lab();
@@ -138,12 +138,15 @@ fn with_lists_in_place(mut state: Value) -> Value {
 
 /// Some parts of a state are dropped without an error if they cannot be read.
 #[test]
-fn state_of_release_1_4_opens_whole() {
-    let file = fs::read(recorded("86ef457").join("state.json")).unwrap();
-    let written = petanotify::state::serialize(&petanotify::state::parse(&file).unwrap()).unwrap();
-    let [old, new] =
-        [file, written].map(|it| with_lists_in_place(serde_json::from_slice(&it).unwrap()));
-    assert_eq!(lost_values("", &old, &new), [""; 0]);
+fn states_of_releases_1_4_and_1_5_open_whole() {
+    for release in ["86ef457", "c85e152"] {
+        let file = fs::read(recorded(release).join("state.json")).unwrap();
+        let written =
+            petanotify::state::serialize(&petanotify::state::parse(&file).unwrap()).unwrap();
+        let [old, new] =
+            [file, written].map(|it| with_lists_in_place(serde_json::from_slice(&it).unwrap()));
+        assert_eq!(lost_values("", &old, &new), [""; 0], "{release}");
+    }
 }
 
 /// The last pass of the old release was killed after it sent a mail.

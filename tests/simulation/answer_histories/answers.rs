@@ -7,7 +7,10 @@ use super::truth::{PoolTruth, Sight, Truth};
 
 #[derive(Debug, Clone)]
 pub(super) struct Answers {
+    /// Of the whole cluster, including what a mail calls known.
     pub urgency: Urgency,
+    /// Set if the mail leaves something out of its own urgency, because that is known.
+    pub is_discounted: bool,
     /// Set if the answer "Urgent" gives a reason of its own, or "Cause" does.
     pub has_reason: bool,
     pub claims: Vec<Claim>,
@@ -16,10 +19,17 @@ pub(super) struct Answers {
 
 impl Answers {
     pub(super) fn read(urgent: &str, clients: &str, data: &str) -> Result<Self, Fault> {
-        let (urgency, has_reason) = read_urgency(urgent)?;
+        let plain = urgent.replace(" (not counting what is already known)", "");
+        let ((own, has_reason), is_discounted) = (read_urgency(&plain)?, plain != urgent);
+        let urgency = match own {
+            _ if !is_discounted => own,
+            Urgency::No if !clients.contains("already known: ") => Urgency::Today,
+            _ => Urgency::Now,
+        };
         Ok(Answers {
             urgency,
-            has_reason,
+            is_discounted,
+            has_reason: has_reason || is_discounted,
             claims: [read_clients(clients)?, read_data(data)?].concat(),
             text: format!("{urgent} | {clients} | {data}"),
         })

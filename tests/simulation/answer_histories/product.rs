@@ -6,9 +6,9 @@ use std::time::Duration;
 use jiff::SignedDuration;
 use jiff::tz::TimeZone;
 use petanotify::config::{CheckName, Checks, Hold, Notify, Recipient};
-use petanotify::monitor::Category;
 use petanotify::monitor::problems::incident::Ack;
 use petanotify::monitor::problems::silence::{Silence, SilenceScope, next_id};
+use petanotify::monitor::{Category, Topic};
 use petanotify::playback::{Attempt, PlayedPass};
 use petanotify::state::{self, Clock, LastPass, State};
 
@@ -95,9 +95,13 @@ impl Product {
             why: Some("disks ordered".to_owned()),
             by: None,
         };
-        for topic in self.state.cluster.topics.values_mut() {
-            let open: Vec<Category> = topic.announced().map(|(it, _)| it.category()).collect();
-            topic.acknowledge(&open, Some(&ack), u64::MAX);
+        let cluster = &mut self.state.cluster;
+        for topic in [Topic::Capacity, Topic::Outage] {
+            let parts: Vec<Category> = Category::ALL
+                .into_iter()
+                .filter(|it| it.topic() == topic)
+                .collect();
+            cluster.acknowledge(topic, &parts, &ack);
         }
     }
 

@@ -93,14 +93,7 @@ impl Letter {
     }
 
     fn says(&self, stop: Stop) -> bool {
-        let thing = match stop {
-            Stop::Blocked => Thing::Availability,
-            Stop::Paused => Thing::Pause,
-            Stop::WritesRefused => Thing::Writes,
-            Stop::Hanging => Thing::Requests,
-            Stop::FileSystem => Thing::FileSystem,
-            Stop::NoMonitor => Thing::AllMonitors,
-        };
+        let thing = thing_of(stop);
         self.is_urgent
             && (self.wrong.contains(&thing) || self.claims.iter().any(|it| it.covers(stop)))
     }
@@ -128,6 +121,57 @@ impl Letter {
             && claims(self) == claims(earlier)
             && self.is_all_clear == earlier.is_all_clear
     }
+}
+
+fn thing_of(stop: Stop) -> Thing {
+    match stop {
+        Stop::Blocked => Thing::Availability,
+        Stop::Paused => Thing::Pause,
+        Stop::WritesRefused => Thing::Writes,
+        Stop::Hanging => Thing::Requests,
+        Stop::FileSystem => Thing::FileSystem,
+        Stop::NoMonitor => Thing::AllMonitors,
+    }
+}
+
+/// A mail may leave out of its urgency only what an administrator has acknowledged or silenced.
+fn judge_discount(mail: &Mail, moment: Moment<'_>) -> Result<(), Fault> {
+    let Some(answers) = mail
+        .text
+        .answers
+        .as_ref()
+        .ok()
+        .filter(|it| it.is_discounted)
+    else {
+        return Ok(());
+    };
+    let is_silenced = moment.is_silenced(Thing::Requests);
+    let was_acknowledged = |thing| {
+        let mut spells = moment.ledger.spells(thing).iter().rev();
+        let mut begin = spells.next().map(|it| it.first_wrong);
+        for earlier in spells {
+            if earlier.first_well.map(|it| it + REST) >= begin {
+                begin = Some(earlier.first_wrong);
+            }
+        }
+        begin.is_some() && begin <= moment.world.last_ack
+    };
+    let is_known = |stop| match stop {
+        // Requests for blocked data wait, and one timeout is no harm yet.
+        Stop::Blocked | Stop::Hanging => {
+            was_acknowledged(thing_of(stop)) || was_acknowledged(Thing::Clients)
+        }
+        Stop::NoMonitor if moment.truth.passes_without_monitor == 1 => true,
+        _ => was_acknowledged(thing_of(stop)),
+    };
+    let is_right = is_silenced
+        || (moment.world.last_ack.is_some()
+            && moment.truth.visible_stops().into_iter().all(is_known));
+    ensure(
+        is_right && !mail.is_call,
+        "a mail calls known what nobody has acknowledged",
+        &answers.text,
+    )
 }
 
 /// Since when something has been so, and in how many passes.
@@ -180,11 +224,12 @@ impl<'a> Mailbox<'a> {
     }
 
     /// Judges a mail when it arrives.
-    pub(super) fn receive(&mut self, mail: &Mail, moment: Moment<'_>) -> [Result<(), Fault>; 4] {
+    pub(super) fn receive(&mut self, mail: &Mail, moment: Moment<'_>) -> [Result<(), Fault>; 5] {
         let letter = Letter::of(mail, moment);
         let verdicts = [
             self.judge_comfort(&letter, moment.truth),
             self.judge_thread(&letter, moment),
+            judge_discount(mail, moment),
             self.judge_acknowledgement(mail, moment),
             self.judge_waking(mail, &letter, moment.world.last_ack),
         ];

@@ -109,6 +109,7 @@ impl<'a> Reader<'a> {
             recipient,
             believed: Answers {
                 urgency: Urgency::No,
+                is_discounted: false,
                 has_reason: false,
                 claims: vec![Claim::ClientsFine, Claim::Complete],
                 text: "no mail, so all is well".to_owned(),

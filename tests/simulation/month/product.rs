@@ -83,8 +83,7 @@ impl Product {
                     why: None,
                     by: None,
                 };
-                let watch = self.state.cluster.topics.get_mut(&part.topic());
-                watch.unwrap().acknowledge(&[part], Some(&ack), u64::MAX);
+                self.state.cluster.acknowledge(part.topic(), &[part], &ack);
             }
             Admin::RemindEvery(time) => self.notify.remind_every = seconds(time),
             Admin::HoldWhileNoOut(time) => self.checks.hold_while_noout = seconds(time),

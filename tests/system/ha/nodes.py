@@ -90,6 +90,7 @@ class Cluster:
 
     def __init__(self, folder, *, mode, agents=3, recipients=3, seed=0, consul=None):
         self.folder, self.mode = folder, mode
+        self.do_failures_block = False
         self.network = Namespaces(agents)
         self.consul = Consul(folder / "consul", agents=agents, network=self.network, **(consul or {}))
         self.relay = Relay(seed)
@@ -196,7 +197,13 @@ class Cluster:
 
     def _show(self):
         errors = dict.fromkeys(self._blind, "no monitor answers")
-        self.ceph.answer(basic_answers(HOSTS, OSDS_PER_HOST, self._down), errors_on=errors)
+        answers = basic_answers(HOSTS, OSDS_PER_HOST, self._down)
+        if self.do_failures_block and self._down:
+            answers["status"]["pgmap"]["pgs_by_state"] = [
+                {"state_name": "active+clean", "count": 90},
+                {"state_name": "undersized+degraded+peered", "count": 7},
+            ]
+        self.ceph.answer(answers, errors_on=errors)
 
     def machine_dies(self, name):
         """The node's timer and its Consul agent are no more. What it costs when that one led Consul is the matter of

@@ -850,6 +850,32 @@ def upgraded_within_one_outage(folder, mode, seed):
         return figures(cluster, latencies)
 
 
+def upgraded_during_an_acknowledged_outage(folder, mode, seed):
+    """Clients are blocked, and the last release has taken the acknowledgement. The upgrade wakes nobody again."""
+    chance = random.Random(seed)
+    with Cluster(folder, mode=mode, seed=seed) as cluster:
+        for node in cluster.nodes.values():
+            node.program = built()
+            node.settings["recipient"][0]["repeat"] = "2m"
+            node.settings["recipient"].append({"address": "second@example.org", "after": "3m"})
+        cluster.begins()
+        cluster.do_failures_block = True
+        cluster.osd_fails()
+        latencies = [cluster.rounds_until_told(4)]
+        if not all("Urgent: yes" in " ".join(mail.text.split()) for mail in cluster.relay.taken):
+            cluster.wrong.append("the outage is not urgent")
+        cluster.does("node2", "ack", "--why", "on my way")
+        # Everybody hears who has taken over.
+        cluster.round()
+        for name in chance.sample(list(cluster.nodes), len(cluster.nodes)):
+            cluster.nodes[name].program = None
+            cluster.log(f"=== {name} is upgraded")
+            cluster.quiet_rounds(4)
+        cluster.all_osds_are_up()
+        latencies.append(cluster.rounds_until_told(4))
+        return figures(cluster, latencies)
+
+
 def upgraded_node_by_node(folder, mode, seed, before, *, settings=None, pause_s=0, goes_back=False):
     """OSDs fail and come back before and after each node is upgraded."""
     chance = random.Random(seed)
@@ -996,6 +1022,7 @@ SCENARIOS = [
         (upgraded_from_86ef457, ["consul", "petasan"] if released("86ef457") else []),
         (upgraded_from_the_last_release, ["consul", "petasan"]),
         (upgraded_within_one_outage, ["consul", "petasan"]),
+        (upgraded_during_an_acknowledged_outage, ["consul", "petasan"]),
         (beside_a_later_release, ["consul", "petasan"]),
         (speaker_is_killed, ["consul", "petasan"]),
         (leadership_moves, ["consul", "petasan"]),

@@ -1,0 +1,224 @@
+//! What can be wrong with the cluster, and what Ceph then answers.
+
+use std::process::{ExitStatus, Output};
+use std::sync::Mutex;
+
+use jiff::Timestamp;
+use petanotify::clients::ceph::SimulatedCeph;
+use petanotify::facts::OsdId;
+use petanotify::simulator::{FailureCause, Machine, Pool, SimulatedCluster};
+use serde_json::{Value, json};
+
+pub(super) const NODES: u32 = 7;
+const TERABYTE: u64 = 1_000_000_000_000;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Trouble {
+    Osd(i64),
+    /// With its two OSDs. node1 to node3 have the monitors.
+    Node(u32),
+    /// OSDs on two hosts that share data.
+    Blocked,
+    Monitor,
+    Manager,
+    Hang,
+    Paused,
+    FileSystem(&'static str),
+    Gateways,
+    Iscsi(&'static str),
+    ScrubErrors,
+    /// The monitor's disk has so many percent left.
+    MonitorDisk(u32),
+    ManagerModule,
+    /// In percent, as in the next two.
+    Storage(u32),
+    FullOsd(u32),
+    Quota(&'static str, u64),
+}
+
+/// The code, the summary and a line of details. `#` stands for the number of such lines.
+type Check = (&'static str, &'static str, String);
+
+impl Trouble {
+    fn check(self) -> Option<Check> {
+        let check = |code, summary, detail: &str| Some((code, summary, detail.to_owned()));
+        match self {
+            Trouble::Hang => check(
+                "SLOW_OPS",
+                "412 slow ops, oldest one blocked for 305 sec, osd.7 has slow ops",
+                "osd.7",
+            ),
+            Trouble::Paused => check("OSDMAP_FLAGS", "pauserd,pausewr flag(s) set", "paused"),
+            Trouble::FileSystem(name) => check(
+                "MDS_ALL_DOWN",
+                "# filesystem is offline",
+                &format!("fs {name} is offline because no MDS is active for it."),
+            ),
+            Trouble::ScrubErrors => check("OSD_SCRUB_ERRORS", "# scrub errors", "1 scrub errors"),
+            Trouble::MonitorDisk(..=5) => check(
+                "MON_DISK_CRIT",
+                "mon node1 is very low on available space",
+                "mon.node1 has 4% avail",
+            ),
+            Trouble::MonitorDisk(_) => check(
+                "MON_DISK_LOW",
+                "mon node1 is low on available space",
+                "mon.node1 has 20% avail",
+            ),
+            Trouble::ManagerModule => check(
+                "MGR_MODULE_ERROR",
+                "Module 'dashboard' has failed",
+                "Module 'dashboard' has failed",
+            ),
+            Trouble::FullOsd(95..) => check("OSD_FULL", "# full osd(s)", "osd.5 is full"),
+            Trouble::FullOsd(90..) => check(
+                "OSD_BACKFILLFULL",
+                "# backfillfull osd(s)",
+                "osd.5 is backfill full",
+            ),
+            Trouble::FullOsd(_) => check("OSD_NEARFULL", "# nearfull osd(s)", "osd.4 is near full"),
+            Trouble::Quota(pool, 100..) => check(
+                "POOL_FULL",
+                "# pool(s) full",
+                &format!("pool '{pool}' is full (running out of quota)"),
+            ),
+            _ => None,
+        }
+    }
+
+    /// Returns the health check that an administrator would mute to be rid of it.
+    pub(super) fn code(self) -> Option<&'static str> {
+        match self {
+            Trouble::Osd(_) | Trouble::Node(_) => Some("OSD_DOWN"),
+            Trouble::Monitor => Some("MON_DOWN"),
+            _ => Some(self.check()?.0),
+        }
+    }
+
+    /// Returns the options of the narrowest silence that covers it.
+    pub(super) fn silence(self) -> String {
+        match self {
+            Trouble::Osd(id) => format!("--osd {id}"),
+            Trouble::Node(number) => format!("--node node{number}"),
+            Trouble::Monitor => "--node node3".to_owned(),
+            _ => format!("--check {}", self.found_by()),
+        }
+    }
+
+    pub(super) fn found_by(self) -> &'static str {
+        match self {
+            Trouble::Osd(_) | Trouble::Blocked => "osds",
+            Trouble::Node(_) | Trouble::Iscsi(_) => "nodes",
+            Trouble::Storage(_) | Trouble::FullOsd(_) | Trouble::Quota(..) | Trouble::Manager => {
+                "capacity"
+            }
+            _ => "health",
+        }
+    }
+}
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct World {
+    pub now: Timestamp,
+    /// Each with its beginning.
+    pub troubles: Vec<(Trouble, Timestamp)>,
+    pub muted: Option<&'static str>,
+}
+
+impl World {
+    pub(super) fn troubles(&self) -> impl Iterator<Item = Trouble> {
+        self.troubles.iter().map(|(it, _)| *it)
+    }
+
+    fn cluster(&self) -> SimulatedCluster {
+        let machine = |number| Machine {
+            is_server: number <= 3,
+            ..Machine::named(&format!("node{number}"))
+        };
+        let mut cluster = SimulatedCluster::new((1..=NODES).map(machine).collect(), 2, self.now);
+        cluster.pools.push(Pool::with_three_copies("vms", 32));
+        for (trouble, since) in &self.troubles {
+            cluster.now = *since;
+            let mut down = Vec::new();
+            match *trouble {
+                Trouble::Osd(id) => down.push(id),
+                Trouble::Node(number) => down.extend([2, 1].map(|it| 2 * i64::from(number) - it)),
+                Trouble::Blocked => down.extend([0, 1, 2]),
+                Trouble::Monitor => cluster.machines[2].has_monitor_failed = true,
+                Trouble::Manager => cluster.has_manager = false,
+                Trouble::Storage(percent) => cluster.used_percent = percent.into(),
+                _ => {}
+            }
+            for id in down {
+                cluster.stop_osd(OsdId(id), FailureCause::Silence);
+            }
+        }
+        cluster.now = self.now;
+        cluster
+    }
+
+    fn add_checks(&self, health: &mut Value) {
+        let checks: Vec<Check> = self.troubles().filter_map(Trouble::check).collect();
+        for (code, summary, _) in &checks {
+            let alike = checks.iter().filter(|it| it.0 == *code);
+            let details: Vec<Value> = alike.map(|it| json!({"message": it.2})).collect();
+            let message = summary.replace('#', &details.len().to_string());
+            health["checks"][code] = json!({"severity": "HEALTH_WARN", "summary": {"message": message}, "detail": details});
+        }
+        if let Some(code) = self.muted {
+            health["mutes"] = json!([{"code": code, "sticky": true}]);
+            if let Some(check) = health["checks"].get_mut(code) {
+                check["muted"] = json!(true);
+            }
+        }
+    }
+
+    fn pools(&self) -> Value {
+        let pools = self.troubles().zip(10..).filter_map(|(it, id)| {
+            let Trouble::Quota(name, percent) = it else {
+                return None;
+            };
+            let stats = json!({
+                "stored": TERABYTE / 100 * percent, "objects": 1000, "percent_used": 0.05,
+                "max_avail": 20 * TERABYTE, "quota_bytes": TERABYTE, "quota_objects": 0,
+            });
+            Some(json!({"name": name, "id": id, "stats": stats}))
+        });
+        pools.collect()
+    }
+
+    fn answer(&self, command: &str) -> Option<Value> {
+        let mut answer = self.cluster().ask_ceph(command)?;
+        match command {
+            "status" => {
+                self.add_checks(&mut answer["health"]);
+                answer["servicemap"] = json!({"services": {}});
+                if !self.troubles().any(|it| it == Trouble::Gateways) {
+                    let gateway = json!({"metadata": {"hostname": "node1", "id": "s3"}});
+                    answer["servicemap"]["services"]["rgw"] = json!({"daemons": {"1": gateway}});
+                }
+            }
+            "health detail" => self.add_checks(&mut answer),
+            _ if command.starts_with("df") => answer["pools"] = self.pools(),
+            _ => {}
+        }
+        Some(answer)
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Ceph(pub Mutex<World>);
+
+impl SimulatedCeph for Ceph {
+    fn run(&self, command: &str) -> Output {
+        let world = self.0.lock().unwrap();
+        match world.answer(command) {
+            Some(answer) => Output {
+                status: ExitStatus::default(),
+                stdout: answer.to_string().into_bytes(),
+                stderr: Vec::new(),
+            },
+            None => world.cluster().run(command),
+        }
+    }
+}
