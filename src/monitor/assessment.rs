@@ -33,7 +33,7 @@ pub(crate) struct Assessment {
     pub(crate) consequences: Consequences,
     /// The kinds of problems that exist, and that Ceph's warnings may explain.
     pub(crate) concerns: BTreeSet<Concern>,
-    /// All that is urgent, or was reported as urgent and is now muted in Ceph.
+    /// All that is urgent, whether it is known or not.
     pub(super) urgent_harms: Harms,
     /// All that is acknowledged, silenced or muted.
     pub(crate) known_harms: Harms,
@@ -50,7 +50,7 @@ pub(crate) struct Reason {
     pub since: Option<Timestamp>,
     pub objects: Objects,
     pub sources: Sources,
-    /// Set if an administrator has acknowledged or silenced it.
+    /// Set if an administrator has acknowledged, silenced or muted it.
     pub is_known: bool,
 }
 

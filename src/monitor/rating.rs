@@ -147,7 +147,12 @@ impl Cluster {
         };
         let recorded = self.spells.statements.get(statement.name());
         let since = since.or(recorded.copied());
-        let sources = self.sources(&statement, since);
+        // A harm goes on through the passes that cannot see it.
+        let spell = statement
+            .kind()
+            .and_then(|it| self.spells.harm(it))
+            .filter(|it| it.ended.is_none());
+        let sources = self.sources(&statement, spell.map(|it| it.since).or(since));
         Reason {
             objects: self.objects(&statement, &sources),
             sources,

@@ -36,8 +36,8 @@ pub enum Row {
     #[serde(alias = "relief_before_all_clear", alias = "relief_after_relapses")]
     Relief,
     PartSolved,
-    Undelivered,
     TakenOver,
+    Undelivered,
     Repeat,
     Reminder,
 }
@@ -75,8 +75,8 @@ impl Row {
             Row::FailureOver    => Entry("failure is over",     AT_ONCE,          GoodNews),
             Row::Relief         => Entry("no longer urgent",    REST,             GoodNews),
             Row::PartSolved     => Entry("partly solved",       LONG_REST,        GoodNews),
-            Row::Undelivered    => Entry("still queued",        AT_ONCE,          All),
             Row::TakenOver      => Entry("taken over",          AT_ONCE,          All),
+            Row::Undelivered    => Entry("still queued",        AT_ONCE,          All),
             Row::Repeat         => Entry("repeat",              AT_ONCE,          NoPager),
             Row::Reminder       => Entry("reminder",            AT_ONCE,          NoPager),
         }

@@ -123,7 +123,15 @@ impl<'a> DecisionInput<'a> {
 
     fn is_for_recipient(&self, row: Row) -> bool {
         let is_pager = self.recipient.is_pager();
-        let ends_page = || !pages::ended(self.comparison).is_empty();
+        // A pager must not be left without a page while the next one waits.
+        let ends_page = || {
+            !pages::ended(self.comparison).is_empty()
+                && self
+                    .comparison
+                    .of_new_problems(self.reportable(), self.notify.flapping)
+                    .next()
+                    .is_none()
+        };
         row.is_for(
             is_pager,
             self.wants_all_clear() && (!is_pager || ends_page()),
@@ -233,18 +241,14 @@ impl<'a> DecisionInput<'a> {
 
     /// Returns the problems that still last, are new to the recipient, and may be reported now.
     fn reportable(&self) -> impl Iterator<Item = ProblemRef<'a>> {
-        let known = self.comparison.known;
-        let has_only_spread = move |(entity, it): &ProblemRef<'_>| {
-            it.spread > known.revision
-                && it.spread == it.changed
-                && known.listed.contains(entity)
-                && scope::can_pause(entity, &it.detail)
+        let can_wait = |it: &ProblemRef<'_>| {
+            self.comparison.has_only_spread(it) && scope::can_pause(it.0, &it.1.detail)
         };
         // An event, such as a failed replication job, has no end that would close a page.
         self.comparison.diff.new.iter().copied().filter(move |it| {
             it.1.is_active()
                 && self.suppression(it).is_none()
-                && !(self.recipient.is_pager() && (it.0.is_event() || has_only_spread(it)))
+                && !(self.recipient.is_pager() && (it.0.is_event() || can_wait(it)))
         })
     }
 

@@ -3,7 +3,6 @@
 
 use std::cell::LazyCell;
 use std::collections::HashMap;
-use std::mem::discriminant;
 
 use jiff::Timestamp;
 
@@ -146,14 +145,22 @@ impl<'a> Comparison<'a> {
         })
     }
 
-    /// Returns whether this is one more pool at a level that the recipient knows of another pool.
+    /// Returns whether a problem is news only because it has reached more daemons or pools.
+    pub(super) fn has_only_spread(self, (entity, problem): &ProblemRef<'_>) -> bool {
+        problem.spread > self.known.revision
+            && problem.spread == problem.changed
+            && self.known.listed.contains(entity)
+    }
+
+    /// Returns whether this is one more pool at a level that the recipient knows. A pool is as full as
+    /// its fullest OSD.
     fn has_told_level(self, entity: &Entity, problem: &Problem) -> bool {
-        let is_alike = |(other, level): &(Entity, Severity)| {
-            discriminant(other) == discriminant(entity) && *level == Severity::Warning
+        let is_alike = |(other, level): &(Entity, Severity)| match (entity, other) {
+            (Entity::Pool(_), Entity::Pool(_) | Entity::NearlyFull | Entity::BackfillFull) => true,
+            (Entity::Quota(_), Entity::Quota(_)) => *level == Severity::Warning,
+            _ => false,
         };
-        matches!(entity, Entity::Pool(_) | Entity::Quota(_))
-            && problem.detail.severity() == Severity::Warning
-            && self.known.listed.iter().any(is_alike)
+        problem.detail.severity() == Severity::Warning && self.known.listed.iter().any(is_alike)
     }
 
     /// A check that cannot run harms nobody, so it adds little to a mail that was critical.
@@ -207,12 +214,10 @@ impl<'a> Comparison<'a> {
     /// Returns the known problems that are back, unless the last mail is still right about them.
     pub(super) fn returns(self) -> impl Iterator<Item = (News, ProblemRef<'a>)> {
         let last = self.last_mail();
-        let returned = self.diff.unchanged.iter().filter(move |(entity, it)| {
+        let returned = self.diff.unchanged.iter().filter(move |(_, it)| {
             let is_stay_reported = (1..self.known.revision).contains(&it.stayed);
-            let is_unreported = it.shown_gone >= self.known.revision
-                || (entity.topic() == Topic::Outage
-                    && !it.detail.is_side_issue()
-                    && !is_stay_reported);
+            let is_unreported =
+                it.shown_gone >= self.known.revision || (it.detail.is_down() && !is_stay_reported);
             it.is_active() && it.last_onset() > last && !it.detail.is_symptom() && is_unreported
         });
         returned.map(|it| (Row::StaysDown.since(it.1.last_onset()), *it))

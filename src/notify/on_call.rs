@@ -38,8 +38,7 @@ impl<'a> Call<'a> {
         if cluster.assessment().wakes_for(topic) {
             return incident.called.map_or(Call::Calm, Call::Open);
         }
-        let is_answered =
-            cluster.assessment().is_answered(topic) || state.active().any(|(_, it)| it.is_muted);
+
         let acknowledged = state.announced().filter(|(_, it)| it.is_acknowledged());
         let newest = acknowledged.map(|(_, it)| it.since).max();
         let is_attended = |began| {
@@ -48,7 +47,7 @@ impl<'a> Call<'a> {
                 .all(|(_, it)| !it.awaits_answer() || it.detail.is_symptom() || it.predates(began))
         };
         match incident.last_ack() {
-            Some(ack) if is_answered => Call::Answered(ack),
+            Some(ack) if cluster.assessment().is_answered(topic) => Call::Answered(ack),
             Some(ack) if newest.is_some_and(is_attended) => Call::Attended(ack),
             _ => Call::Calm,
         }

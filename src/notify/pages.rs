@@ -79,10 +79,20 @@ pub(crate) fn after_message(found: Comparison<'_>, row: Option<Row>) -> Pages {
             pages.retain(|it, _| !ended.contains(it));
         }
         _ => {
-            let mut about = found.diff.new.clone();
-            // Missing copies have no end of their own.
+            let (spread, mut about): (Vec<ProblemRef<'_>>, Vec<_>) = found
+                .diff
+                .new
+                .iter()
+                .partition(|it| found.has_only_spread(it));
+            // A page about missing copies, or about a warning that has spread, ends with its cause.
             if about.is_empty() && !found.cluster.assessment().wakes() {
-                about.extend(found.diff.active().filter(|(_, it)| !it.is_background()));
+                about.extend(
+                    found
+                        .diff
+                        .active()
+                        .filter(|(_, it)| !it.is_background())
+                        .chain(spread),
+                );
             }
             if about.len() <= MAX_PROBLEMS {
                 pages.insert(number, about.iter().map(|(it, _)| it.key()).collect());
@@ -94,10 +104,7 @@ pub(crate) fn after_message(found: Comparison<'_>, row: Option<Row>) -> Pages {
 
 /// A [silent](is_silent) message tells nobody of a new problem, which so still gets its page.
 pub(crate) fn without_unpaged(found: Comparison<'_>, listed: &ProblemList) -> ProblemList {
-    let is_unpaged = |(entity, it): &&ProblemRef<'_>| {
-        let has_only_spread = it.spread == it.changed && found.known.listed.contains(entity);
-        !has_only_spread && it.awaits_answer()
-    };
+    let is_unpaged = |it: &&ProblemRef<'_>| !found.has_only_spread(it) && it.1.awaits_answer();
     let unpaged: BTreeSet<_> = found
         .diff
         .new

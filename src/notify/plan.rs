@@ -390,8 +390,8 @@ impl Planner<'_> {
         }
         let mut other_topics = Topic::ALL.into_iter().filter(|it| *it != topic);
         let is_awake_elsewhere = other_topics.any(|it| {
-            cluster.assessment().wakes_for(it)
-                && self.log.get(&to, it).is_some_and(LastNotified::is_awake)
+            self.log.get(&to, it).is_some_and(LastNotified::is_awake)
+                && !cluster.assessment().is_answered(it)
         });
         let input = DecisionInput {
             comparison: Comparison {
@@ -535,7 +535,7 @@ fn refresh_queued(queued: Option<QueuedMail>, new: QueuedMail, last_change: u64)
     mail.row = new
         .row
         .filter(|it| *it != Row::Undelivered)
-        .or(mail.row)
+        .or(mail.row.filter(|it| *it != Row::TakenOver))
         .or(new.row);
     if last_change > mail.tried {
         mail.next_attempt = None;

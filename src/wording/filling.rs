@@ -50,6 +50,17 @@ fn is_out_of_room(cluster: &Cluster, filling: &Filling) -> bool {
     filling.stop.is_some() && filling.stop <= cluster.last_evaluated
 }
 
+/// Returns, for example, `writes stop in about 2 hours`, if that is urgent.
+pub(super) fn stop_title(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    filling: &Filling,
+) -> Option<String> {
+    let (stop, now) = filling.stop.zip(cluster.last_evaluated)?;
+    let when = format_time_left(catalog, age(now, stop));
+    (filling.urgency == Urgency::Now && now < stop).then(|| tr!(catalog, "filling-stop", when))
+}
+
 /// Returns alternative titles, the most detailed first. Only an urgent one speaks of the stop.
 pub(super) fn filling_titles(
     catalog: &Catalog,
@@ -61,19 +72,17 @@ pub(super) fn filling_titles(
         describe_speed(catalog, name, filling),
         quote_word(catalog, name),
     );
-    let Some((stop, now)) = filling.stop.zip(cluster.last_evaluated) else {
+    if filling.stop.zip(cluster.last_evaluated).is_none() {
         let amount = format_amount(catalog, filling, filling.grown);
         return vec![tr!(catalog, "filling-grown", pool, amount)];
-    };
+    }
     if is_out_of_room(cluster, filling) {
         return vec![tr!(catalog, "filling-no-room", pool)];
     }
     let fast = tr!(catalog, "filling-fast", pool);
-    if filling.urgency < Urgency::Now {
+    let Some(what) = stop_title(catalog, cluster, filling) else {
         return vec![speed, fast];
-    }
-    let when = format_time_left(catalog, age(now, stop));
-    let what = tr!(catalog, "filling-stop", when);
+    };
     [speed, fast]
         .map(|names| tr!(catalog, "title-names", what = what.as_str(), names))
         .into()

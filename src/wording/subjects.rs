@@ -3,6 +3,7 @@
 
 mod several;
 
+use super::filling::stop_title;
 use super::findings::{describe_file_systems, describe_gateways};
 use super::phrases;
 use super::recoveries::{recovery_titles, solved_titles};
@@ -179,6 +180,15 @@ fn describe_headline(catalog: &Catalog, cluster: &Cluster, headline: &Headline<'
             let pairs = firsts.map(|first| tr!(catalog, "title-also", first, title));
             alternatives.extend(pairs.map(|it| with_count(catalog, it, others.len() - 1)));
         }
+    }
+    // A further limit alone would sound milder than the last mail.
+    let mut fillings = others.iter().filter_map(|it| it.problem.detail.filling());
+    if let Some(first) = fillings.find_map(|it| stop_title(catalog, cluster, it))
+        && main.entity.topic() == Topic::Capacity
+        && !main.refuses_writes()
+    {
+        let limits = several::titles_of(catalog, cluster, main).into_iter();
+        alternatives.extend(limits.map(|title| tr!(catalog, "title-also", first = &first, title)));
     }
     alternatives.extend(
         full.iter()

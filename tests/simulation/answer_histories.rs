@@ -117,7 +117,9 @@ fn judge_histories(series: &Series) {
             return Ok(tolerated);
         };
         for (kind, finding) in &findings {
-            if printed.lock().unwrap().insert(kind.clone()) {
+            if std::env::var_os("NO_SHORTENING").is_none()
+                && printed.lock().unwrap().insert(kind.clone())
+            {
                 print_shortened(&story, kind, finding.minute);
             }
         }

@@ -147,10 +147,15 @@ impl Evaluation<'_> {
             health.map_or(ignores(code), |it| !it.is_wanted(code, ignores))
         };
         let sees_quotas = read.is_ok() && space.is_ok();
-        if let Ok(space) = &mut space
-            && (is_unwanted(codes::POOL_FULL) || is_unwanted(codes::POOL_NEAR_FULL))
-        {
-            space.quotas.clear();
+        if let Ok(space) = &mut space {
+            if self.rules.checks.ignores(codes::POOL_FULL) || is_unwanted(codes::POOL_NEAR_FULL) {
+                space.quotas.clear();
+            } else if is_unwanted(codes::POOL_FULL) {
+                // The mute covers no pool that has room, and ends no problem.
+                space.quotas.retain(|pool, it| {
+                    it.used < it.limit || self.cluster.is_active(&Entity::Quota(pool.into()))
+                });
+            }
         }
         if let Ok(space) = &space
             && sees_quotas
@@ -169,19 +174,23 @@ impl Evaluation<'_> {
         let muted = health
             .map(|it| {
                 self.mark_muted(Category::Capacity, it, |entity, problem| {
-                    code_of_refused_writes(&problem.detail).filter(|_| !wrong.contains_key(entity))
+                    let has_unmuted_check =
+                        !matches!(entity, Entity::Quota(_) | Entity::Filling(_))
+                            && wrong.contains_key(entity);
+                    code_of_refused_writes(&problem.detail).filter(|_| !has_unmuted_check)
                 })
             })
             .unwrap_or_default();
         let seen = CategoryObservation {
             problems: wrong,
             is_unobserved: &|entity| match entity {
-                _ if muted.contains(entity) => true,
                 Entity::Storage | Entity::Class(_) => !is_evaluated,
                 Entity::Pool(_) => !sees_pools,
                 Entity::Quota(_) => !sees_quotas,
                 Entity::Filling(_) => !sees_growth,
-                Entity::Full | Entity::BackfillFull | Entity::NearlyFull => health.is_none(),
+                Entity::Full | Entity::BackfillFull | Entity::NearlyFull => {
+                    health.is_none() || muted.contains(entity)
+                }
                 Entity::Node(_) | Entity::Osd(_) | any_of!(Health) | any_of!(Other) => true,
             },
             is_removed: &|_| false,

@@ -89,6 +89,19 @@ impl ProblemDetail {
         }
     }
 
+    /// Returns whether a machine, a daemon or a service is down (promise 2).
+    pub(crate) fn is_down(&self) -> bool {
+        match self {
+            ProblemDetail::Node(_) | ProblemDetail::Osd(_) | ProblemDetail::Lost(_) => true,
+            ProblemDetail::Health(it) => {
+                matches!(it.effect, Some(Effect::Monitors { .. } | Effect::Daemon))
+            }
+            ProblemDetail::Iscsi(fault) => fault.is_outage(),
+            ProblemDetail::CheckFailed(_) => self.is_of_missing_manager(),
+            ProblemDetail::Storage(_) | ProblemDetail::Full(_) | ProblemDetail::Filling(_) => false,
+        }
+    }
+
     pub(crate) fn is_of_missing_monitors(&self) -> bool {
         matches!(self.effect(), Some(Effect::Monitors { .. }))
     }
@@ -358,7 +371,7 @@ impl Problem {
         )
     }
 
-    /// Returns whether the assessment counts the problem: it is no passing state, and not muted.
+    /// Returns whether "Clients" and "Data" count the problem: it is no passing state, and not muted.
     pub(crate) fn has_lasted(&self) -> bool {
         (self.is_confirmed || self.is_announced()) && !self.is_muted
     }

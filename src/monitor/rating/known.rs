@@ -38,11 +38,7 @@ impl Cluster {
         for reason in &mut assessment.reasons {
             reason.is_known = self.is_known(reason, &acknowledged);
         }
-        let active = self.topics.values().flat_map(TopicState::active);
-        let muted: Harms = active
-            .filter(|(_, it)| it.is_muted)
-            .map(|(it, _)| (HarmKind::Problem, Objects::new(1, [it.key().0])))
-            .collect();
+
         let urgent = || assessment.reasons.iter().filter(|it| it.is_urgent());
         let is_reopened = |kind| {
             urgent().any(|it| {
@@ -51,12 +47,8 @@ impl Cluster {
         };
         assessment.known_harms = (acknowledged.iter().filter(|(kind, _)| !is_reopened(*kind)))
             .chain(urgent().filter(|it| it.is_known).filter_map(Reason::harm))
-            .chain(muted.iter())
             .collect();
-        assessment.urgent_harms = urgent()
-            .filter_map(Reason::harm)
-            .chain(muted.iter())
-            .collect();
+        assessment.urgent_harms = urgent().filter_map(Reason::harm).collect();
         if assessment.reasons.iter().any(|it| it.is_known) {
             let mut rest = assessment.clone();
             rest.reasons.retain(|it| !it.is_known);
@@ -72,7 +64,9 @@ impl Cluster {
         if failures().any(Problem::awaits_answer) {
             return false;
         }
-        if is_each_report(Problem::is_silenced) && !failures().any(Problem::is_active) {
+        if is_each_report(|it| it.is_silenced() || it.is_muted)
+            && !failures().any(Problem::is_active)
+        {
             return true;
         }
         // What Ceph reports only much later, such as requests that hang, is another harm.

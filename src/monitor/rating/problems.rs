@@ -19,7 +19,7 @@ pub(super) fn statements(cluster: &Cluster) -> Vec<Other> {
     let active = cluster.topics.values().flat_map(TopicState::active);
     let health = Entity::Check(CheckName::Health);
     let mut found: Vec<Other> = active
-        .filter(|(entity, it)| it.has_lasted() && **entity != health)
+        .filter(|(entity, it)| (it.has_lasted() || it.is_muted) && **entity != health)
         .filter_map(|(entity, problem)| of_problem(cluster, entity, problem))
         .collect();
     if cluster
@@ -64,6 +64,14 @@ fn is_blindness_urgent(cluster: &Cluster, check: &Problem) -> bool {
 fn of_problem(cluster: &Cluster, entity: &Entity, problem: &Problem) -> Option<Other> {
     let harm = problem.detail.effect().map_or(Harm::None, Effect::harm);
     let urgency = match &problem.detail {
+        // "Clients" leaves out what is muted.
+        ProblemDetail::Health(_) if problem.is_muted => {
+            return Some(Other::Problem {
+                entity: entity.clone(),
+                urgency: Urgency::Now,
+                harm: Harm::None,
+            });
+        }
         // "Clients" says these.
         ProblemDetail::Health(_) if harm >= Harm::Waiting => return None,
         ProblemDetail::Iscsi(_) => return None,

@@ -111,7 +111,9 @@ impl Cluster {
             return Sources::default();
         }
         let active = self.topics.values().flat_map(TopicState::active);
-        let reports = active.filter(|(entity, it)| !it.is_muted && shows(statement, entity, it));
+        let reports = active.filter(|(entity, it)| {
+            (!it.is_muted || statement.entity().is_some()) && shows(statement, entity, it)
+        });
         let since = since.or(self.last_evaluated).unwrap_or_default();
         Sources {
             reports: reports.map(|(it, _)| it.clone()).collect(),

@@ -1,7 +1,7 @@
 //! The steps for storage, OSDs and pools that are too full.
 
 use super::list::StepList;
-use crate::config::CheckName;
+use crate::config::{CheckName, Severity};
 use crate::facts::Quota;
 use crate::monitor::Category;
 use crate::monitor::assessment::statement::Data;
@@ -51,7 +51,11 @@ pub(super) fn add_steps(cluster: &Cluster, fault: &CauseGroup<'_>, steps: &mut S
         return;
     }
     // Otherwise only some OSDs are too full, because the data is badly distributed.
-    let is_storage_full = details().any(|it| matches!(it, ProblemDetail::Storage(_)));
+    let is_storage_full = fault.entities.iter().any(|(_, it)| {
+        let is_old_notice =
+            it.is_background() && it.severity == Severity::Warning && !fault.is_background();
+        matches!(it.detail, ProblemDetail::Storage(_)) && !is_old_notice
+    });
     // Deleting data would not mend a limit that somebody has mistyped.
     if let Some(step) = correct_low_ratio(cluster).filter(|_| !is_storage_full) {
         return steps.push(step);

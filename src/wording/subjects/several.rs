@@ -78,7 +78,11 @@ pub(super) fn headlines(
 }
 
 /// Returns the titles of a fault, and for full storage a shorter one that leaves room for another.
-fn titles_of(catalog: &Catalog, cluster: &Cluster, fault: &CauseGroup<'_>) -> Vec<String> {
+pub(super) fn titles_of(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    fault: &CauseGroup<'_>,
+) -> Vec<String> {
     let mut titles = cause_titles(catalog, cluster, fault);
     titles.dedup();
     titles.extend(match &fault.problem.detail {

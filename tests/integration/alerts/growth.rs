@@ -114,6 +114,10 @@ fn each_pool_is_reported_from_85_percent() {
         (84.9, 10.0, None),
         (85.0, 10.0, Some("pool vms 85 % full")),
         (86.0, 10.0, None),
+        // The same level on a further pool waits until an hour after the last alert.
+        (86.0, 91.0, None),
+        (86.0, 91.0, None),
+        (86.0, 91.0, None),
         (86.0, 91.0, Some("pool backup 91 % full")),
         // This is too close to the limit for an all-clear.
         (84.0, 20.0, None),

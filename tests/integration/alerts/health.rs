@@ -514,18 +514,8 @@ fn open_warning_is_reported_again_once_when_it_spreads() {
         cluster.run(&["ack"]).exits(0);
         for (check, expected) in [(second, mails), (first, 0), (second, 0)] {
             show(&cluster, check);
-            let soon = mails_after(&cluster, 120);
-            let can_wait = [LOW_A.0, FULL_1.0].contains(&check.0);
-            assert_eq!(
-                soon,
-                if can_wait { 0 } else { expected },
-                "{first:?} {check:?}"
-            );
-            assert_eq!(
-                soon + mails_after(&cluster, 22 * 60),
-                expected,
-                "{first:?} {check:?}"
-            );
+            let sent = [30, 35].map(|minutes| mails_after(&cluster, minutes));
+            assert_eq!(sent, [0, expected], "{first:?} {check:?}");
         }
     }
 }

@@ -127,12 +127,7 @@ fn mute_brings_no_comfort_but_the_end_of_the_harm_does() {
         assert_eq!(cluster.run_minutes(3).len(), 1);
         suffer(&cluster, &[harm], true);
         assert_eq!(cluster.run_minutes(6), [""; 0], "{harm:?}");
-        let verdict = cluster.run(&["status", "--nagios"]);
-        assert!(
-            verdict.exits(1).stdout.contains("is muted"),
-            "{}",
-            verdict.stdout
-        );
+        cluster.run(&["status", "--nagios"]).exits(2);
         suffer(&cluster, &[], false);
         let over = texts(&cluster, 6);
         assert!(

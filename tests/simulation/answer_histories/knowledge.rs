@@ -150,9 +150,11 @@ impl<'a> Knowledge<'a> {
         let unknown: Things = moment.ledger.listable().filter(is_unknown).collect();
         self.unheard.extend(&unknown);
         let is_awake = !is_asleep(self.recipient, moment.world.now);
-        let failures = unknown
-            .into_iter()
-            .filter(|it| is_awake || moment.severity(*it) == Severity::Critical);
+        let failures = unknown.into_iter().filter(|it| {
+            is_awake
+                || (moment.severity(*it) == Severity::Critical
+                    && !moment.may_sleep_on(self.recipient))
+        });
         let recoveries = self.open().filter(|it| is_awake && !moment.is_wrong(*it));
         (failures.map(|it| (Gap::Failure, it)))
             .chain(recoveries.map(|it| (Gap::Recovery, it)))

@@ -1,11 +1,12 @@
 //! What is so in one pass, and what administrators have taken out of the promises, by the story.
 
-use petanotify::config::Severity;
+use petanotify::config::{Recipient, Severity};
 
-use super::exceptions::{HOUR, REST};
+use super::exceptions::{HOUR, NODE_WITH_OSDS, REST};
 use super::ledger::{Ledger, Spell, Thing};
+use super::recipients::is_asleep;
 use super::story::{Minute, Scope, Settings};
-use super::truth::Truth;
+use super::truth::{Stop, Truth};
 use super::world::World;
 
 /// "An acknowledgement ends if the problem is gone for 3 minutes, and then back for 10."
@@ -67,7 +68,7 @@ impl Moment<'_> {
     pub(super) fn severity(self, thing: Thing) -> Severity {
         let is_critical = match thing {
             Thing::Code(_) => self.is_symptom(thing),
-            _ => self.is_wrong(Thing::Requests) || self.truth.are_users_blocked(),
+            _ => self.bears_on_hang(thing) || self.truth.are_users_blocked(),
         };
         if is_critical {
             Severity::Critical
@@ -118,6 +119,46 @@ impl Moment<'_> {
         !(has_rested && self.open_spell(thing).is_some_and(is_back))
     }
 
+    /// Returns whether all that stops clients has lasted since the last acknowledgement.
+    pub(super) fn are_all_stops_acknowledged(self) -> bool {
+        let was_acknowledged = |thing| {
+            let mut spells = self.ledger.spells(thing).iter().rev();
+            let mut begin = spells.next().map(|it| it.first_wrong);
+            for earlier in spells {
+                if earlier.first_well.map(|it| it + REST) >= begin {
+                    begin = Some(earlier.first_wrong);
+                }
+            }
+            begin.is_some() && begin <= self.world.last_ack
+        };
+        let is_known = |stop| match stop {
+            // Requests for blocked data wait, and one timeout is no harm yet.
+            Stop::Blocked | Stop::Hanging => {
+                was_acknowledged(thing_of(stop)) || was_acknowledged(Thing::Clients)
+            }
+            Stop::NoMonitor if self.truth.passes_without_monitor == 1 => true,
+            _ => was_acknowledged(thing_of(stop)),
+        };
+        self.world.last_ack.is_some() && self.truth.visible_stops().into_iter().all(is_known)
+    }
+
+    /// Only unacknowledged harm passes quiet hours.
+    pub(super) fn may_sleep_on(self, recipient: &Recipient) -> bool {
+        is_asleep(recipient, self.world.now) && self.are_all_stops_acknowledged()
+    }
+
+    /// Returns whether requests hang, and this node or OSD may have a part in that.
+    fn bears_on_hang(self, thing: Thing) -> bool {
+        let Some((hang, onset)) = self.open_spell(Thing::Requests).zip(self.last_onset(thing))
+        else {
+            return false;
+        };
+        let is_known =
+            self.is_silenced(Thing::Requests) || self.world.last_ack >= Some(hang.first_wrong);
+        (onset - hang.first_wrong).abs() < NODE_WITH_OSDS
+            || (onset > hang.first_wrong && self.world.now - onset < HOUR && !is_known)
+    }
+
     /// Returns whether recipients of this severity must hear of a node, an OSD or a health check.
     pub(super) fn must_be_reported(self, thing: Thing, least: Severity) -> bool {
         self.has_outlasted_hold(thing)
@@ -132,5 +173,16 @@ impl Moment<'_> {
         let mut things = self.ledger.listable();
         self.is_silenced(Thing::Requests)
             && !things.any(|it| self.must_be_reported(it, Severity::Critical))
+    }
+}
+
+pub(super) fn thing_of(stop: Stop) -> Thing {
+    match stop {
+        Stop::Blocked => Thing::Availability,
+        Stop::Paused => Thing::Pause,
+        Stop::WritesRefused => Thing::Writes,
+        Stop::Hanging => Thing::Requests,
+        Stop::FileSystem => Thing::FileSystem,
+        Stop::NoMonitor => Thing::AllMonitors,
     }
 }

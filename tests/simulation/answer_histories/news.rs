@@ -102,8 +102,12 @@ impl News<'_> {
     fn has_new_answers(&self) -> bool {
         self.known.last.is_none_or(|last| {
             let mut harms = [Thing::Clients, Thing::Requests, Thing::AllMonitors].into_iter();
+            let is_discounted =
+                |it: &Mail| it.text.answers.as_ref().is_ok_and(|it| it.is_discounted);
             let is_back = harms.any(|it| self.has_begun_since_last_mail(it));
-            last.gist() != self.mail.gist() || (is_back && self.mail.at - last.at >= HOUR)
+            last.gist() != self.mail.gist()
+                || (is_discounted(last) && !is_discounted(self.mail))
+                || (is_back && self.mail.at - last.at >= HOUR)
         })
     }
 

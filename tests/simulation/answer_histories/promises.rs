@@ -11,7 +11,7 @@ use super::answers::Answers;
 use super::claims::Claim;
 use super::exceptions::{HOUR, REST, USUAL_PASSES};
 use super::ledger::{Ledger, Thing};
-use super::moment::Moment;
+use super::moment::{Moment, thing_of};
 use super::recipients::is_asleep;
 use super::story::Minute;
 use super::texts::{Mail, OUTAGE};
@@ -123,17 +123,6 @@ impl Letter {
     }
 }
 
-fn thing_of(stop: Stop) -> Thing {
-    match stop {
-        Stop::Blocked => Thing::Availability,
-        Stop::Paused => Thing::Pause,
-        Stop::WritesRefused => Thing::Writes,
-        Stop::Hanging => Thing::Requests,
-        Stop::FileSystem => Thing::FileSystem,
-        Stop::NoMonitor => Thing::AllMonitors,
-    }
-}
-
 /// A mail may leave out of its urgency only what an administrator has acknowledged or silenced.
 fn judge_discount(mail: &Mail, moment: Moment<'_>) -> Result<(), Fault> {
     let Some(answers) = mail
@@ -146,27 +135,7 @@ fn judge_discount(mail: &Mail, moment: Moment<'_>) -> Result<(), Fault> {
         return Ok(());
     };
     let is_silenced = moment.is_silenced(Thing::Requests);
-    let was_acknowledged = |thing| {
-        let mut spells = moment.ledger.spells(thing).iter().rev();
-        let mut begin = spells.next().map(|it| it.first_wrong);
-        for earlier in spells {
-            if earlier.first_well.map(|it| it + REST) >= begin {
-                begin = Some(earlier.first_wrong);
-            }
-        }
-        begin.is_some() && begin <= moment.world.last_ack
-    };
-    let is_known = |stop| match stop {
-        // Requests for blocked data wait, and one timeout is no harm yet.
-        Stop::Blocked | Stop::Hanging => {
-            was_acknowledged(thing_of(stop)) || was_acknowledged(Thing::Clients)
-        }
-        Stop::NoMonitor if moment.truth.passes_without_monitor == 1 => true,
-        _ => was_acknowledged(thing_of(stop)),
-    };
-    let is_right = is_silenced
-        || (moment.world.last_ack.is_some()
-            && moment.truth.visible_stops().into_iter().all(is_known));
+    let is_right = is_silenced || moment.are_all_stops_acknowledged();
     ensure(
         is_right && !mail.is_call,
         "a mail calls known what nobody has acknowledged",
@@ -266,13 +235,15 @@ impl<'a> Mailbox<'a> {
     }
 
     /// A stop that began after the last acknowledgement is repeated, and wakes the second person.
-    fn judge_call(&self, world: &World) -> Result<(), Fault> {
-        let World { now, last_ack, .. } = *world;
+    fn judge_call(&self, moment: Moment<'_>) -> Result<(), Fault> {
+        let World { now, last_ack, .. } = *moment.world;
         let minutes = |it: Duration| Minute::try_from(it.as_secs() / 60).unwrap();
         // Other kinds may be implied by a harm that was acknowledged, and so may a quick return.
         let is_new = |since: Minute| last_ack.is_none_or(|it| since > it + NAMED_WITHIN);
         let mut unanswered = self.stops.iter().filter(|(stop, (since, _))| {
-            is_new(*since) && (last_ack.is_none() || **stop == Stop::Paused)
+            is_new(*since)
+                && !moment.are_all_stops_acknowledged()
+                && (last_ack.is_none() || matches!(stop, Stop::Paused | Stop::NoMonitor))
         });
         let last = self.letters.iter().rfind(|it| it.is_urgent).map(|it| it.at);
         let is_late = |(since, passes): Run| match (self.recipient.after, self.recipient.repeat) {
@@ -393,7 +364,7 @@ impl<'a> Mailbox<'a> {
         } = moment;
         let now = truth.now;
         let mut visible = truth.visible_stops();
-        visible.retain(|_| !moment.is_harm_silenced());
+        visible.retain(|_| !moment.is_harm_silenced() && !moment.may_sleep_on(self.recipient));
         count_pass(&mut self.stops, &visible, now);
         let reportable = self.reportable(moment);
         count_pass(&mut self.down, &reportable, now);
@@ -414,7 +385,7 @@ impl<'a> Mailbox<'a> {
         let in_time = stops.chain(down).filter(|_| self.recipient.after.is_none());
         let verdicts = in_time.chain([
             self.judge_end(moment),
-            self.judge_call(world),
+            self.judge_call(moment),
             self.judge_warnings(moment),
             self.judge_takeover(moment),
             self.judge_storage(moment),

@@ -96,6 +96,8 @@ impl Untruth {
 pub(super) struct Reader<'a> {
     recipient: &'a Recipient,
     believed: Answers,
+    /// Set if a mail since the last calm one has said "now". One about a known harm does not.
+    was_woken: bool,
     last_mail: Option<Minute>,
     /// The incident of each topic that has had no all-clear yet.
     incidents: BTreeMap<String, String>,
@@ -114,6 +116,7 @@ impl<'a> Reader<'a> {
                 claims: vec![Claim::ClientsFine, Claim::Complete],
                 text: "no mail, so all is well".to_owned(),
             },
+            was_woken: false,
             last_mail: None,
             incidents: BTreeMap::new(),
             untrue: BTreeMap::new(),
@@ -123,6 +126,7 @@ impl<'a> Reader<'a> {
     pub(super) fn read(&mut self, mail: &Mail, now: Minute) -> Result<(), Fault> {
         if let Ok(answers) = &mail.text.answers {
             self.believed = answers.clone();
+            self.was_woken = answers.is_urgent() && (self.was_woken || !answers.is_discounted);
         }
         self.last_mail = Some(now);
         self.untrue.clear();
@@ -148,7 +152,9 @@ impl<'a> Reader<'a> {
             }
             (false, Some(true)) => Some(Untruth::Calm),
             // Promise 3: only a check that sees clients work may take it back.
-            (true, Some(false)) if truth.sight == Sight::Clear => Some(Untruth::Alarm),
+            (true, Some(false)) if self.was_woken && truth.sight == Sight::Clear => {
+                Some(Untruth::Alarm)
+            }
             _ => None,
         };
         // No mail can correct what Ceph does not show.
@@ -181,6 +187,10 @@ impl<'a> Reader<'a> {
         let now = truth.now;
         let mut untruths = self.untruths(truth);
         untruths.retain(|(it, _)| *it != Untruth::Calm || !moment.is_harm_silenced());
+        untruths.retain(|(it, _)| {
+            !(matches!(it, Untruth::Calm | Untruth::CalmWithoutMonitor)
+                && moment.may_sleep_on(self.recipient))
+        });
         self.untrue.retain(|belief, _| untruths.contains(belief));
         let is_silenced = |id: &usize| moment.is_silenced(Thing::Osd(*id));
         let mut faults = Vec::new();

@@ -47,7 +47,7 @@ impl Received for Mail {
     }
 
     fn calmed_down(&self) -> Option<Self> {
-        self.is_urgent().then(|| Mail {
+        self.body.contains("yes, now").then(|| Mail {
             text: read_text(&self.body.replace("yes, now", "not now, but today")),
             ..self.clone()
         })

@@ -134,20 +134,25 @@ fn find_fault(mails: &[Mail], stop: Minute, true_speed: f64) -> Option<&'static 
         (tells_end, "an all-clear within an hour"),
         (standing_alarm(mails).is_none(), "calm at the end"),
         (find_repeat(mails).is_none(), "no repeat"),
-        (mails.len() <= 6, "6 mails at most"),
+        // Each limit on the way has a mail of its own.
+        (mails.len() <= 10, "10 mails at most"),
     ];
     let unmet = expectations.into_iter().find(|(is_met, _)| !is_met);
     unmet.map(|(_, what)| what)
 }
 
-/// Tests the judge with each mail from the alarm on. It requires none of the earlier warnings.
+/// Tests the judge with the alarm, and each mail from the stop on. It requires none about a limit.
 fn assert_tampering_is_found(mails: &[Mail], stop: Minute, true_speed: f64) {
     let mut tally = Tally::default();
-    for (place, mail) in mails
-        .iter()
-        .enumerate()
-        .skip_while(|(_, it)| !it.says_now())
-    {
+    let alarm = mails.iter().position(Mail::says_now).unwrap();
+    // A later urgent mail would take the place of the alarm.
+    let mails = &[
+        &mails[..=alarm],
+        &mails[mails.partition_point(|it| it.at < stop)..],
+    ]
+    .concat();
+    assert_eq!(find_fault(mails, stop, true_speed), None);
+    for (place, mail) in mails.iter().enumerate().skip(alarm) {
         let delay = HOUR.max(stop - TIME_TO_ACT + 1 - mail.at);
         for tampering in Tampering::all(delay) {
             if let Some(tampered) = tampering.apply(mails, place) {

@@ -16,7 +16,7 @@ pub(super) fn is_taken_out(Pair { fault, old, care }: Pair) -> bool {
         Care::Silenced => old.silence() == format!("--check {}", fault.found_by()),
         Care::Muted => matches!(
             (fault, old),
-            (Quota(..), Quota(..)) | (FileSystem(_), FileSystem(_))
+            (Quota(_, 100), Quota(..)) | (FileSystem(_), FileSystem(_))
         ),
         Care::Plain | Care::Acknowledged => false,
     }
@@ -39,5 +39,10 @@ pub(super) const DEPENDENCIES: &[Dependency] = &[
         reason: "the fault is a higher level of the old problem, which goes on after its repair",
         applies: |it| matches!((it.fault, it.old), (Storage(_), Storage(_))),
         respects: &[End],
+    },
+    Dependency {
+        reason: "the storage is so full that the balancer finds no room for the data of an OSD",
+        applies: |it| matches!((it.fault, it.old), (FullOsd(_), Storage(81..))),
+        respects: &[FirstStep],
     },
 ];

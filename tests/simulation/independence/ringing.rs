@@ -123,6 +123,28 @@ fn rolling_restart_pages_as_often_beside_an_old_warning() {
 }
 
 #[test]
+fn monitor_that_came_and_went_is_reported_when_it_stays_down() {
+    let site = Site::new();
+    for _ in 0..4 {
+        site.begin(Monitor);
+        site.passes([0]);
+        site.end(Monitor);
+        site.passes([0, 5]);
+    }
+    site.begin(Monitor);
+    let posts = site.passes([0, 1, 2, 10, 20]);
+    assert_eq!(
+        Vec::from_iter(
+            posts
+                .iter()
+                .filter(|it| it.is_to("phone"))
+                .map(|it| it.minute)
+        ),
+        [10]
+    );
+}
+
+#[test]
 fn old_mute_holds_again_after_a_full_osd_and_is_not_called_well() {
     let (site, quota) = (Site::new(), Quota("scratch", 100));
     site.change(|it| it.muted = quota.code());

@@ -247,11 +247,11 @@ impl Reader<'_> {
             Scenario::OwnNodeReboots => {
                 let mut mails = self.failure(&outages[0]);
                 // After each reboot, the first pass may see OSDs of this host that are still
-                // starting.
+                // starting. Their end gets a mail, as it would without the dead disk.
                 for hour in 1..=3 {
                     let from = outages[0].seen + hour * HOUR;
                     let own = Expected::new(MailKind::Updated, Topic::Outage, vec![], from);
-                    mails.push(own.until(from + 15 * MINUTE).optional());
+                    mails.extend(vec![own.until(from + 15 * MINUTE).optional(); 2]);
                 }
                 mails
             }

@@ -105,7 +105,9 @@ def _early_all_clear(story, fault, received):
     """Returns the message that ends the fault's check after the fault was reported, and while it lasts."""
     told = next((it for it in received if _is_surely_about(story, fault, it)), None)
     later = [it for it in received if told and told.minute < it.minute < fault.end]
-    return next((it for it in later if it.is_all_clear and fault.check in it.checks), None)
+    # Each page of a pager has its own key, and its own end.
+    own = [it for it in later if it.fields.get("dedup_key") == told.fields.get("dedup_key")]
+    return next((it for it in own if it.is_all_clear and fault.check in it.checks), None)
 
 
 def _open_alerts(received):

@@ -187,12 +187,21 @@ class Judge:
             # A harm that has just begun may not count yet, but it is no reason for good news.
             lasting = [it for it in self._spells(lambda it: it.harms) if mail.minute in it[THIRD_CHECK:]]
             is_good_news = mail.is_all_clear or "no longer urgent" in mail.subject
-            if truth.harms and not mail.is_urgent and (lasting or is_good_news):
+            if truth.harms and not mail.is_urgent and not self._is_known(mail) and (lasting or is_good_news):
                 yield mail.minute, 3, f"is comforted by «{mail.subject}» while {' and '.join(sorted(truth.harms))}"
             left = sorted(truth.down & self._reported(before) - {MONITOR}) if before else []
             if mail.ends_all and mail.checks & {"osds", "nodes"} and left:
                 yield mail.minute, 3, f"gets the all-clear «{mail.subject}» while {left[0]} is down"
             yield from self._understatements(mail, truth)
+
+    def _is_known(self, mail):
+        """Returns whether the mail leaves out of its urgency only what has been acknowledged or muted."""
+        story, minute = self._story, mail.minute
+        answers = [*story.acknowledgements, *(it.begin for it in story.changes if "health mute" in it.label)]
+        spells = [it for harm in HARMS for it in self._spells(lambda truth, harm=harm: harm in truth.harms)]
+        return "already known" in mail.part("Urgent") and all(
+            any(spell[0] <= it <= minute for it in answers) for spell in spells if minute in spell[1:]
+        )
 
     def _understatements(self, mail, truth):
         osds = {it for it in truth.down if it.startswith("osd.")}

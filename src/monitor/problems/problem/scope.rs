@@ -330,11 +330,7 @@ fn hold(measure: &Measure, entity: &Entity, detail: &ProblemDetail) -> Duration 
 
 /// Returns whether growth in this measure is only more of the same.
 fn is_same_level(measure: &Measure, detail: &ProblemDetail) -> bool {
-    let is_down = matches!(
-        detail.effect(),
-        Some(Effect::Monitors { .. } | Effect::Daemon)
-    );
     matches!(measure, Measure::Name(_) | Measure::Parts(_))
-        && !is_down
+        && !detail.is_down()
         && detail.severity() == Severity::Warning
 }
