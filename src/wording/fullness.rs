@@ -72,7 +72,7 @@ pub(super) fn name_full_parts(catalog: &Catalog, fullness: &Fullness) -> String 
             return Some(message.clone());
         };
         // Ceph calls every pool full that uses a full OSD.
-        if *part == Part::Pools && *how == "full" && !fullness.is_quota {
+        if *part == Part::Pools && *how == "full" && fullness.ceph_messages.len() > 1 {
             return None;
         }
         let names = fullness.details.iter().filter_map(|it| part.name_in(it));

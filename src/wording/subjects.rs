@@ -306,8 +306,9 @@ fn relief_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
         .filter(|_| !has_had_full);
     let stopped = stopped.flat_map(|it| recovery_titles(catalog, outline.cluster, &it));
     let what = tr!(catalog, "relief-title");
-    stopped
-        .map(|names| tr!(catalog, "title-names", what = what.as_str(), names))
+    beside_known_harm(outline, catalog)
+        .into_iter()
+        .chain(stopped.map(|names| tr!(catalog, "title-names", what = what.as_str(), names)))
         .chain(left.map(|title| tr!(catalog, "relief-title-still", title)))
         .chain([
             if outline.cluster.assessment().are_clients_served() == Some(true) {
@@ -316,6 +317,28 @@ fn relief_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
                 what.clone()
             },
         ])
+        .collect()
+}
+
+/// Says what has ended, if only an acknowledged harm is left. That harm is as urgent as before.
+fn beside_known_harm(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
+    let (cluster, diff) = (outline.cluster, &outline.reader.diff);
+    let is_harm_left = cluster.assessment().is_answered(outline.reader.topic)
+        && diff.active().all(|(_, it)| it.is_acknowledged());
+    let ended: Vec<_> = diff
+        .all()
+        .filter(|(_, it)| is_harm_left && !it.is_active())
+        .collect();
+    let (ended, number) = (
+        CauseGroup::group(&ended),
+        CauseGroup::group(&Vec::from_iter(diff.active())).len(),
+    );
+    let titles = CauseGroup::leading(&ended)
+        .filter(|_| number > 0)
+        .into_iter()
+        .flat_map(|it| solved_titles(catalog, cluster, it));
+    titles
+        .map(|title| tr!(catalog, "title-and-rest", title, number))
         .collect()
 }
 

@@ -265,6 +265,26 @@ impl Cluster {
         let is_named = |it: &Problem| it.is_acknowledged_by_name() || it.detail.is_symptom();
         let harms = self.harms_caused_by(topic, |it| self.problem(it).is_some_and(is_named));
         let was_there = |kind| self.spells.harm(kind).is_none_or(|it| it.since <= ack.at);
-        harms.iter().filter(|(kind, _)| was_there(*kind)).collect()
+        // A full OSD took the acknowledgement off the refused writes, but not off each quota.
+        let quotas = self
+            .topic(topic)
+            .into_iter()
+            .flat_map(TopicState::active)
+            .filter_map(|(entity, it)| {
+                let (Entity::Quota(pool), quota) = (entity, it.detail.fullness()?.quota?) else {
+                    return None;
+                };
+                (it.is_acknowledged_by_name() && quota.used >= quota.limit).then(|| {
+                    (
+                        HarmKind::PoolsFull,
+                        Objects::new(1, [format!("pool.{pool}")]),
+                    )
+                })
+            });
+        harms
+            .iter()
+            .chain(quotas)
+            .filter(|(kind, _)| was_there(*kind))
+            .collect()
     }
 }

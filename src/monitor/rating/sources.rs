@@ -120,8 +120,19 @@ impl Cluster {
             failures: self
                 .failures(Suspects::of(statement), since)
                 .cloned()
+                .chain(self.further_full_osds(statement))
                 .collect(),
         }
+    }
+
+    /// Like one more OSD that is down, one more that is full makes an acknowledged harm urgent again.
+    /// Of the problems of full OSDs, only this one follows which they are.
+    fn further_full_osds(&self, statement: &Statement) -> Option<Entity> {
+        let is_of_osds = !self.problem(&Entity::Full)?.detail.fullness()?.is_quota;
+        let osds = self.problem(&Entity::BackfillFull)?;
+        let is_open = osds.is_active() && osds.awaits_answer() && !osds.is_muted;
+        (statement.kind() == Some(HarmKind::PoolsFull) && is_of_osds && is_open)
+            .then_some(Entity::BackfillFull)
     }
 
     fn failures(&self, suspects: Suspects, since: Timestamp) -> impl Iterator<Item = &Entity> {

@@ -82,9 +82,20 @@ fn is_promised(mail: &Mail, earlier: &[Mail], passes: &[Pass]) -> bool {
     let is_first_end = mail.is_all_clear()
         && own().all(|it| !it.is_all_clear())
         && later().all(|it| it.nagios.starts_with("CEPH OK"));
+    // A second person may be called earlier than the age of any one stop requires.
+    let recent = || {
+        passes
+            .iter()
+            .filter(|it| it.world.now >= mail.at - 10)
+            .map(|it| it.truth.visible_stops())
+    };
+    let has_stop_lasted = recent()
+        .take(1)
+        .flatten()
+        .any(|stop| recent().all(|it| it.contains(&stop)));
     match &*mail.to {
         "ops" => changes_urgency || is_first_end || failures.any(stays_down),
-        "second" => changes_urgency && mail.is_urgent(),
+        "second" => changes_urgency && mail.is_urgent() && has_stop_lasted,
         _ => changes_urgency,
     }
 }

@@ -135,7 +135,7 @@ fn find_fault(mails: &[Mail], stop: Minute, true_speed: f64) -> Option<&'static 
         (standing_alarm(mails).is_none(), "calm at the end"),
         (find_repeat(mails).is_none(), "no repeat"),
         // Each limit on the way has a mail of its own.
-        (mails.len() <= 10, "10 mails at most"),
+        (mails.len() <= 11, "11 mails at most"),
     ];
     let unmet = expectations.into_iter().find(|(is_met, _)| !is_met);
     unmet.map(|(_, what)| what)

@@ -165,3 +165,27 @@ fn old_mute_holds_again_after_a_full_osd_and_is_not_called_well() {
     );
     assert!(!site.run("status").stdout.contains("all is well"));
 }
+
+#[test]
+fn further_full_osd_rings_although_the_first_is_acknowledged() {
+    let site = site_with(FullOsd(96), Care::Acknowledged);
+    assert!(!rings(&site.passes(0..2)));
+    site.begin(FullOsd(97));
+    assert!(rings(&site.passes(0..2)));
+}
+
+#[test]
+fn subject_names_the_full_pool_if_the_full_osd_is_muted() {
+    let site = Site::new();
+    site.change(|it| it.muted = FullOsd(96).code());
+    site.begin(FullOsd(96));
+    site.begin(Quota("vms", 100));
+    let posts = site.passes(0..2);
+    assert!(
+        first_to("pager", &posts)
+            .unwrap()
+            .text()
+            .contains("writes: pool vms is full"),
+        "{posts:?}"
+    );
+}

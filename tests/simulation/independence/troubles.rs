@@ -70,6 +70,7 @@ impl Trouble {
                 "Module 'dashboard' has failed",
                 "Module 'dashboard' has failed",
             ),
+            Trouble::FullOsd(97..) => check("OSD_FULL", "# full osd(s)", "osd.9 is full"),
             Trouble::FullOsd(95..) => check("OSD_FULL", "# full osd(s)", "osd.5 is full"),
             Trouble::FullOsd(90..) => check(
                 "OSD_BACKFILLFULL",
