@@ -303,6 +303,9 @@ pub struct Problem {
     /// Set while the health check of this reported harm is muted in Ceph.
     #[serde(default, skip_serializing_if = "is_default")]
     pub is_muted: bool,
+    /// The monitor that went down with this node or OSD, and so has no alert of its own.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub lost_monitor: Option<Name>,
     #[serde(skip)]
     pub(crate) bearing: Bearing,
     #[serde(
@@ -349,6 +352,7 @@ impl Problem {
             acknowledged: None,
             is_known_cause: false,
             is_muted: false,
+            lost_monitor: None,
             bearing: Bearing::default(),
             suppressed: None,
             held_by: None,
@@ -559,7 +563,7 @@ impl Problem {
         if matches!(self.state, ProblemState::Firing(_)) {
             (self.changed, self.renewed) = (revision, revision);
             // The administrator acknowledged less than is known now.
-            self.acknowledged = None;
+            (self.acknowledged, self.is_known_cause) = (None, false);
         }
     }
 
