@@ -16,7 +16,7 @@ pub use self::evidence::{
     LoggedStop, MappedOsd, OsdMap, OsdMetadata, PlacementGroup, Pool, Selection, Stop,
 };
 pub use self::gateway::{Gateway, GatewayKind, GatewayZone};
-pub use self::survey::{Part, Rank, Space, Survey};
+pub use self::survey::{Closure, Part, Rank, Space, Survey};
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -184,6 +184,8 @@ pub struct Health {
     pub osds_up: usize,
     /// Set if the cluster has OSDs, and all of them are down.
     pub has_no_osd_up: bool,
+    /// Set if dead OSDs still count as up in Ceph. `pg_states` does not show that clients wait for them.
+    pub has_unresponsive_osds: bool,
     /// The number of missing copies (`pgmap.degraded_objects`).
     pub degraded_objects: u64,
     /// The size of all objects, without their copies and with their holes (`pgmap.data_bytes`).
@@ -264,9 +266,42 @@ pub struct OsdTree {
     pub up: BTreeSet<OsdId>,
     pub down: BTreeMap<OsdId, DownOsd>,
     pub hosts: BTreeMap<String, Host>,
+    /// The OSDs that are up and in, each with its host.
+    pub serving: BTreeMap<OsdId, Option<String>>,
 }
 
+/// For each OSD, a number that rises with each of its reports (`ceph osd last-stat-seq`).
+pub type ReportCounts = BTreeMap<OsdId, u64>;
+
+/// The status of a dead OSD that Ceph still shows as up.
+const UNRESPONSIVE: &str = "unresponsive";
+
 impl OsdTree {
+    pub(crate) fn host_of(&self, osd: OsdId) -> Option<&str> {
+        self.serving
+            .get(&osd)
+            .or(self.down.get(&osd).map(|it| &it.host))?
+            .as_deref()
+    }
+
+    pub(crate) fn mark_unresponsive(&mut self, osd: OsdId) {
+        let Some(host) = self.serving.remove(&osd) else {
+            return;
+        };
+        if let Some(it) = host.as_ref().and_then(|name| self.hosts.get_mut(name)) {
+            it.up = it.up.saturating_sub(1);
+        }
+        self.up.remove(&osd);
+        self.down.insert(
+            osd,
+            DownOsd {
+                host,
+                status: UNRESPONSIVE.to_owned(),
+                ..DownOsd::default()
+            },
+        );
+    }
+
     /// Counts the OSDs that are down but still `in`. The status alone cannot tell: there, an OSD
     /// that is up but `out` makes up for one of these.
     pub(crate) fn awaited_osds(&self) -> u32 {
@@ -310,6 +345,10 @@ pub struct DownOsd {
 }
 
 impl DownOsd {
+    pub(crate) fn is_unresponsive(&self) -> bool {
+        self.status == UNRESPONSIVE
+    }
+
     /// Returns whether an administrator has given the OSD up, so that it cannot be started again.
     pub(crate) fn is_destroyed(&self) -> bool {
         self.status == "destroyed"

@@ -316,7 +316,9 @@ impl<'a> Notification<'a> {
                 .collect();
         }
         let numbers = match self.takeover() {
-            Some(_) => &BTreeSet::from_iter(1..=*number) - &pages::unanswered(self.comparison()),
+            Some(_) => {
+                &(1..=*number).collect::<BTreeSet<_>>() - &pages::unanswered(self.comparison())
+            }
             None if self.ends_pages() => pages::ended(self.comparison()),
             None => (1..=*number).collect(),
         };

@@ -15,6 +15,7 @@ pub(crate) mod evaluate;
 pub(crate) mod follow;
 pub(crate) mod identify;
 pub(crate) mod import;
+mod liveness;
 pub(crate) mod log_lines;
 pub(crate) mod observe;
 pub(crate) mod obstacles;

@@ -95,6 +95,8 @@ pub(crate) struct Service {
     pub is_for_people: bool,
     /// Whether `mention` has an effect.
     pub can_mention: bool,
+    /// Returns what to write instead, if this value of `mention` would notify nobody.
+    pub mention_lacks: fn(&str) -> Option<&'static str>,
 }
 
 /// What the descriptions of most services have in common.
@@ -115,6 +117,7 @@ const BASIC: Service = Service {
     is_pager: false,
     is_for_people: true,
     can_mention: false,
+    mention_lacks: |_| None,
 };
 
 /// How well it is known which service is behind a URL.

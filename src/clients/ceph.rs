@@ -10,6 +10,7 @@ pub mod evidence;
 mod fsmap;
 mod helper;
 pub(crate) mod librados;
+pub(crate) mod osd_reports;
 mod question;
 pub(crate) mod quotas;
 mod session;

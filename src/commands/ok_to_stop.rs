@@ -6,8 +6,10 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 
 use crate::cli;
+use crate::clients::ceph::osd_reports;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::foresight::Layout;
+use crate::monitor::foresight::stopping::watch::sample_of_osds;
 use crate::monitor::foresight::stopping::watch::{Outcome, Watch};
 use crate::monitor::foresight::stopping::{Obstacle, Verdict};
 use crate::monitor::timing::LOOK_PAUSE;
@@ -92,8 +94,11 @@ fn decide(context: &Context, options: &cli::OkToStop) -> Result<Verdict, Command
 }
 
 fn look(context: &Context, cluster: &Cluster, nodes: &[String], limit: Duration) -> Verdict {
-    match survey_now(context, &context.ceph(), limit) {
-        Ok(survey) => {
+    let session = context.ceph();
+    match survey_now(context, &session, limit) {
+        Ok(mut survey) => {
+            survey.report_counts =
+                osd_reports::ask(&session, &sample_of_osds(&survey), limit, &context.log);
             let checks = &context.settings.checks;
             let layout = Layout::new(&survey, cluster, &checks.hosts);
             layout.may_stop(nodes, |code| checks.ignores(code), context.current_time())

@@ -235,6 +235,14 @@ fn report_mistakes(
         let message = format!("has no effect with the format {format}, which is no chat");
         raw.warn(&key!("recipient.mention").of(recipient), &message);
     }
+    for mention in &template.mentions {
+        if let Some(lack) = (service.mention_lacks)(mention) {
+            raw.warn(
+                &key!("recipient.mention").of(recipient),
+                &format!("{mention:?} notifies nobody: {lack}"),
+            );
+        }
+    }
     for name in [&body, &method] {
         if service != CUSTOM && raw.is_set(name) {
             raw.warn(

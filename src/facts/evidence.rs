@@ -30,6 +30,8 @@ pub struct Evidence {
     pub places: Option<BTreeMap<String, String>>,
     /// The ranks of all file systems.
     pub ranks: Option<Vec<super::Rank>>,
+    /// The file systems that an administrator has taken out of service.
+    pub closures: BTreeMap<String, super::Closure>,
     pub metadata: BTreeMap<OsdId, OsdMetadata>,
     /// Every disk, with the OSDs that use it.
     pub disks: Option<Vec<(Disk, Vec<OsdId>)>>,

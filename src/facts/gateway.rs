@@ -36,7 +36,7 @@ impl GatewayKind {
     pub(crate) fn from_service(name: &str) -> Option<Self> {
         match name {
             "tcmu-runner" => Some(GatewayKind::Iscsi),
-            "nfs" => Some(GatewayKind::RgwNfs),
+            "nfs" | "nfs-ganesha" => Some(GatewayKind::RgwNfs),
             _ => Self::ALL.into_iter().find(|kind| kind.as_str() == name),
         }
     }
@@ -64,7 +64,7 @@ impl Gateway {
     }
 }
 
-/// A zone of the object store. It has its own pools, so no gateway of another zone can stand in.
+/// A zone of the object store, or a group of NVMe-oF gateways. No gateway of another can stand in.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct GatewayZone {
     /// Stays the same when the zone is renamed or joins a realm.

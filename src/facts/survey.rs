@@ -34,6 +34,8 @@ pub struct Survey {
     /// The servers that Consul's quorum counts. One that has just returned is none at first.
     pub consul_voters: Option<usize>,
     pub iscsi: Option<Iscsi>,
+    /// Of some OSDs, and only for `ok-to-stop`.
+    pub report_counts: super::ReportCounts,
     pub errors: BTreeMap<Part, String>,
 }
 
@@ -78,4 +80,24 @@ pub struct Rank {
     pub follower: Option<String>,
     /// The other daemons that may take it over.
     pub standbys: Vec<String>,
+}
+
+/// How an administrator has taken a file system out of service.
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    Serialize,
+    Deserialize,
+    strum::IntoStaticStr,
+    strum::VariantNames,
+)]
+#[serde(rename_all = "snake_case")]
+pub enum Closure {
+    /// `ceph fs set NAME down true`
+    Down,
+    /// `ceph fs fail NAME`
+    NotJoinable,
 }

@@ -90,14 +90,15 @@ servers-gone = { $gone ->
 level-fine = zu { $percent } voll
 # $severity ist "critical" oder "warning".
 level-high = zu { $percent } voll ({ $over ->
-    [true] über
-   *[false] nur knapp unter
-} { $limit }{ $severity ->
-    [critical] , kritisch
-   *[other] { "" }
-})
+    [true] { "" }
+   *[false] knapp unter{ " " }
+}{ $severity ->
+    [critical] Alarmschwelle
+   *[other] Warnschwelle
+} { $limit })
 storage-title = { $storage } { $level }
 used-of-total = { $used } von { $total }
+with-fullest-osd = { $space }; das vollste OSD, { $osd }, liegt bei { $percent }
 writes-refused = Ceph verweigert Schreibzugriffe: { $said }
 backfill-full = { $said }, Ceph verschiebt keine Daten dorthin
 quota-title = Pool { $pool } hat { $percent } seiner Quota belegt
@@ -107,9 +108,16 @@ too-full = { $what } { $number ->
    *[other] sind
 } { $how ->
     [full] voll
-    [very] sehr voll
-   *[nearly] fast voll
+    [very] backfillfull
+   *[nearly] nearfull
 }
+osds-at-level = { $what } { $number ->
+    [one] ist zu
+   *[other] sind bis zu
+} { $percent } voll ({ $how ->
+    [very] backfillfull
+   *[nearly] nearfull
+})
 counted-osds = { $number } { $number ->
     [one] OSD
    *[other] OSDs
@@ -162,6 +170,10 @@ title-not-back = { $title }, fehlt nach Wartung
 gateways-of-zones = { $what } der { $number ->
     [one] Zone
    *[other] Zonen
+} { $names }
+gateways-of-groups = { $what } der { $number ->
+    [one] Gruppe
+   *[other] Gruppen
 } { $names }
 gateways-of-unknown-zone = { $what } einer unbekannten Zone
 gateways-title = { $running ->
@@ -266,6 +278,10 @@ last-monitors = { $number ->
 
 back-title = { $title }; { $names } wieder in Betrieb
 all-again = alle { $what } wieder in Betrieb
+monitors-back = { $number ->
+    [one] Monitor { $names } ist
+   *[other] die Monitore { $names } sind
+} wieder im Quorum
 storage-again = { $storage } wieder bei { $percent } (unter { $limit })
 again = { $what ->
     [up] { $names } { $number ->
@@ -294,8 +310,8 @@ again = { $what ->
     [paths] alle Pfade wieder verfügbar: { $names }
     [pool] Pool { $names } hat wieder Platz
     [full] nichts ist mehr ganz voll
-    [very] kein OSD ist mehr sehr voll
-    [nearly] kein OSD ist mehr fast voll
+    [very] kein OSD ist mehr backfillfull
+    [nearly] kein OSD ist mehr nearfull
     [disk] die Warnung vor der Platte { $names } ist vorbei
    *[report] nicht mehr gemeldet: { $names }
 }
@@ -349,6 +365,8 @@ solved-finding = { $kind ->
     [health-fs-degraded] das Dateisystem ist nicht mehr eingeschränkt
     [health-fs-offline] das Dateisystem ist nicht mehr offline
     [health-fs-read-only] das Dateisystem ist nicht mehr schreibgeschützt
+    [health-pool-without-osds] keinem Pool fehlen mehr OSDs
+    [health-new-pool-without-osds] keinem Pool fehlen mehr OSDs
     [health-unfound] Ceph findet wieder alle Objekte
    *[other] Ceph hat die Warnung { $name } aufgehoben
 }
@@ -418,6 +436,10 @@ cause-more = { $number ->
    *[other] { $number } weitere Probleme
 }; petanotify status zeigt alle
 cause-min-size = Pool { $pool } hat min_size { $least }, aber nur { $left } seiner Kopien
+cause-crush-rule = die CRUSH-Regel des Pools { $pool } findet in { $root } { $places ->
+    [0] kein OSD
+   *[other] nur { $places } der { $size } nötigen Hosts oder anderen Fehlerdomänen
+}
 cause-removed-osds = { $ids } { $number ->
     [one] wurde
    *[other] wurden
@@ -458,9 +480,20 @@ cause-gateways = { $what } { $names } { $number ->
    *[other] sind
 } ausgefallen
 cause-no-mds = für { $what } ist kein Metadatenserver (MDS) aktiv
+cause-closed-file-system = jemand hat das Dateisystem { $name } { $closure ->
+    [Down] heruntergefahren (down)
+   *[NotJoinable] für Metadatenserver gesperrt (not joinable)
+}
 cause-read-only-mds = ein Metadatenserver (MDS) hat { $what } auf Nur-Lesen umgestellt
 cause-consul-servers = Consul ist auf { $nodes } { $since } ausgefallen
 cause-slow-host = mehrere OSDs auf { $host } schreiben viel langsamer als die anderen
+cause-common-suspect = { $sign ->
+    [SlowHeartbeat] vermutlich das Netzwerk von { $what }, das an jedem langsamen Heartbeat beteiligt ist
+    [StuckGroup] vermutlich { $what }, das die hängenden Placement Groups gemeinsam haben
+    [Flapping] vermutlich { $what }, wo OSDs immer wieder ausfallen
+   *[other] vielleicht { $what }; dort gibt es langsame Anfragen
+}
+cause-scattered = unbekannt: Die Symptome weisen auf kein einzelnes OSD und keinen einzelnen Host
 full-soon = { $storage } ist in wenigen Stunden voll
 storage-outlook = ist der Speicher voll, kann niemand mehr schreiben
 tone = { $tone ->
@@ -517,6 +550,10 @@ clients-no-gateway = können { $kind ->
     [one] in der Zone { $names } nicht nutzen, weil dort kein Gateway läuft
    *[other] in den Zonen { $names } nicht nutzen, weil dort kein Gateway läuft
 }
+clients-no-gateway-of-groups = können NVMe-oF in { $number ->
+    [one] der Gruppe
+   *[other] den Gruppen
+} { $names } nicht nutzen, weil dort kein Gateway läuft
 clients-fewer-gateways = werden bedient, außer sie brauchen ein fehlendes Gateway ({ $what })
 clients-failed-daemon = werden bedient, außer sie brauchen einen ausgefallenen Daemon oder ein solches Gateway
 clients-dead-gateway = werden bedient, außer über das { $what } auf { $node }. Läuft kein anderes, folgt eine dringende Mail
@@ -545,12 +582,12 @@ data-complete-elsewhere = { $data }, obwohl { $ids } { $number ->
    *[other] fehlen
 }
 data-restored-in = { $copies } fehlen; Ceph stellt sie wieder her und sollte in etwa { $range } fertig sein
-margin = Pool { $pool } hat noch { $left } von { $size } { $coded ->
+margin = ein Teil der Daten im Pool { $pool } hat noch { $left } von { $size } { $coded ->
     [true] Chunks
    *[false] Kopien
 }{ $outlook ->
     [LastCopy] ; ein weiterer Ausfall kann Daten kosten
-    [LastForClients] : genug, aber ein weiterer Ausfall kann seine Clients blockieren
+    [LastForClients] ; ein weiterer Ausfall kann seine Clients blockieren
     [Blocked] , zu wenige für seine Clients; seine Daten überstehen { $number ->
         [one] einen weiteren Ausfall
        *[other] { $number } weitere Ausfälle
@@ -561,6 +598,10 @@ margin = Pool { $pool } hat noch { $left } von { $size } { $coded ->
     }
 }
 margin-none = manche Daten von Pool { $pool } liegen nur auf ausgefallenen OSDs
+data-nothing-lost = nichts ist verloren
+recovery-awaited = Ceph beginnt normalerweise nach 10 min, die fehlenden Kopien wiederherzustellen
+recovery-running = Ceph stellt die fehlenden Kopien wieder her
+recovery-done-in = Ceph stellt die fehlenden Kopien wieder her und sollte in etwa { $range } fertig sein
 data-stranded = { $number ->
     [one] { $number } Placement Group hat
    *[other] { $number } Placement Groups haben
@@ -650,6 +691,11 @@ osds-hang = Von { $ids }{ $place } kam keine Antwort mehr, obwohl { $number ->
     [one] seine Maschine läuft
    *[other] die Maschine noch läuft
 }.
+osds-unresponsive = { $ids }{ $place } { $number ->
+    [one] meldet sich nicht mehr. Ceph zeigt es
+   *[other] melden sich nicht mehr. Ceph zeigt sie
+} noch als laufend, daher warten Clients darauf.
+osds-all-unresponsive = Kein OSD meldet sich, obwohl Ceph sie als laufend zeigt. Entweder sind alle OSDs ausgefallen, oder der Manager hängt.
 osds-crashed = { $ids }{ $place } { $number ->
     [one] ist um { $time }
    *[other] sind ab { $time }
@@ -777,6 +823,9 @@ step-hangs-again = Fällt { $number ->
     [one] { $ids }
    *[other] eines von { $ids }
 } wieder aus, seine Platte und das Speichernetz prüfen.
+step-stop-flapping-osds = Wenn die OSDs von { $host } immer wieder ausfallen und jeder Pool genug Kopien auf anderen Hosts hat, sie stoppen, bis das Netzwerk repariert ist.
+step-keep-osds-stopped = Die OSDs von { $host } erst starten, wenn das Netzwerk dort repariert ist.
+step-restart-stuck-osd = { $osd } auf { $host } neu starten. Hängt es wieder, Log und Platte prüfen.
 step-look-up-crash = Nachlesen, warum { $osd } abgestürzt ist, und den Fehler auf tracker.ceph.com suchen. Es kann ein bekannter Bug sein, der bei jedem Start wiederkehrt.
 step-mark-out = { $number ->
     [one] Falls { $ids } nicht bald zurückkommt, Ceph die Kopien anderswo wiederherstellen lassen:
@@ -794,11 +843,17 @@ step-rescue-disk = Die { $number ->
 step-all-osds-of-node = { $nodes } prüfen: Konsole, Arbeitsspeicher, Plattencontroller, Speichernetz. Dort sind alle OSDs ausgefallen, obwohl die Maschine geantwortet hat.
 step-replace-destroyed = Den Austausch von { $ids } abschließen: Ein zerstörtes OSD lässt sich nicht wieder starten.
 step-unset-noup = Solange noup gesetzt ist, kommt kein OSD hoch: { $command }
+step-unset-nodown = Wegen des Flags nodown bemerkt Ceph keine ausgefallenen OSDs. Das entfernt es: { $command }
+step-mark-down = { $ids } als ausgefallen markieren, damit Ceph die anderen Kopien nutzt:
+step-rule-out-manager = Einen Client ausprobieren. Funktioniert er, hängt nur der Manager: diesen neu starten und die übrigen Schritte auslassen.
 step-manager-or-network = Alle OSDs laufen. Das Netzwerk zwischen ihnen prüfen; { $command } nennt die, die andere aufhalten. Nennt es keine, den aktiven Manager (ceph-mgr) neu starten; seine Zahlen können falsch sein.
 step-min-size = Falls Ceph die Kopien von Pool { $pool } nicht wiederherstellt, ihm mehr OSDs oder Hosts geben. Bis dahin lässt das die Clients weiterarbeiten, mit weniger Sicherheit:
+step-crush-rule = Die letzte Änderung der CRUSH-Map zurücknehmen oder die OSDs hinzufügen, die die Regel braucht. Das zeigt, wo OSDs sind: { $command }
+step-change-rule = Oder dem Pool { $pool } eine Regel mit genug OSDs geben. RULE durch eine aus der Liste ersetzen:
 step-deaf-manager = Den aktiven Manager neu starten. Hört auch der nächste von keinem OSD, die Firewall dazwischen prüfen (Ports 6800-7568).
 step-lost-keys = Prüfen, ob Consul seine Daten verloren hat oder sie nur vor dem Token von petanotify verbirgt. PetaSAN braucht sie für seine Disks.
 step-query-groups = Die Platte eines entfernten oder ersetzten OSD zurückholen: Die Daten warten darauf. Das nennt das OSD: { $command }
+step-stale-group = Kein OSD berichtet über die Placement Group { $group }. Zuletzt lag sie auf { $osds } („last acting“). Diese OSDs starten oder ihre Platten wieder einbauen.
 step-removed-osds = Die Platten von { $ids }{ $number ->
     [0] { "" }
    *[other] { " " }in { $hosts }
@@ -876,7 +931,7 @@ step-petasan-jobs = Den Fehler aus dem Log des Jobs beheben und den Job erneut s
 step-monitors = Strom, Netzwerk und freien Platz der Monitore{ $number ->
     [0] { "" }
    *[other] { " " }{ $names }
-} prüfen und ceph-mon starten, wo er nicht läuft.
+} prüfen und ceph-mon starten, wo er nicht läuft. Hängt er, neu starten.
 step-silenced-monitors = Erst anrufen, wer an { $names } arbeitet. Dann einschalten, sobald das gefahrlos ist. { $number ->
     [one] Läuft die Maschine, ihren Monitor starten
    *[other] Laufen die Maschinen, ihre Monitore starten
@@ -927,6 +982,8 @@ step-fencing = Fencing in der Weboberfläche von PetaSAN einschalten, unter „M
 health-paused = der Cluster ist angehalten
 health-writes-paused = alle Schreibzugriffe sind angehalten
 health-unfound = Ceph findet von manchen Objekten keine Kopie
+health-pool-without-osds = ein Pool hat keine OSDs, daher sind seine Clients blockiert
+health-new-pool-without-osds = ein leerer Pool hat zu wenige OSDs und ist nicht nutzbar
 health-slow-requests = Anfragen sind langsam
 health-osd-unreachable = Clients erreichen manche OSDs vielleicht nicht
 health-repair-failed = Reparatur beschädigter Daten fehlgeschlagen
@@ -975,6 +1032,7 @@ health-osds-down = OSDs sind ausgefallen
 step-unpause = Falls die Arbeit am Cluster vorbei ist: { $command }
 step-unset-others = Danach die anderen Flags dieser Arbeit aufheben:
 step-unfound = Jedes OSD starten, das die Objekte noch haben kann, und sie noch nicht als verloren markieren. Das nennt diese OSDs: { $command }
+step-unfound-by-query = Jedes OSD starten, das die Objekte noch haben kann, und sie noch nicht als verloren markieren. Das nennt diese OSDs unter might_have_unfound: { $command }
 step-slow-osds = Platten und Netzwerk der langsamsten OSDs prüfen ({ $command }). Ein OSD, das langsame Anfragen meldet, wartet vielleicht nur auf ein anderes.
 step-slowest-osds = { $number ->
     [0] Das Netzwerk zwischen den OSDs prüfen, und das Kernel-Log derer, die Ceph unten nennt: Eine hängende Platte zeigt sich in keiner Zahl.
@@ -982,15 +1040,19 @@ step-slowest-osds = { $number ->
    *[other] Die Platten von { $ids } prüfen. Sind sie in Ordnung, das Netzwerk zwischen den OSDs prüfen.
 }
 step-slow-host = Den Platten-Controller von { $host } und seine Kabel prüfen: Die langsamsten OSDs sind alle auf diesem Host. Sein Kernel-Log sagt vielleicht mehr:
+step-suspect-host = Netzwerk, Last und Plattencontroller von { $host } prüfen. Das Kernel-Log sagt vielleicht mehr:
+step-host-network = Das Netzwerk von { $host } prüfen: Karte, Kabel, Switch-Port und MTU. Das Kernel-Log sagt vielleicht mehr:
 step-osd-addresses = Die Adressen der OSDs mit public_network vergleichen. Mit IPv6 kann die Warnung falsch sein; dann: { $command }
 step-repair-failed = Die beschädigten Objekte suchen ({ $command }) und ihre Daten aus einer Sicherung holen. Bis dahin alle Platten behalten.
 step-snaptrim = Die Placement Group prüfen lassen, um zu sehen, ob Daten beschädigt sind: { $command }
 step-mds-damage = Das Log des Metadatenservers lesen und vor jeder Reparatur sein Journal sichern. Das zeigt den beschädigten Rang: { $command }
+step-metadata-damage = Vor jeder Reparatur das Journal des Metadatenservers sichern. Das listet auf, was beschädigt ist: { $command }
 step-damage = Vor jeder Reparatur sicherstellen, dass es eine Sicherung gibt. { $command } nennt, was beschädigt ist.
 step-not-restored = OSDs oder Hosts hinzufügen, bis jeder Pool einen Ort für alle Kopien hat, oder die Flags aufheben, die die Wiederherstellung anhalten.
 step-backfill-full = Auf den vollsten OSDs Platz schaffen: Daten löschen oder OSDs hinzufügen. Das zeigt, wie voll jedes ist: { $command }
 step-stretch = Strom und Netzwerk des anderen Standorts prüfen. Am verbliebenen Standort nichts neu starten.
 step-start-mds = Die Metadatenserver (ceph-mds) des Dateisystems starten. Fällt einer wieder aus, nennt sein Log den Grund.
+step-open-file-system = Nachfragen, ob jemand das Dateisystem { $name } repariert oder aktualisiert. Wenn nicht: { $command }
 step-start-known-mds = { $number ->
     [one] Den Metadatenserver auf { $hosts } starten. Fällt er
    *[other] Die Metadatenserver auf { $hosts } starten. Fällt einer
@@ -1009,7 +1071,7 @@ step-start-mds-if-none = Läuft kein Metadatenserver, sie{ $number ->
 step-fs-read-only = Nachlesen, warum der Metadatenserver{ $mds ->
     [NAME] { "" }
    *[other] { " " }mds.{ $mds }
-} nicht schreiben konnte: { $command }
+} nicht schreiben konnte. Auf seinem Host: { $command }
 step-restart-mds = Den Fehler beheben. Dann diesen Metadatenserver neu starten (nur den Dienst).
 step-mds-requests = Nachsehen, welche Anfragen warten, und auf welchen Client: { $command }
 step-mds-requests-locally = Auf der Maschine des Metadatenservers nachsehen, welche Anfragen warten, und auf welchen Client: { $command }
@@ -1236,7 +1298,7 @@ heading-accept = Falls das in Kauf genommen wird
 risks-accept = Akzeptieren, damit Status und Wochenbericht es auslassen:
 risks-once = Dazu folgt keine weitere Mail. Erneut prüfen: petanotify risks
 risks-footer = Risiken, erstellt von { $node }
-risk-topic-room = Platz zum Wiederherstellen
+risk-topic-room = zu wenig freier Platz zur Wiederherstellung
 risk-topic-worn = abgenutzte SSD
 risk-topic-service = { $kind ->
     [monitors] Monitore
@@ -1325,7 +1387,9 @@ remedy-size = { $lacking ->
     [one] Einen Host hinzufügen und dann drei
    *[other] { $lacking } Hosts hinzufügen und dann drei
 } Kopien halten, wenn dafür Platz ist:
+remedy-from-one-copy = { $first }. Beide Befehle direkt nacheinander ausführen: Dazwischen warten Clients. min_size erst erhöhen, wenn alle Placement Groups wieder active+clean sind.
 remedy-min-size = min_size auf { $min } setzen:
+remedy-raise-min-size = Wenn alle Placement Groups active+clean sind, min_size auf { $min } setzen:
 remedy-domains = Der CRUSH-Map { $lacking } weitere vom Typ { $kind } hinzufügen und dann drei Kopien halten:
 remedy-coding = Die Daten in einen Pool mit mindestens zwei Paritätsteilen (m) auf mindestens { $hosts } Hosts verschieben.
 remedy-spread = { $lacking ->

@@ -91,14 +91,15 @@ servers-gone = { $gone } of its { $all } servers { $gone ->
 level-fine = { $percent } full
 # $severity is "critical" or "warning".
 level-high = { $percent } full ({ $over ->
-    [true] over
-   *[false] only just below
-} { $limit }{ $severity ->
-    [critical] , critical
-   *[other] { "" }
-})
+    [true] { "" }
+   *[false] just below the{ " " }
+}{ $severity ->
+    [critical] critical threshold
+   *[other] warning threshold
+} { $limit })
 storage-title = { $storage } { $level }
 used-of-total = { $used } of { $total }
+with-fullest-osd = { $space }; the fullest OSD, { $osd }, is at { $percent }
 writes-refused = Ceph refuses writes: { $said }
 backfill-full = { $said }, so Ceph moves no data there
 quota-title = pool { $pool } has used { $percent } of its quota
@@ -109,9 +110,16 @@ too-full = { $what } { $number ->
    *[other] are
 } { $how ->
     [full] full
-    [very] very full
-   *[nearly] nearly full
+    [very] backfillfull
+   *[nearly] nearfull
 }
+osds-at-level = { $what } { $number ->
+    [one] is
+   *[other] are up to
+} { $percent } full ({ $how ->
+    [very] backfillfull
+   *[nearly] nearfull
+})
 counted-osds = { $number } { $number ->
     [one] OSD
    *[other] OSDs
@@ -168,6 +176,10 @@ title-not-back = { $title }, not back after maintenance
 gateways-of-zones = { $what } of { $number ->
     [one] zone
    *[other] zones
+} { $names }
+gateways-of-groups = { $what } of { $number ->
+    [one] group
+   *[other] groups
 } { $names }
 gateways-of-unknown-zone = { $what } of an unknown zone
 gateways-title = { $running ->
@@ -270,6 +282,10 @@ last-monitors = { $number ->
 
 back-title = { $title }; { $names } up again
 all-again = all { $what } are up again
+monitors-back = { $number ->
+    [one] monitor { $names } is
+   *[other] monitors { $names } are
+} back in the quorum
 storage-again = { $storage } back to { $percent } (below { $limit })
 again = { $what ->
     [up] { $names } { $number ->
@@ -298,8 +314,8 @@ again = { $what ->
     [paths] all paths of { $names } are served again
     [pool] pool { $names } has room again
     [full] nothing is completely full any more
-    [very] no OSD is very full any more
-    [nearly] no OSD is nearly full any more
+    [very] no OSD is backfillfull any more
+    [nearly] no OSD is nearfull any more
     [disk] the warning about the disk { $names } has ended
    *[report] no longer reported: { $names }
 }
@@ -353,6 +369,8 @@ solved-finding = { $kind ->
     [health-fs-degraded] the file system is no longer degraded
     [health-fs-offline] the file system is no longer offline
     [health-fs-read-only] the file system is no longer read-only
+    [health-pool-without-osds] no pool lacks OSDs any more
+    [health-new-pool-without-osds] no pool lacks OSDs any more
     [health-unfound] Ceph has found all objects again
    *[other] Ceph has cleared its warning { $name }
 }
@@ -428,6 +446,10 @@ cause-more = { $number ->
    *[other] { $number } more problems
 }; petanotify status shows all
 cause-min-size = pool { $pool } has min_size { $least }, but only { $left } of its copies
+cause-crush-rule = the CRUSH rule of pool { $pool } finds { $places ->
+    [0] no OSD in { $root }
+   *[other] only { $places } of the { $size } hosts or other failure domains that it needs in { $root }
+}
 cause-removed-osds = { $ids } { $number ->
     [one] was removed from the cluster before its
    *[other] were removed from the cluster before their
@@ -472,9 +494,20 @@ cause-gateways = the { $what } { $names } { $number ->
    *[other] are
 } down
 cause-no-mds = no metadata server (MDS) is active for { $what }
+cause-closed-file-system = somebody has { $closure ->
+    [Down] set file system { $name } down
+   *[NotJoinable] made file system { $name } not joinable, so no metadata server (MDS) may serve it
+}
 cause-read-only-mds = a metadata server (MDS) has switched { $what } to read-only
 cause-consul-servers = Consul is down on { $nodes } { $since }
 cause-slow-host = several OSDs on { $host } write much more slowly than the others
+cause-common-suspect = { $sign ->
+    [SlowHeartbeat] probably the network of { $what }, which is at one end of each slow heartbeat
+    [StuckGroup] probably { $what }, which the stuck placement groups have in common
+    [Flapping] probably { $what }, where OSDs keep going down and up
+   *[other] perhaps { $what }, which reports slow requests
+}
+cause-scattered = not known: the symptoms point to no single OSD or host
 full-soon = the { $storage } will be full within hours
 storage-outlook = writes stop when the storage is full
 tone = { $tone ->
@@ -531,6 +564,10 @@ clients-no-gateway = cannot use { $kind ->
     [one] { " " }in zone { $names }, because none of its gateways is running
    *[other] { " " }in zones { $names }, because none of their gateways is running
 }
+clients-no-gateway-of-groups = cannot use NVMe-oF in { $number ->
+    [one] group
+   *[other] groups
+} { $names }, where no gateway is running
 clients-fewer-gateways = are served, unless they depend on a gateway that is missing ({ $what })
 clients-failed-daemon = are served, unless they depend on a failed daemon or gateway
 clients-dead-gateway = are served, unless they use the { $what } on { $node }. If no other gateway runs, an urgent mail follows
@@ -559,12 +596,12 @@ data-complete-elsewhere = { $data }, even without { $ids }, which { $number ->
    *[other] are
 } down
 data-restored-in = { $copies } are missing; Ceph is restoring them, and should be done in about { $range }
-margin = pool { $pool } has { $left } of { $size } { $coded ->
+margin = some data in pool { $pool } has { $left } of { $size } { $coded ->
     [true] chunks
    *[false] copies
 } left{ $outlook ->
     [LastCopy] ; one more failure can lose data
-    [LastForClients] : enough for now, but one more failure can stop its clients
+    [LastForClients] ; one more failure can stop its clients
     [Blocked] , too few for its clients; its data survives { $number ->
         [one] one more failure
        *[other] { $number } more failures
@@ -575,6 +612,10 @@ margin = pool { $pool } has { $left } of { $size } { $coded ->
     }
 }
 margin-none = some data of pool { $pool } is only on OSDs that are down
+data-nothing-lost = nothing is lost
+recovery-awaited = Ceph normally starts to restore the missing copies after 10 min
+recovery-running = Ceph is restoring the missing copies
+recovery-done-in = Ceph is restoring the missing copies, and should be done in about { $range }
 data-stranded = { $number ->
     [one] { $number } placement group has
    *[other] { $number } placement groups have
@@ -668,6 +709,11 @@ osds-hang = { $ids } stopped answering{ $place }, although { $number ->
     [one] its host is up
    *[other] their host is up
 }.
+osds-unresponsive = { $ids }{ $place } stopped reporting. Ceph still shows { $number ->
+    [one] it as up, so clients wait for it.
+   *[other] them as up, so clients wait for them.
+}
+osds-all-unresponsive = No OSD is reporting, although Ceph shows them as up. Either all OSDs are dead, or the manager hangs.
 osds-crashed = { $ids }{ $place } crashed { $number ->
     [one] at { $time }
    *[other] from { $time } on
@@ -768,7 +814,7 @@ step-stopped = Start { $what }. If that fails, check { $number ->
 }.
 # $command: ceph osd tree down
 step-start-many-osds = Start the OSDs that are still down after that; { $command } lists them.
-# $command: consul operator raft list-peers -stale
+# $command: consul members
 step-consul-peers = Start the Consul servers that are down. This lists them: { $command }
 step-start-osd = { $stop ->
     [Needed] Start { $what } on { $host }, even if the stop was planned:
@@ -798,6 +844,9 @@ step-hangs-again = If { $number ->
     [one] { $ids }
    *[other] one of { $ids }
 } goes down again, check its disk and the storage network.
+step-stop-flapping-osds = If the OSDs of { $host } keep going down and up, and each pool has enough copies on other hosts, stop them until the network is fixed.
+step-keep-osds-stopped = Leave the OSDs of { $host } down until its network is fixed, and only then start them.
+step-restart-stuck-osd = Restart { $osd } on { $host }. If it gets stuck again, check its log and disk.
 step-look-up-crash = Read why { $osd } crashed, and search tracker.ceph.com for that error. It may be a known bug that returns at each start.
 step-mark-out = { $number ->
     [one] If { $ids } will not be back soon, let Ceph restore its copies elsewhere:
@@ -816,13 +865,21 @@ step-all-osds-of-node = Check { $nodes }: console, memory, disk controller, stor
 step-replace-destroyed = Finish replacing { $ids }: a destroyed OSD cannot be started again.
 # $command: ceph osd unset noup
 step-unset-noup = No OSD can come up while noup is set: { $command }
+# $command: ceph osd unset nodown
+step-unset-nodown = The flag nodown keeps Ceph from noticing dead OSDs. Remove it: { $command }
+step-mark-down = Mark { $ids } down, so that Ceph uses the other copies:
+step-rule-out-manager = Try a client. If it works, only the manager hangs: restart the manager, and skip the other steps.
 # $command: ceph osd blocked-by
 step-manager-or-network = All OSDs are up. Check the network between them; { $command } names those that hold others up. If it names none, restart the active manager (ceph-mgr), whose figures may be wrong.
 step-min-size = Unless Ceph is restoring the copies of pool { $pool }, give it more OSDs or hosts. Until then, this lets clients go on, with less safety:
+# $command: ceph osd crush tree --show-shadow
+step-crush-rule = Undo the last change to the CRUSH map, or add the OSDs that the rule needs. This shows where OSDs are: { $command }
+step-change-rule = Or give pool { $pool } a rule that has enough OSDs. Replace RULE with one from the list:
 step-deaf-manager = Restart the active manager. If the next one hears of no OSD either, check the firewall between them (ports 6800-7568).
 step-lost-keys = See whether Consul has lost its data, or only hides it from petanotify's token. PetaSAN needs that data to serve its disks.
 # $command: ceph pg GROUP query
 step-query-groups = Bring back the disk of an OSD that was removed or replaced: the data waits for it. This names the OSD: { $command }
+step-stale-group = No OSD reports on placement group { $group }. It was last on { $osds } ("last acting"). Start these OSDs, or bring back their disks.
 step-removed-osds = Do not wipe or reuse the disks of { $ids }{ $number ->
     [0] { "" }
    *[other] { " " }in { $hosts }
@@ -929,7 +986,7 @@ step-petasan-jobs = Fix the error in the job's log, and run the job again, both 
 step-monitors = On each monitor host{ $number ->
     [0] { "" }
    *[other] { " " }({ $names })
-}, check power, network and free disk space. Then start ceph-mon there.
+}, check power, network and free disk space. Then start ceph-mon there, or restart it if it hangs.
 step-silenced-monitors = Call anyone who is working on { $names }. Then power on { $names } as soon as that is safe. If { $number ->
     [one] the machine is already on, start its monitor
    *[other] the machines are already on, start their monitors
@@ -981,6 +1038,8 @@ step-fencing = Switch fencing on in PetaSAN's web interface, under Maintenance.
 health-paused = the cluster is paused
 health-writes-paused = all writes are paused
 health-unfound = Ceph finds no copy of some objects
+health-pool-without-osds = a pool has no OSDs, so its clients are blocked
+health-new-pool-without-osds = an empty pool has too few OSDs to be used
 health-slow-requests = requests are slow
 health-osd-unreachable = clients may not reach some OSDs
 health-repair-failed = the repair of damaged data has failed
@@ -1031,6 +1090,8 @@ step-unpause = Find out whether the pause is still needed. If not: { $command }
 step-unset-others = Then lift the other flags of that work:
 # $command: ceph pg GROUP list_unfound
 step-unfound = Start every OSD that may still have the objects, and do not mark them lost yet. This names those OSDs: { $command }
+# $command: ceph pg GROUP query
+step-unfound-by-query = Start every OSD that may still have the objects, and do not mark them lost yet. This names those OSDs under might_have_unfound: { $command }
 # $command: ceph osd perf
 step-slow-osds = Check the disks and the network of the slowest OSDs ({ $command }). An OSD that reports slow requests may only be waiting for another.
 step-slowest-osds = { $number ->
@@ -1039,6 +1100,8 @@ step-slowest-osds = { $number ->
    *[other] Check the disks of { $ids }. If they are fine, check the network between the OSDs.
 }
 step-slow-host = Check the disk controller of { $host } and its cables: the slowest OSDs are all on this host. Its kernel log may say more:
+step-suspect-host = Check the network, load and disk controller of { $host }. Its kernel log may say more:
+step-host-network = Check the network of { $host }: card, cable, switch port and MTU. Its kernel log may say more:
 # $command: ceph health mute OSD_UNREACHABLE
 step-osd-addresses = Compare the addresses of the OSDs with public_network. With IPv6 the warning can be false; then: { $command }
 # $command: rados list-inconsistent-obj GROUP
@@ -1047,6 +1110,8 @@ step-repair-failed = Find the damaged objects ({ $command }), and restore their 
 step-snaptrim = Scrub the placement group to see whether data is damaged: { $command }
 # $command: ceph fs status
 step-mds-damage = Read the log of the metadata server, and back up its journal before any repair. This shows which rank is damaged: { $command }
+# $command: ceph tell mds.MDS damage ls
+step-metadata-damage = Read the log of the metadata server, and back up its journal before any repair. This lists what is damaged: { $command }
 # $command: ceph health detail
 step-damage = Make sure that you have a backup before any repair. { $command } says what is damaged.
 step-not-restored = Add OSDs or hosts until every pool has a place for all its copies, or lift the flags that stop the recovery.
@@ -1054,6 +1119,8 @@ step-not-restored = Add OSDs or hosts until every pool has a place for all its c
 step-backfill-full = Make room on the fullest OSDs: delete data, or add OSDs. This shows how full each is: { $command }
 step-stretch = Check the power and the network of the other site. Restart nothing on the site that is left.
 step-start-mds = Start the metadata servers (ceph-mds) of the file system. If one stops again, its log says why.
+# $command: ceph fs set NAME down false, or joinable true
+step-open-file-system = Ask whether somebody is repairing or upgrading file system { $name }. If not: { $command }
 step-start-known-mds = Start the metadata { $number ->
     [one] server on { $hosts }. If it
    *[other] servers on { $hosts }. If one
@@ -1071,11 +1138,11 @@ step-start-mds-if-none = If no metadata server runs, start them{ $number ->
     [0] { "" }
    *[other] { " " }on { $hosts }
 }.
-# $command: ceph log last 50 warn
+# $command: journalctl -n 100 -u ceph-mds@MDS
 step-fs-read-only = Find out why the metadata server{ $mds ->
     [NAME] { "" }
    *[other] { " " }mds.{ $mds }
-} could not write: { $command }
+} could not write. On its host: { $command }
 step-restart-mds = When that error is fixed, restart this metadata server.
 # $command: ceph tell mds.MDS dump_blocked_ops
 step-mds-requests = See which requests wait, and for which client: { $command }
@@ -1318,7 +1385,7 @@ heading-accept = If you can live with that
 risks-accept = Accept it, so that status and the weekly report leave it out:
 risks-once = No further mail reports this. To look again: petanotify risks
 risks-footer = risks, written by { $node }
-risk-topic-room = room to heal
+risk-topic-room = not enough free space to recover
 risk-topic-worn = worn SSD
 risk-topic-service = { $kind ->
     [monitors] monitors
@@ -1404,7 +1471,9 @@ remedy-size = { $lacking ->
     [one] Add a host, and then keep
    *[other] Add { $lacking } hosts, and then keep
 } three copies, if there is room for them:
+remedy-from-one-copy = { $first }. Run both commands at once: clients wait between the two. Raise min_size only when all placement groups are active+clean again.
 remedy-min-size = Set min_size to { $min }:
+remedy-raise-min-size = When all placement groups are active+clean, set min_size to { $min }:
 remedy-domains = Add { $lacking } more of the type { $kind } to the CRUSH map, and then keep three copies:
 remedy-coding = Move the data to a pool with two or more coding chunks (m), on at least { $hosts } hosts.
 remedy-spread = { $lacking ->

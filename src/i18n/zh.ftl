@@ -82,14 +82,15 @@ servers-gone = { $gone ->
 level-fine = 已用 { $percent }
 # $severity 为 "critical" 或 "warning"。
 level-high = 已用 { $percent }（{ $over ->
-    [true] 超过
-   *[false] 仅略低于
-} { $limit }{ $severity ->
-    [critical] ，严重
-   *[other] { "" }
-}）
+    [true] { "" }
+   *[false] 略低于
+}{ $severity ->
+    [critical] 严重阈值
+   *[other] 警告阈值
+} { $limit }）
 storage-title = { $storage }{ $level }
 used-of-total = { $used } / { $total }
+with-fullest-osd = { $space }；最满的 OSD（{ $osd }）已用 { $percent }
 writes-refused = Ceph 拒绝写入：{ $said }
 backfill-full = { $said }，Ceph 不再向其迁移数据
 quota-title = Pool { $pool } 已用配额的 { $percent }
@@ -98,9 +99,16 @@ too-full = { $what } { $number ->
    *[other] { "" }
 }{ $how ->
     [full] 已写满
-    [very] 非常满
-   *[nearly] 快满了
+    [very] 处于 backfillfull 状态
+   *[nearly] 处于 nearfull 状态
 }
+osds-at-level = { $what } { $number ->
+    [1] 已用
+   *[other] 最多已用
+} { $percent }（{ $how ->
+    [very] backfillfull
+   *[nearly] nearfull
+}）
 counted-osds = { $number } 个 OSD
 counted-pools = { $number } 个 Pool
 named-pools = { $number ->
@@ -139,6 +147,9 @@ title-some-disk-errors = { $title }，其中 { $number } 个有磁盘错误
 title-not-back = { $title }，维护后未恢复
 gateways-of-zones = { $names } { $number ->
    *[other] 区域
+}的 { $what }
+gateways-of-groups = { $names } { $number ->
+   *[other] 组
 }的 { $what }
 gateways-of-unknown-zone = 未知区域的 { $what }
 gateways-title = { $running ->
@@ -233,6 +244,9 @@ last-monitors = { $number ->
 
 back-title = { $title }；{ $names } 已恢复
 all-again = 所有{ $what }均已恢复
+monitors-back = { $number ->
+   *[other] Monitor
+} { $names } 已重新加入仲裁
 storage-again = { $storage }已降至 { $percent }（低于 { $limit }）
 again = { $what ->
     [up] { $names } { $number ->
@@ -261,8 +275,8 @@ again = { $what ->
     [paths] { $names } 的所有路径均已恢复
     [pool] Pool { $names } 又有空间了
     [full] 已没有完全写满的 OSD 或 Pool
-    [very] 已没有非常满的 OSD
-    [nearly] 已没有接近写满的 OSD
+    [very] 已没有 backfillfull 状态的 OSD
+    [nearly] 已没有 nearfull 状态的 OSD
     [disk] 磁盘 { $names } 的警告已解除
    *[report] 不再报告：{ $names }
 }
@@ -316,6 +330,8 @@ solved-finding = { $kind ->
     [health-fs-degraded] 文件系统不再降级
     [health-fs-offline] 文件系统不再离线
     [health-fs-read-only] 文件系统不再只读
+    [health-pool-without-osds] 已没有缺少 OSD 的 Pool
+    [health-new-pool-without-osds] 已没有缺少 OSD 的 Pool
     [health-unfound] Ceph 又能找到所有对象
    *[other] Ceph 已解除警告 { $name }
 }
@@ -380,6 +396,10 @@ cause-silenced-osds = { $ids } { $number ->
 }离线，可能正在维护
 cause-more = 另有 { $number } 个问题，petanotify status 会显示全部
 cause-min-size = Pool { $pool } 的 min_size 为 { $least }，但只有 { $left } 份副本
+cause-crush-rule = Pool { $pool } 的 CRUSH 规则在 { $root } 中{ $places ->
+    [0] 找不到 OSD
+   *[other] 只找到所需 { $size } 个故障域中的 { $places } 个
+}
 cause-removed-osds = { $ids } { $number ->
     [1] 在其
    *[other] 在它们的
@@ -417,9 +437,20 @@ cause-gateways = { $what } { $names } { $number ->
    *[other] 均已
 }离线
 cause-no-mds = 没有活动的元数据服务器（MDS）服务于{ $what }
+cause-closed-file-system = 有人已将文件系统 { $name } 设为 { $closure ->
+    [Down] down
+   *[NotJoinable] not joinable，元数据服务器无法加入
+}
 cause-read-only-mds = 元数据服务器（MDS）已切换为只读：{ $what }
 cause-consul-servers = { $nodes } 上的 Consul { $since }离线
 cause-slow-host = { $host } 上的多个 OSD 写入明显慢于其他 OSD
+cause-common-suspect = { $sign ->
+    [SlowHeartbeat] 很可能是 { $what } 的网络，每个慢心跳都涉及它
+    [StuckGroup] 很可能是 { $what }，卡住的 PG 都涉及它
+    [Flapping] 很可能是 { $what }，那里的 OSD 反复上下线
+   *[other] 可能是 { $what }，它报告了慢请求
+}
+cause-scattered = 未知：各症状没有指向同一个 OSD 或主机
 full-soon = { $storage }将在数小时内写满
 storage-outlook = 存储写满后将无法写入
 tone = { $tone ->
@@ -474,6 +505,9 @@ clients-no-gateway = 无法使用 { $kind ->
     [0] ，因为没有网关在运行
    *[other] （区域 { $names }），因为该区域没有网关在运行
 }
+clients-no-gateway-of-groups = 无法使用 NVMe-oF（{ $number ->
+   *[other] 组
+} { $names }），因为该组没有网关在运行
 clients-fewer-gateways = 可以获得服务，除非依赖缺失的网关（{ $what }）
 clients-failed-daemon = 可以获得服务，除非依赖已故障的守护进程或网关
 clients-dead-gateway = 可正常访问，除非使用 { $node } 上的 { $what }。如果没有其他网关在运行，随后会有紧急邮件
@@ -502,16 +536,20 @@ data-complete-elsewhere = { $data }（尽管 { $ids } { $number ->
    *[other] 均已
 }离线）
 data-restored-in = 缺少{ $copies }；Ceph 正在恢复，预计约 { $range }后完成
-margin = Pool { $pool } 的 { $size } 个{ $coded ->
+margin = Pool { $pool } 中部分数据的 { $size } 个{ $coded ->
     [true] 分片
    *[false] 副本
 }还剩 { $left } 个{ $outlook ->
     [LastCopy] ；再发生一次故障就可能丢失数据
-    [LastForClients] ：目前够用，但再发生一次故障就可能阻塞其客户端
+    [LastForClients] ；再发生一次故障就可能阻塞其客户端
     [Blocked] ，不足以服务客户端；其数据还能承受 { $number } 次故障
    *[Spare] ；其客户端还能承受 { $number } 次故障
 }
 margin-none = Pool { $pool } 的部分数据只存在于离线的 OSD 上
+data-nothing-lost = 没有数据丢失
+recovery-awaited = Ceph 通常在 10 分钟后开始恢复缺少的副本
+recovery-running = Ceph 正在恢复缺少的副本
+recovery-done-in = Ceph 正在恢复缺少的副本，预计约 { $range }后完成
 data-stranded = { $number } 个放置组在在线的 OSD 上没有可用副本；Ceph 无法自行恢复这些数据
 keep-osds = { $number ->
     [0] 不要擦除已移除或已销毁的 OSD 的磁盘
@@ -589,6 +627,10 @@ osds-hang = { $place }{ $ids } 不再响应，但{ $number ->
     [1] 其
    *[other] 它们的
 }机器仍在运行。
+osds-unresponsive = { $ids }{ $place } 已停止上报。Ceph 仍显示{ $number ->
+   *[other] 其
+}在线，因此客户端一直在等待。
+osds-all-unresponsive = 没有 OSD 在上报，但 Ceph 仍显示它们在线。要么所有 OSD 都已失效，要么 Manager 已卡住。
 osds-crashed = { $place }{ $ids } { $number ->
     [1] 于 { $time }{ " " }
    *[other] 自 { $time } 起
@@ -712,6 +754,9 @@ step-hangs-again = 如果 { $ids } { $number ->
     [1] 再次
    *[other] 中有 OSD 再次
 }停止响应，请检查其磁盘和存储网络。
+step-stop-flapping-osds = 如果 { $host } 的 OSD 反复上下线，且每个存储池在其他主机上都有足够的副本，请在网络修复之前停止它们。
+step-keep-osds-stopped = 待 { $host } 的网络修复后再启动其 OSD。
+step-restart-stuck-osd = 重启 { $host } 上的 { $osd }。如果再次卡住，请检查其日志和磁盘。
 step-look-up-crash = 查看 { $osd } 崩溃的原因，并在 tracker.ceph.com 中查找该错误。它可能是每次启动都会重现的已知缺陷。
 step-mark-out = { $number ->
     [1] 如果 { $ids } 短期内无法恢复，让 Ceph 在别处恢复其副本：
@@ -729,11 +774,17 @@ step-rescue-disk = 检查 { $ids } 的{ $number ->
 step-all-osds-of-node = 检查 { $nodes }：控制台、内存、磁盘控制器、存储网络。其上所有 OSD 均已离线，尽管该机器仍有响应。
 step-replace-destroyed = 完成 { $ids } 的更换：已销毁的 OSD 无法再次启动。
 step-unset-noup = 设置 noup 期间任何 OSD 都无法上线：{ $command }
+step-unset-nodown = nodown 标志使 Ceph 无法发现失效的 OSD。请移除：{ $command }
+step-mark-down = 将 { $ids } 标记为 down，让 Ceph 使用其他副本：
+step-rule-out-manager = 先试用一个客户端。如果正常，则只是 Manager 卡住：重启 Manager，并跳过其余步骤。
 step-manager-or-network = 所有 OSD 均在线。检查它们之间的网络；{ $command } 会列出阻塞其他 OSD 的 OSD。如果没有列出，请重启活动的 Manager（ceph-mgr），其统计数据可能有误。
 step-min-size = 除非 Ceph 正在恢复 Pool { $pool } 的副本，否则请为其增加 OSD 或主机。在此之前，此命令可让客户端继续工作，但安全性降低：
+step-crush-rule = 撤销对 CRUSH 图的最近更改，或添加该规则所需的 OSD。此命令显示 OSD 的位置：{ $command }
+step-change-rule = 或为 Pool { $pool } 指定有足够 OSD 的规则。将 RULE 替换为列表中的规则：
 step-deaf-manager = 重启活动的 Manager。如果下一个仍收不到 OSD 的报告，请检查它们之间的防火墙（端口 6800-7568）。
 step-lost-keys = 查看 Consul 是丢失了数据，还是只对 petanotify 的 token 隐藏了数据。PetaSAN 需要这些数据来提供磁盘服务。
 step-query-groups = 重新接入已被移除或更换的 OSD 的磁盘：数据在等待它。此命令会给出该 OSD：{ $command }
+step-stale-group = 没有 OSD 上报 PG { $group }。它最后位于 { $osds }（last acting）。请启动这些 OSD，或装回其磁盘。
 step-removed-osds = 保留{ $number ->
     [0] { " " }
    *[other] { " " }{ $hosts } 中{ " " }
@@ -811,7 +862,7 @@ step-petasan-jobs = 在 PetaSAN 的 Web 界面根据任务日志排除错误，�
 step-monitors = 检查 Monitor{ $number ->
     [0] { "" }
    *[other] （{ $names }）
-}的电源、网络和剩余磁盘空间，并在 ceph-mon 未运行的机器上启动它。
+}的电源、网络和剩余磁盘空间，并在 ceph-mon 未运行的机器上启动它。如果它卡住，请重启。
 step-silenced-monitors = 如有人正在操作，请先联系。确认安全后立即启动 { $names }。如果机器在运行，请启动{ $number ->
     [1] 其
    *[other] 它们的
@@ -862,6 +913,8 @@ step-fencing = 在 PetaSAN 的 Web 界面的 Maintenance 中开启 fencing。
 health-paused = 集群已暂停
 health-writes-paused = 所有写入均已暂停
 health-unfound = Ceph 找不到部分对象的副本
+health-pool-without-osds = 某个 Pool 没有 OSD，其客户端被阻塞
+health-new-pool-without-osds = 某个空 Pool 的 OSD 不足，无法使用
 health-slow-requests = 请求缓慢
 health-osd-unreachable = 客户端可能无法访问部分 OSD
 health-repair-failed = 损坏数据的修复失败
@@ -910,21 +963,26 @@ health-osds-down = 有 OSD 离线
 step-unpause = 如果对集群的操作已结束：{ $command }
 step-unset-others = 然后取消该操作的其他标志：
 step-unfound = 启动所有可能仍有这些对象的 OSD，暂时不要将其标记为丢失。此命令会列出这些 OSD：{ $command }
+step-unfound-by-query = 启动所有可能仍有这些对象的 OSD，暂时不要将其标记为丢失。此命令在 might_have_unfound 下列出这些 OSD：{ $command }
 step-slow-osds = 检查最慢的 OSD 的磁盘和网络（{ $command }）。报告慢请求的 OSD 可能只是在等待其他 OSD。
 step-slowest-osds = { $number ->
     [0] 检查 OSD 之间的网络，以及 Ceph 在下面列出的 OSD 的内核日志：挂起的磁盘不会体现在统计数据中。
    *[other] 检查 { $ids } 的磁盘。如果正常，请检查 OSD 之间的网络。
 }
 step-slow-host = 检查 { $host } 的磁盘控制器及其线缆：最慢的 OSD 都在这台主机上。其内核日志可能有更多信息：
+step-suspect-host = 检查 { $host } 的网络、负载和磁盘控制器。其内核日志可能有更多信息：
+step-host-network = 检查 { $host } 的网络：网卡、线缆、交换机端口和 MTU。其内核日志可能有更多信息：
 step-osd-addresses = 将 OSD 的地址与 public_network 比对。使用 IPv6 时此警告可能有误；此时可运行：{ $command }
 step-repair-failed = 找出损坏的对象（{ $command }），并从备份恢复其数据。在此之前保留所有磁盘。
 step-snaptrim = 对该放置组执行清洗，查看数据是否损坏：{ $command }
 step-mds-damage = 查看元数据服务器的日志，并在任何修复之前备份其 journal。此命令会显示损坏的 rank：{ $command }
+step-metadata-damage = 任何修复之前，请先备份元数据服务器的 journal。此命令列出损坏的内容：{ $command }
 step-damage = 任何修复之前请确认已有备份。{ $command } 会说明损坏的内容。
 step-not-restored = 添加 OSD 或主机，使每个 Pool 的所有副本都有位置，或取消阻止恢复的标志。
 step-backfill-full = 为最满的 OSD 腾出空间：删除数据或添加 OSD。此命令会显示各 OSD 的用量：{ $command }
 step-stretch = 检查另一站点的电源和网络。不要在剩余站点重启任何设备。
 step-start-mds = 启动该文件系统的元数据服务器（ceph-mds）。如果再次停止，其日志会说明原因。
+step-open-file-system = 确认是否有人正在修复或升级文件系统 { $name }。如果没有：{ $command }
 step-start-known-mds = 在 { $hosts } 上启动元数据服务器。如果{ $number ->
     [1] 它
    *[other] 有服务器
@@ -943,7 +1001,7 @@ step-start-mds-if-none = 如果没有元数据服务器在运行，请{ $number 
 step-fs-read-only = 查看元数据服务器{ $mds ->
     [NAME] { "" }
    *[other] { " " }mds.{ $mds }{ " " }
-}写入失败的原因：{ $command }
+}写入失败的原因。在其主机上运行：{ $command }
 step-restart-mds = 排除该错误，然后重启此元数据服务器（仅重启服务）。
 step-mds-requests = 查看哪些请求在等待，以及在等待哪个客户端：{ $command }
 step-mds-requests-locally = 在元数据服务器所在机器上查看哪些请求在等待，以及在等待哪个客户端：{ $command }
@@ -1139,7 +1197,7 @@ heading-accept = 如果可以接受
 risks-accept = 接受该风险，状态和周报将不再列出：
 risks-once = 此事不会再发邮件。重新检查：petanotify risks
 risks-footer = 风险检查，由 { $node } 生成
-risk-topic-room = 恢复所需空间
+risk-topic-room = 可用空间不足以恢复
 risk-topic-worn = SSD 磨损
 risk-topic-service = { $kind ->
     [monitors] Monitor
@@ -1216,7 +1274,9 @@ remedy-size = { $lacking ->
     [0] 如果
    *[other] 先添加 { $lacking } 台主机；如果
 }空间足够，请保存三个副本：
+remedy-from-one-copy = { $first }。请连续运行这两条命令：两者之间客户端会等待。待所有 PG 恢复 active+clean 后再提高 min_size。
 remedy-min-size = 将 min_size 设为 { $min }：
+remedy-raise-min-size = 待所有 PG 均为 active+clean 后，将 min_size 设为 { $min }：
 remedy-domains = 先在 CRUSH 图中再添加 { $lacking } 个 { $kind }，再保存三个副本：
 remedy-coding = 将数据迁移到至少有两个校验分片（m）、分布在至少 { $hosts } 台主机上的存储池。
 remedy-spread = { $lacking ->

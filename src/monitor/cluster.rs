@@ -32,6 +32,9 @@ use super::problems::usage::UsageReading;
 use super::{Category, Topic};
 use crate::config::CheckName;
 use crate::facts::{GatewayKind, Maintenance, OsdId, Presence};
+use crate::monitor::memory::osd_reports::OsdReports;
+use crate::monitor::memory::unplaced::UnplacedPools;
+use crate::monitor::problems::usage::OsdUsage;
 use crate::stored::{deserialize_or_default, is_default};
 use crate::text::MachineIndex;
 
@@ -111,6 +114,16 @@ pub struct Cluster {
         deserialize_with = "deserialize_or_default"
     )]
     pub clues: Clues,
+    #[serde(
+        skip_serializing_if = "is_default",
+        deserialize_with = "deserialize_or_default"
+    )]
+    pub osd_reports: OsdReports,
+    #[serde(
+        skip_serializing_if = "is_default",
+        deserialize_with = "deserialize_or_default"
+    )]
+    pub unplaced: UnplacedPools,
     #[serde(
         skip_serializing_if = "is_default",
         deserialize_with = "deserialize_or_default"
@@ -332,6 +345,27 @@ impl Cluster {
         now: Timestamp,
     ) -> Option<UsageGrowth> {
         self.samples_of(class)?.growth(reading.total_bytes, now)
+    }
+
+    /// Is known only while the storage is over its warning threshold, or Ceph warns of an OSD.
+    pub(crate) fn fullest_osd(&self, class: Option<&Name>) -> Option<&OsdUsage> {
+        self.diagnosis
+            .fullest_osds
+            .iter()
+            .find(|it| class.is_none() || it.class.as_ref() == class)
+    }
+
+    /// Returns the limits that the storage will reach next, and in how many days.
+    pub(crate) fn limits_ahead(
+        &self,
+        (class, reading): Storage<'_>,
+        growth: UsageGrowth,
+    ) -> Vec<(f64, f64)> {
+        growth.days_until_limits(
+            reading,
+            self.diagnosis.full_percent(),
+            self.fullest_osd(class).map(OsdUsage::percent),
+        )
     }
 
     pub(crate) fn samples_of(&self, class: Option<&Name>) -> Option<&UsageHistory> {

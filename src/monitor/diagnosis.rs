@@ -1,5 +1,6 @@
 //! Keeps what an [`Inquiry`] has found out, until the situation changes.
 
+mod fullest;
 pub(crate) mod latency;
 pub(crate) mod margins;
 pub(crate) mod osd_evidence;
@@ -8,6 +9,7 @@ pub(crate) mod placement;
 pub mod questions;
 pub(crate) mod repair;
 pub(crate) mod room;
+pub(crate) mod symptoms;
 pub(crate) mod writers;
 
 use std::cmp::Reverse;
@@ -26,7 +28,10 @@ use self::writers::GrowingPool;
 use super::codes::details::FailedDaemon;
 use super::problems::entity::Name;
 use super::problems::finding::MAX_DETAILS;
+use crate::facts::Closure;
 use crate::facts::{CrushMap, Deployment, Evidence, OsdId, OsdMap, OsdTree};
+use crate::monitor::codes::MDS_ALL_DOWN;
+use crate::monitor::problems::usage::OsdUsage;
 use crate::stored::is_default;
 
 /// Ceph refuses writes once one OSD is this full, unless `ceph osd set-full-ratio` has changed
@@ -86,9 +91,14 @@ pub struct Diagnosis {
     pub backfill_full_percent: Option<f64>,
     #[serde(skip_serializing_if = "is_default")]
     pub growing_pools: BTreeMap<Name, GrowingPool>,
-    /// The file system that each metadata server serves, while one of them is read-only or laggy.
+    /// The file system that each metadata server serves, while one of them stops its clients.
     #[serde(skip_serializing_if = "is_default")]
     pub file_systems: BTreeMap<Name, Name>,
+    #[serde(skip_serializing_if = "is_default")]
+    pub closures: BTreeMap<Name, Closure>,
+    /// The fullest OSD of each device class, the fullest first.
+    #[serde(skip_serializing_if = "is_default")]
+    pub fullest_osds: Vec<OsdUsage>,
 }
 
 impl Diagnosis {
@@ -148,6 +158,15 @@ impl Diagnosis {
                 Some((it.daemon.as_deref()?.into(), it.file_system.as_str().into()))
             });
             self.file_systems = served.collect();
+            self.closures = evidence
+                .closures
+                .iter()
+                .map(|(name, it)| (name.into(), *it))
+                .collect();
+        }
+        self.name_stopped_file_systems();
+        if let Some(osds) = tree.and_then(|it| fullest::read(evidence, it)) {
+            self.fullest_osds = osds;
         }
         let mut errors = Vec::from_iter(evidence.crash_errors.clone());
         errors.sort_by_key(|(_, times)| Reverse(*times));
@@ -162,6 +181,24 @@ impl Diagnosis {
         if let Some(osd) = evidence.metadata.values().next().filter(|_| !has_cephadm) {
             self.has_containers = has_rook || osd.is_in_container;
             self.deployment = (!self.has_containers).then_some(Deployment::Systemd);
+        }
+    }
+
+    /// Ceph has no health check for a file system that is set down, and so no details.
+    fn name_stopped_file_systems(&mut self) {
+        for (name, _) in self
+            .closures
+            .iter()
+            .filter(|(_, it)| **it == Closure::Down)
+            .take(MAX_DETAILS)
+        {
+            let (lines, line) = (
+                self.details.entry(MDS_ALL_DOWN.to_owned()).or_default(),
+                format!("fs {name} has max_mds 0"),
+            );
+            if !lines.contains(&line) {
+                lines.push(line);
+            }
         }
     }
 

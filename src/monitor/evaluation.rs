@@ -17,10 +17,14 @@ use super::memory::wear;
 use super::problems::entity::{Entity, Name};
 use super::{Category, age};
 use crate::config::{CheckName, Hosts};
+use crate::facts::Stop;
 use crate::facts::{
     self, CheckError, Disks, Evidence, FailedReplication, Flag, Health, Maintenance, Membership,
     OsdId, OsdTree, SpaceUsage, Usage,
 };
+use crate::monitor::diagnosis::symptoms::{self, Sign};
+use crate::monitor::memory::osd_reports::OsdReports;
+use crate::monitor::memory::unplaced::UnplacedPools;
 use crate::monitor::timing::STARTUP_GRACE;
 
 /// Ceph's own limit (`mon_max_osd`) is a tenth of this by default.
@@ -45,6 +49,8 @@ pub struct Observations {
     /// stores its disks in an unknown format.
     pub iscsi: Option<Result<facts::Iscsi, CheckError>>,
     pub osds: Option<Result<OsdTree, CheckError>>,
+    /// What the counters of the OSDs have shown. `osds` already has the dead ones as down.
+    pub osd_reports: Option<OsdReports>,
     /// Ceph's maintenance flags and muted health checks. `None` if Ceph was not asked for its
     /// status or did not return it.
     pub maintenance: Option<Maintenance>,
@@ -98,7 +104,19 @@ impl Cluster {
         self.next_revision(now);
         let previous_pass = self.last_evaluated;
         self.record_pass_time(observed.has_just_started, now);
+        if let Some(reports) = observed.osd_reports.take() {
+            self.osd_reports = reports;
+        }
         if let Some(Ok(health)) = &mut observed.health {
+            match &mut observed.space {
+                Some(Ok(space)) => {
+                    self.unplaced.observe(health, space, &observed.evidence);
+                    self.unplaced.remove_from(space, &mut observed.evidence);
+                }
+                Some(Err(_)) => {}
+                None => self.unplaced = UnplacedPools::default(),
+            }
+            self.unplaced.correct_health(health);
             overrule_mute(health);
         }
         if let (Some(Ok(health)), Some(Ok(tree))) = (&mut observed.health, &observed.osds) {
@@ -209,6 +227,16 @@ impl Cluster {
             .observe(answers.health, gone.into_iter());
         if let Some(health) = answers.health {
             self.clues.observe_scrubs(health, evidence);
+            self.clues
+                .observe_shortage(health, self.diagnosis.shortage.as_ref());
+        }
+        if let Some((health, tree)) = answers.health.zip(answers.tree) {
+            let flapping = self.unresolved(Category::Osds).filter(|(_, it)| {
+                it.flap_count().is_some() && it.cause.effective_stop() == Some(Stop::Silent)
+            });
+            let mut found = symptoms::read(health, &self.diagnosis);
+            found.extend(flapping.filter_map(|(it, _)| Some((Sign::Flapping, [it.osd()?].into()))));
+            self.clues.observe_symptoms(&found, tree);
         }
         if let Some(places) = &evidence.places {
             self.topology.update_daemons(places, false);

@@ -20,6 +20,7 @@ use super::problems::usage::used_percent;
 use super::{Category, age};
 use crate::config::Checks;
 use crate::facts::{Health, HealthCheck, OsdId, OsdTree};
+use crate::monitor::memory::unplaced;
 use crate::monitor::timing::REPORT_WAIT;
 use crate::text::fnv1a;
 
@@ -54,9 +55,14 @@ impl Inquiry {
         growing_pools.extend(filling.filter_map(|(it, _)| it.filling_pool().cloned()));
         let is_growing = !growing_pools.is_empty();
         let is_filling = is_growing || answers.is_filling(checks);
-        let is_blocked = answers
+        let is_rule_in_doubt = answers
             .health
-            .is_some_and(|it| pg_states::any(it, &[&[&STUCK[..], &STALE].concat()]));
+            .zip(answers.space)
+            .is_some_and(|(health, space)| unplaced::is_any_in_doubt(health, space));
+        let is_blocked = is_rule_in_doubt
+            || answers.health.is_some_and(|it| {
+                it.has_unresponsive_osds || pg_states::any(it, &[&[&STUCK[..], &STALE].concat()])
+            });
         let lacks_copies = answers.health.is_some_and(has_missing_copies);
         let is_data_affected = answers.tree.is_some() && (is_blocked || lacks_copies);
         if detailed.is_empty() && down.0.is_empty() && !is_filling && !is_data_affected {
@@ -82,7 +88,7 @@ impl Inquiry {
                 && figures != before.diagnosis.figures);
         let mut questions = Questions {
             osd_map: needs_maps && (is_any_down || is_filling || groups),
-            crush_map: needs_maps && is_any_down,
+            crush_map: needs_maps && (is_any_down || is_rule_in_doubt),
             groups: needs_maps && groups,
             osd_space: needs_maps && groups && is_any_awaited,
             crashes: has_manager && is_report_expected,
@@ -105,22 +111,19 @@ impl Inquiry {
                 details: !detailed.is_empty() || answers.explaining_codes().next().is_some(),
                 log: has_scrub_errors || down.0.iter().any(lacks_reason),
                 places: has_code(codes::is_of_file_systems),
-                // These checks name only the metadata server.
-                ranks: detailed.iter().any(|(code, check)| {
-                    codes::find(code, check)
-                        .is_some_and(|row| row.restriction == Some(Restriction::FileSystemReadOnly))
-                        || answers
-                            .health
-                            .is_some_and(|it| it.laggy_servers.contains_key(*code))
-                }),
+                // The checks may name only the metadata server, and do not show what administrators have set.
+                ranks: detailed
+                    .iter()
+                    .filter_map(|(code, check)| codes::find(code, check)?.restriction)
+                    .any(|it| Restriction::OF_FILE_SYSTEMS.contains(&it)),
                 crashes: questions.crashes || (has_manager && has_crashes),
                 disks: has_manager && (2..=MAX_ON_SHARED_DISKS).contains(&down.0.len()),
                 metadata: down.without_metadata(),
                 latencies: is_slow,
                 // The CRUSH map has the device class and the host of each OSD.
-                crush_map: questions.crush_map || is_slow || is_growing || has_scrub_errors,
-                osd_space: questions.osd_space || (has_manager && is_growing),
-                balancer: has_manager && is_filling && answers.has_full_osds(),
+                crush_map: questions.crush_map || is_slow || is_filling || has_scrub_errors,
+                osd_space: questions.osd_space || (has_manager && is_filling),
+                balancer: has_manager && is_filling,
                 ..questions
             };
         }

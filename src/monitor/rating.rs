@@ -30,6 +30,8 @@ use super::problems::entity::Entity;
 use super::timing::REST;
 use super::{Category, Topic};
 use crate::config::{CheckName, Severity};
+use crate::monitor::problems::entity::Name;
+use crate::text::is_same_machine;
 
 impl Assessment {
     pub(crate) fn of(cluster: &Cluster) -> Assessment {
@@ -222,7 +224,7 @@ impl Cluster {
         );
     }
 
-    /// Records the machine of each node and OSD that is down.
+    /// Records the machine of each node and OSD that is down, and the monitor that has gone with it.
     fn locate_problems(&mut self) {
         let mut is_any_down = false;
         let topic_states = self.topics.values_mut();
@@ -233,6 +235,27 @@ impl Cluster {
                 let of_host = host.map(|host| self.topology.machine_of(host));
                 problem.machine = entity.node().cloned().or(of_host);
             }
+        }
+        let monitors: Vec<Name> = self
+            .situation()
+            .monitors_on_dead_machines()
+            .into_iter()
+            .cloned()
+            .collect();
+        for problem in self
+            .topics
+            .values_mut()
+            .flat_map(|it| it.problems.values_mut())
+            .filter(|it| it.is_active())
+        {
+            let own = monitors.iter().find(|monitor| {
+                problem
+                    .machine
+                    .as_ref()
+                    .is_some_and(|it| is_same_machine(&it.0, &monitor.0))
+            });
+            let earlier = problem.lost_monitor.take().filter(|_| problem.passes > 1);
+            problem.lost_monitor = own.cloned().or(earlier);
         }
         // Only problems with nodes and OSDs need the list, and it may have thousands of entries.
         if !is_any_down {

@@ -74,7 +74,7 @@ pub(crate) fn after_message(found: Comparison<'_>, row: Option<Row>) -> Pages {
         Some(Row::AllClear) => pages.clear(),
         Some(Row::TakenOver) => {}
         Some(Row::SecondPerson) => _ = pages.insert(number, BTreeSet::new()),
-        Some(it) if it.is_good_news() => {
+        Some(news) if news.is_good_news() => {
             let ended = ended(found);
             pages.retain(|it, _| !ended.contains(it));
         }

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use super::errands::{self, Errand, Found};
 use super::import;
+use super::liveness::find_dead_osds;
 use super::settle::settle;
 use super::time_budget::second_round_budget;
 use crate::clients::ceph::{self, Answers, Session, Wanted, evidence, quotas};
@@ -160,6 +161,13 @@ pub(crate) fn observe(
         {
             observed.nodes = Some(Ok(nodes));
         }
+        observed.osd_reports = find_dead_osds(
+            context,
+            session,
+            before,
+            &mut answers,
+            second_round_budget(begin.elapsed()),
+        );
         (observed.inquiry, observed.evidence) = inquire(context, session, before, &answers, begin);
         for found in errands.and_then(|it| it.join().ok()).unwrap_or_default() {
             match found {
@@ -345,7 +353,7 @@ fn ask_consul(context: &Context, saved: Option<&Cluster>) -> PassInput {
     if matches!(&seen.observed.nodes, Some(Ok(nodes)) if nodes.leaderless.is_some()) {
         log.warning(
             "Consul has no leader (too few servers are alive): the list of nodes is the last one this agent knows, \
-             and may be stale; look with: consul operator raft list-peers -stale",
+             and may be stale; look with: consul members",
         );
     }
     if has_petasan_keys(context) {

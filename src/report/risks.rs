@@ -106,7 +106,7 @@ fn list_examined(Examination { findings, ssds }: &Examination) -> String {
 pub(super) fn name_part(part: Part) -> &'static str {
     match part {
         Part::Placement => "where the copies are",
-        Part::Room => "room to heal",
+        Part::Room => "space for recovery",
         Part::Machines => "what shares a machine",
         Part::Sites => "what shares a site",
         Part::Monitors => "monitors",

@@ -85,6 +85,7 @@ pub(crate) fn kind(obstacle: &Obstacle) -> &'static str {
         Obstacle::GroupsDamaged(_) => "damaged",
         Obstacle::TooFewPlaces(_)
         | Obstacle::OsdsDown(_)
+        | Obstacle::OsdsUnresponsive(_)
         | Obstacle::NodesDown(_)
         | Obstacle::MembersDown(..)
         | Obstacle::ConsulUnsettled
@@ -152,6 +153,10 @@ pub(crate) fn describe(obstacle: &Obstacle, catalog: &Catalog) -> String {
         Obstacle::OsdsDown(ids) => format!(
             "{} down: {}",
             count(ids.len(), "OSD"),
+            format_osd_ids(catalog, ids)
+        ),
+        Obstacle::OsdsUnresponsive(ids) => format!(
+            "no reports from {}: OSDs that Ceph shows as up are dead, or the manager hangs",
             format_osd_ids(catalog, ids)
         ),
         Obstacle::NodesDown(names) => {

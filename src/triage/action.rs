@@ -34,6 +34,8 @@ pub(crate) enum Action {
     /// These machines run, but all their OSDs are down.
     CheckRunningMachines(Vec<Name>),
     CheckOwnNetwork(Name),
+    CheckHostNetwork(Name),
+    CheckSuspectHost(Name),
 
     // Monitors and managers.
     StartMonitors(Vec<Name>),
@@ -48,6 +50,7 @@ pub(crate) enum Action {
     /// The hosts of the managers are unknown, so these monitors are the best guess.
     StartManagerBeside(Vec<Name>),
     RestartDeafManager,
+    RuleOutManager,
 
     // OSDs and their disks.
     StartOsds {
@@ -59,6 +62,9 @@ pub(crate) enum Action {
     StartAllOsds,
     StartRemainingOsds,
     WatchHungOsds(Vec<OsdId>),
+    RestartStuckOsd(OsdId, Name),
+    StopFlappingOsds(Name),
+    KeepOsdsStopped(Name),
     LookUpCrash(OsdId),
     ReplaceDestroyedOsds(Vec<OsdId>),
     CheckDisks(FaultyDisks),
@@ -78,7 +84,10 @@ pub(crate) enum Action {
     CheckNetworkThenManager,
     LowerMinSize(Name),
     MarkOut(Vec<OsdId>),
+    MarkDown(Vec<OsdId>),
+    ChangeRule(Name),
     UnsetNoup,
+    UnsetNodown,
     UnsetRecoveryFlag(Flag),
     UnsetNooutOf(Name),
     UnsetOtherFlags,
@@ -109,6 +118,7 @@ pub(crate) enum Action {
     StartMetadataServersAfterBoot(Vec<Name>),
     StartMetadataServersIfNone(Vec<Name>),
     RestartMetadataServer,
+    OpenFileSystem(Name),
     WaitForReplay,
     CheckLaggyMetadataServer,
     CheckLateClients(Vec<Name>),

@@ -8,14 +8,19 @@ use super::disks::{SuspectDisk, by_reason, shared_disks};
 use super::groups::{CauseGroup, Kind, osd_ids};
 use super::outline::Outline;
 use super::reader::Watcher;
+use super::services::closed_file_systems;
 use super::services::hosts_to_power_on;
 use super::silences::SilencedFailure;
 use super::suspects::{self, Suspect};
+use crate::facts::Closure;
 use crate::facts::{CheckError, CheckErrorKind, Domain, GatewayKind, OsdId, Quota, Stop};
 use crate::monitor::cluster::Cluster;
+use crate::monitor::codes::CodeStep;
 use crate::monitor::diagnosis::margins::PoolMargin;
+use crate::monitor::diagnosis::symptoms::CommonSuspect;
 use crate::monitor::effect::Restriction;
 use crate::monitor::harm::Harm;
+use crate::monitor::memory::unplaced::UnplacedPool;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::filling::Filling;
 use crate::monitor::problems::finding::Finding;
@@ -79,6 +84,10 @@ pub(crate) enum Cause<'a> {
     Osds(OsdsDown<'a>),
     SlowOsds,
     BelowMinSize(&'a PoolMargin),
+    CrushRule(&'a UnplacedPool),
+    /// The symptoms have no OSD or host in common.
+    Scattered,
+    ClosedFileSystem(Name, Closure),
     NoMetadataServer,
     ReadOnlyMetadataServer,
     Gateways(GatewayKind),
@@ -124,7 +133,7 @@ pub(crate) enum Culprit<'a> {
     /// Either the monitors are down, or this node cannot reach them.
     MonitorsOrNetwork(Name),
     ReadErrors(Vec<(OsdId, Option<Name>)>),
-    SlowHost(&'a Name),
+    Common(&'a CommonSuspect),
 }
 
 /// Why there is no quorum without certain monitors.
@@ -291,6 +300,13 @@ fn of_osds<'a>(outline: &Outline<'a>, fault: &CauseGroup<'a>) -> Cause<'a> {
     if has_news(&candidates) && !has_news(&most_telling(&candidates)) {
         candidates.retain(|(it, _)| new.contains(it));
     }
+    let of_host: Option<Vec<_>> = candidates
+        .iter()
+        .map(|it| suspects::of_osds(outline.cluster, &[*it]))
+        .collect();
+    if let Some([suspect, ..]) = of_host.as_deref() {
+        return Cause::Culprit(Culprit::Common(suspect));
+    }
     let with_reason = most_telling(&candidates);
     let has_disk_error = with_reason
         .iter()
@@ -349,8 +365,22 @@ fn of_health_check<'a>(
     {
         return Cause::LastMonitors;
     }
-    let suspect = if fault.is_of_pools() {
+    if let Some(pool) = cluster.unplaced.with_code(&fault.entity.key().0).first() {
+        return Cause::CrushRule(pool);
+    }
+    if let Some((name, closure)) = closed_file_systems(cluster, finding).pop() {
+        return Cause::ClosedFileSystem(name, closure);
+    }
+    let is_unexplained = (fault.is_of_pools()
+        && suspects::are_all_osds_up(cluster)
+        && suspects::pool_below_min_size(cluster).is_none())
+        || fault
+            .row()
+            .is_some_and(|it| it.step == Some(CodeStep::SlowNetwork));
+    let suspect = if fault.is_of_pools() || is_unexplained {
         suspects::of_stranded_data(cluster)
+            .filter(|_| fault.is_of_pools())
+            .or(suspects::of_symptoms(cluster).filter(|_| is_unexplained))
     } else if fault.is_found_by_scrub() {
         suspects::of_damage(cluster, finding)
     } else if fault.is_of_slow_requests() {
@@ -365,6 +395,11 @@ fn of_health_check<'a>(
         return Cause::Culprit(culprit);
     }
     match fault.restriction() {
+        _ if cluster.clues.are_symptoms_scattered
+            && (is_unexplained || fault.is_of_slow_requests()) =>
+        {
+            Cause::Scattered
+        }
         Some(Restriction::FileSystemOffline) => Cause::NoMetadataServer,
         Some(Restriction::FileSystemReadOnly) => Cause::ReadOnlyMetadataServer,
         Some(Restriction::Pools) => {
@@ -423,7 +458,7 @@ impl<'a> Culprit<'a> {
             Suspect::UnreadableCopies(errors) => {
                 Culprit::ReadErrors(suspects::osds_with_read_errors(&errors))
             }
-            Suspect::Host(host) => Culprit::SlowHost(host),
+            Suspect::Common(common) => Culprit::Common(common),
             Suspect::AnyMonitor if !silenced.is_empty() => Culprit::OtherMonitors {
                 others: suspects::unsilenced_monitors(cluster),
                 silenced,

@@ -464,6 +464,9 @@ impl<'a> CauseGroup<'a> {
     pub(super) fn has_cause_of_its_own(&self) -> bool {
         self.restriction()
             .is_some_and(|it| it != Restriction::Pools)
+            || self
+                .row()
+                .is_some_and(|it| it.step == Some(codes::CodeStep::CrushRule))
     }
 
     /// Returns whether this says that placement groups serve no client.

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::groups::CauseGroup;
 use super::outline::Outline;
 use super::suspects::may_have_lost_network;
+use crate::facts::Closure;
 use crate::facts::{Gateway, GatewayKind};
 use crate::monitor::Category;
 use crate::monitor::cluster::Cluster;
@@ -130,5 +131,13 @@ pub(crate) fn file_systems_in(cluster: &Cluster, state: Restriction) -> BTreeSet
         });
     findings
         .flat_map(|it| file_systems_of(cluster, it))
+        .collect()
+}
+
+/// Returns those file systems of a finding that an administrator has taken out of service.
+pub(super) fn closed_file_systems(cluster: &Cluster, finding: &Finding) -> Vec<(Name, Closure)> {
+    let names = file_systems_of(cluster, finding).into_iter();
+    names
+        .filter_map(|name| cluster.diagnosis.closures.get(&name).map(|it| (name, *it)))
         .collect()
 }

@@ -7,10 +7,13 @@ mod daemons;
 pub(crate) use self::command::{
     COMMAND_COLUMNS, Command, Line, Needs, Place, PoolSetting, QuotaKind, Word,
 };
-pub(super) use self::daemons::{Platform, inspect_disks, kernel_logs, mark_out};
+pub(super) use self::daemons::{
+    Instance, Platform, inspect_disks, kernel_logs, mark_down, mark_out,
+};
 use crate::facts::Application;
 use crate::monitor::codes::CodeStep;
 use crate::monitor::codes::details::Names;
+use crate::monitor::diagnosis::writers::GrowingPool;
 use crate::monitor::problems::entity::Name;
 
 /// The [`Names`] of a health check as words of a command. A word in capitals stands for a name that
@@ -55,20 +58,22 @@ pub(super) fn of_code(step: CodeStep, names: &Names) -> Vec<Command> {
         Step::CheckDisk => vec![DevicesOfOsd(osd)],
         Step::Clocks => vec![TimeStatus],
         Step::Crashes => vec![ArchiveCrashes, NewCrashes],
+        Step::CrushRule => vec![CrushTree],
         Step::Damage => vec![HealthDetail],
         Step::FailedDaemon => vec![ListDaemons, StartDaemon(Word::default())],
         Step::FailingDisks => vec![ListDevices],
         Step::FsDegraded | Step::MdsDamage => vec![FileSystemStatus],
-        Step::FsReadOnly => vec![ClusterLog],
+        Step::FsReadOnly => vec![Platform::default().metadata_server_log(names)],
         Step::HostCheck => vec![CheckHost(host)],
         Step::MakeRoom => vec![PoolUsage],
         Step::ManagerModule => vec![FailManager],
         Step::MdsRequests => vec![BlockedRequests(metadata_server)],
         Step::MdsRequestsLocally => vec![BlockedRequestsLocally(metadata_server)],
+        Step::MetadataDamage => vec![MetadataDamage(metadata_server)],
         Step::MissingOsds => vec![HealthDetail, QueryGroup(group)],
         Step::MonitorDisk => vec![MonitorDiskUsage],
         Step::OsdAddresses => vec![MuteUnreachableOsds],
-        Step::QueryGroups => vec![QueryGroup(group)],
+        Step::QueryGroups | Step::UnfoundByQuery => vec![QueryGroup(group)],
         Step::Quota => vec![SetAnyQuota, PoolQuotas],
         Step::Repair | Step::RepairFailed => vec![InconsistentObjects(group)],
         Step::RepairCopy | Step::RewriteCopy => vec![RepairGroup(group)],
@@ -84,8 +89,10 @@ pub(super) fn of_code(step: CodeStep, names: &Names) -> Vec<Command> {
 }
 
 /// Returns the command that shows who writes to a pool.
-pub(super) fn find_writer(pool: &Name, application: Option<Application>) -> Command {
-    match application {
+pub(super) fn find_writer(pool: &Name, growing: &GrowingPool) -> Command {
+    match growing.application {
+        // An image belongs to the pool with its header, which is never erasure-coded.
+        Some(Application::Rbd) if growing.is_erasure_coded => Command::BusiestImagesOfAllPools,
         Some(Application::Rbd) => Command::BusiestImages(pool.into()),
         Some(Application::Cephfs) => Command::FolderSizes,
         Some(Application::Rgw) => Command::BucketSizes,

@@ -6,14 +6,18 @@ use std::collections::BTreeSet;
 
 use crate::config::CheckName;
 use crate::facts::OsdId;
+use crate::facts::Stop;
+use crate::monitor::Category;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::codes::{self, CodeStep, details};
 use crate::monitor::diagnosis::latency::SlowOsd;
 use crate::monitor::diagnosis::margins::PoolMargin;
+use crate::monitor::diagnosis::symptoms::{CommonSuspect, Sign};
 use crate::monitor::memory::clues::ReadError;
 use crate::monitor::memory::impact::ClientAccess;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::finding::Finding;
+use crate::notify::diff::ProblemRef;
 use crate::text::is_same_machine;
 
 #[derive(Debug, Clone, PartialEq)]
@@ -29,8 +33,7 @@ pub(super) enum Suspect<'a> {
     OwnNetwork,
     /// The network between the OSDs.
     Network,
-    /// What the slow disks of one host share, such as their controller.
-    Host(&'a Name),
+    Common(&'a CommonSuspect),
     SlowDisks(&'a [SlowOsd]),
     UnreadableCopies(Vec<&'a ReadError>),
 }
@@ -104,23 +107,71 @@ pub(super) fn of_silent_monitors(cluster: &Cluster) -> Vec<Suspect<'_>> {
     ranked
 }
 
-/// Returns nothing if neither Ceph's warnings nor its figures tell.
+/// Returns what the symptoms have in common, unless slow requests are the only one.
+pub(super) fn of_symptoms(cluster: &Cluster) -> Option<Suspect<'_>> {
+    let common = cluster.clues.suspect.as_ref()?;
+    match (common.sign, common.osd) {
+        (Sign::SlowRequests, _) => None,
+        (Sign::SlowWrites, Some(_)) => cluster.diagnosis.slowest.as_deref().map(Suspect::SlowDisks),
+        _ => Some(Suspect::Common(common)),
+    }
+}
+
+/// Without a common suspect, returns that of each kind of symptom.
 pub(super) fn of_slow_requests(cluster: &Cluster) -> Vec<Suspect<'_>> {
+    if let Some(common) = of_symptoms(cluster) {
+        return vec![common];
+    }
     let mut warnings = cluster.explanatory_checks.keys();
-    let is_network_slow = warnings.any(|it| codes::prescribes(it, CodeStep::SlowNetwork));
-    let slowest = cluster.diagnosis.slowest.as_deref();
-    let host = match slowest {
-        Some([first, others @ ..]) if !others.is_empty() => {
-            (first.host.as_ref()).filter(|_| others.iter().all(|it| it.host == first.host))
-        }
-        _ => None,
-    };
-    let disks = host.map(Suspect::Host).or(slowest.map(Suspect::SlowDisks));
-    is_network_slow
-        .then_some(Suspect::Network)
+    let network = warnings
+        .any(|it| codes::prescribes(it, CodeStep::SlowNetwork))
+        .then_some(Suspect::Network);
+    let disks = cluster.diagnosis.slowest.as_deref().map(Suspect::SlowDisks);
+    network
         .into_iter()
-        .chain(disks)
+        .chain(
+            cluster
+                .clues
+                .suspect
+                .as_ref()
+                .map(Suspect::Common)
+                .or(disks),
+        )
         .collect()
+}
+
+/// Returns the host whose network explains that one of these OSDs is down. No network ends a process,
+/// and a host whose monitor is down too may be off.
+pub(super) fn of_osds<'a>(
+    cluster: &'a Cluster,
+    osds: &[ProblemRef<'_>],
+) -> Option<&'a CommonSuspect> {
+    let suspect = cluster
+        .clues
+        .suspect
+        .as_ref()
+        .filter(|it| it.is_network_of_host())?;
+    osds.iter()
+        .any(|(_, it)| {
+            it.detail.host() == Some(&suspect.host.0)
+                && it.cause.effective_stop() != Some(Stop::Ended)
+                && it.lost_monitor.is_none()
+        })
+        .then_some(suspect)
+}
+
+/// Returns whether no pool needs the OSDs of this host that are down, and no other host has failed.
+pub(super) fn can_do_without(cluster: &Cluster, host: &Name) -> bool {
+    let (assessment, mut down) = (cluster.assessment(), cluster.active(Category::Osds));
+    let pools = &assessment.consequences.pools;
+    let has_enough = pools
+        .worst
+        .as_ref()
+        .is_some_and(|it| it.spare_for_clients().is_some())
+        || assessment.are_clients_served() == Some(true);
+    has_enough
+        && pools.awaited.is_empty()
+        && down.all(|(_, it)| it.detail.host() == Some(&host.0) || it.is_background())
 }
 
 impl Suspect<'_> {

@@ -131,7 +131,7 @@ fn silenced_monitors_are_started_whatever_their_names() {
             None,
         ));
         assert!(
-            steps.contains(&format!("systemctl start ceph-mon@{}", names[1])),
+            steps.contains(&format!("systemctl restart ceph-mon@{}", names[1])),
             "{steps}"
         );
     }

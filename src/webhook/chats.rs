@@ -75,6 +75,7 @@ pub(super) const GOOGLE_CHAT: Service = Service {
 
 pub(super) const DISCORD: Service = Service {
     names: "discord",
+    mention_lacks: mentions::lacks_in_discord,
     // The version of the API may stand between the two: /api/v10/webhooks/.
     recognizes: |url| {
         let versions = (6..100).map(|version| format!("/api/v{version}/webhooks/"));
@@ -92,7 +93,7 @@ pub(super) const DISCORD: Service = Service {
         // Discord reads `text` if the URL ends with /slack, and `content` otherwise.
         vec![Request::json(
             target.url,
-            &json!({"content": text, "text": text}),
+            &json!({"content": text, "text": text, "allowed_mentions": mentions::allowed_in_discord(alert, target)}),
         )]
     },
     read: |answer| match answer.status {
@@ -248,6 +249,7 @@ fn telegram_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
 /// The client-server API. The URL ends with `/rooms/ROOM/send/m.room.message`.
 pub(super) const MATRIX: Service = Service {
     names: "matrix",
+    mention_lacks: mentions::lacks_in_matrix,
     recognizes: |url| url.has("/_matrix/client/"),
     hosts: &["matrix.org"],
     was_slack: true,

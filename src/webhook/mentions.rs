@@ -1,6 +1,8 @@
 //! Writes the setting `mention` in the form of each chat. Only a message for which somebody must act
 //! now mentions anybody.
 
+use std::collections::BTreeSet;
+
 use serde_json::{Value, json};
 
 use super::markup::escape_html;
@@ -25,18 +27,19 @@ pub(super) fn of<'a>(alert: &Alert<'_>, target: &Target<'a>) -> Vec<Mention<'a>>
         .mentions
         .iter()
         .filter(|_| alert.priority == Priority::Now);
-    let read = |text: &'a String| {
-        let name = text.trim_start_matches('@');
-        match EVERYBODY
-            .into_iter()
-            .find(|it| it.eq_ignore_ascii_case(name))
-        {
-            Some(word) => Mention::Everybody(word),
-            None if text.starts_with('<') => Mention::Markup(text),
-            None => Mention::Name(name),
-        }
-    };
-    written.map(read).collect()
+    written.map(|it| read(it)).collect()
+}
+
+fn read(text: &str) -> Mention<'_> {
+    let name = text.trim_start_matches('@');
+    match EVERYBODY
+        .into_iter()
+        .find(|it| it.eq_ignore_ascii_case(name))
+    {
+        Some(word) => Mention::Everybody(word),
+        None if text.starts_with('<') => Mention::Markup(text),
+        None => Mention::Name(name),
+    }
 }
 
 /// Returns the mentions as the first line of a text, or nothing.
@@ -102,6 +105,37 @@ pub(super) fn discord(mention: Mention<'_>) -> String {
     }
 }
 
+/// Returns the field `allowed_mentions`. Without it, a webhook notifies neither roles nor everybody.
+pub(super) fn allowed_in_discord(alert: &Alert<'_>, target: &Target<'_>) -> Value {
+    let mentions = of(alert, target);
+    let ids = || mentions.iter().filter_map(|it| discord_id(*it));
+    let users: BTreeSet<&str> = ids().filter(|it| !it.starts_with('&')).collect();
+    let roles: BTreeSet<&str> = ids().filter_map(|it| it.strip_prefix('&')).collect();
+    let everybody = names(alert, target).1.then_some("everyone");
+    json!({"parse": everybody.as_slice(), "users": users, "roles": roles})
+}
+
+/// Discord rejects the whole message if an allowed id is no number.
+fn discord_id(mention: Mention<'_>) -> Option<&str> {
+    let (Mention::Name(text) | Mention::Markup(text)) = mention else {
+        return None;
+    };
+    let id = text.trim_matches(['<', '@', '!', '>']);
+    let digits = id.strip_prefix('&').unwrap_or(id);
+    (digits.starts_with(|it: char| it.is_ascii_digit()) && digits.parse::<i64>().is_ok())
+        .then_some(id)
+}
+
+pub(super) fn lacks_in_discord(text: &str) -> Option<&'static str> {
+    let is_valid = matches!(read(text), Mention::Everybody(_)) || discord_id(read(text)).is_some();
+    (!is_valid).then_some("Discord needs the numeric id of a user, or & and the id of a role")
+}
+
+pub(super) fn lacks_in_matrix(text: &str) -> Option<&'static str> {
+    let is_valid = matches!(read(text), Mention::Everybody(_)) || text.contains(':');
+    (!is_valid).then_some("Matrix needs the whole user id, such as @oncall:example.org")
+}
+
 pub(super) fn telegram(mention: Mention<'_>) -> String {
     match mention {
         Mention::Name(id) if id.chars().all(|c| c.is_ascii_digit()) => {
@@ -149,4 +183,22 @@ pub(super) fn matrix(alert: &Alert<'_>, target: &Target<'_>) -> Value {
 
 pub(super) fn is_phone_number(name: &&str) -> bool {
     name.chars().all(|c| c.is_ascii_digit() || "+-".contains(c))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn plain_name_mentions_nobody_in_discord_or_matrix() {
+        assert!(lacks_in_discord("@oncall").is_some() && lacks_in_matrix("@oncall").is_some());
+        assert_eq!(
+            ["@here", "123", "&45", "<@&45>"].map(lacks_in_discord),
+            [None; 4]
+        );
+        assert_eq!(
+            ["@room", "@oncall:example.org"].map(lacks_in_matrix),
+            [None; 2]
+        );
+    }
 }

@@ -509,6 +509,8 @@ fn chats_mention_only_when_it_is_urgent() {
         ("mattermost", "ann", "@ann"),
         ("googlechat", "@all", "<users/all>"),
         ("discord", "&165511591545143296", "<@&165511591545143296>"),
+        ("discord", "&1655", r#""roles":["1655"]"#),
+        ("discord", "@here", r#""parse":["everyone"]"#),
         ("teams", "ann@example.org", "<at>ann@example.org</at>"),
         ("telegram", "@ann", "@ann"),
         (

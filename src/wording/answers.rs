@@ -111,13 +111,12 @@ impl AnswerWriter<'_> {
     /// Returns the lines "Clients" and "Data", each as its label and its text. Returns none if
     /// petanotify does not ask Ceph.
     pub(crate) fn impact_lines(&self) -> Vec<(String, String)> {
-        let (catalog, assessment) = (self.catalog, self.cluster.assessment());
+        let catalog = self.catalog;
         let clients = (self.client_clauses().into_iter())
             .reduce(|first, then| first + &tr!(catalog, "note-separator") + &then);
-        let data = (assessment
-            .data()
-            .map(|it| describe_data(catalog, self.cluster, it)))
-        .reduce(|first, then| tr!(catalog, "sentences", first, then = capitalize(&then)));
+        let data = data_sentences(catalog, self.cluster)
+            .into_iter()
+            .reduce(|first, then| tr!(catalog, "sentences", first, then = capitalize(&then)));
         let clients = clients.map(|it| (tr!(catalog, "answer-clients"), it));
         let data = data.map(|it| (tr!(catalog, "answer-data"), it));
         clients.into_iter().chain(data).collect()
@@ -204,6 +203,9 @@ impl AnswerWriter<'_> {
 
     fn describe_lost_gateways(&self, kind: GatewayKind, zones: &[&Name]) -> String {
         let (number, names) = (zones.len(), list_zones(self.catalog, zones));
+        if kind == GatewayKind::Nvmeof && number > 0 {
+            return tr!(self.catalog, "clients-no-gateway-of-groups", number, names);
+        }
         tr!(
             self.catalog,
             "clients-no-gateway",
@@ -323,6 +325,42 @@ fn list_pools(catalog: &Catalog, pools: &PoolList) -> (usize, String) {
     (pools.count, names)
 }
 
+/// Beside the number of copies that are left, a percentage of missing ones confuses readers.
+fn data_sentences(catalog: &Catalog, cluster: &Cluster) -> Vec<String> {
+    let statements: Vec<&Data> = cluster.assessment().data().collect();
+    let [Data::Margin(margin), Data::Missing { repair, .. }] = statements[..] else {
+        return statements
+            .iter()
+            .map(|it| describe_data(catalog, cluster, it))
+            .collect();
+    };
+    let recovery = match repair {
+        Repair::Undecided => None,
+        Repair::Awaited => Some(tr!(catalog, "recovery-awaited")),
+        Repair::Running => Some(tr!(catalog, "recovery-running")),
+        Repair::DoneIn(time) => Some(tr!(
+            catalog,
+            "recovery-done-in",
+            range = format_estimate(catalog, *time)
+        )),
+        _ => Some(describe_repair(
+            catalog,
+            repair,
+            &tr!(catalog, "copies-some"),
+        )),
+    };
+    // A last copy may be out of date, and nobody should relax then.
+    let is_safe = margin.spare_for_data() > Some(0);
+    [
+        is_safe.then(|| tr!(catalog, "data-nothing-lost")),
+        Some(describe_margin(catalog, margin)),
+        recovery,
+    ]
+    .into_iter()
+    .flatten()
+    .collect()
+}
+
 fn describe_data(catalog: &Catalog, cluster: &Cluster, data: &Data) -> String {
     let plain = |it: DataRedundancy| tr!(catalog, "data", data = it.selector(), copies = "");
     match *data {
@@ -364,7 +402,7 @@ fn capitalize(text: &str) -> String {
     first.chain(chars).collect()
 }
 
-/// Returns, for example, `pool vms has 1 of 3 copies left; one more failure can lose data`.
+/// Returns, for example, `some data in pool vms has 1 of 3 copies left; one more failure can …`.
 fn describe_margin(catalog: &Catalog, margin: &PoolMargin) -> String {
     let pool = quote_word(catalog, &margin.pool);
     let (outlook, number) = match (margin.spare_for_data(), margin.spare_for_clients()) {

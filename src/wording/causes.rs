@@ -13,6 +13,7 @@ use super::phrases::{
 use super::selector::Selector as _;
 use super::titles::cause_titles;
 use crate::i18n::Catalog;
+use crate::monitor::diagnosis::symptoms::{CommonSuspect, Sign};
 use crate::monitor::effect::Restriction;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::situation::Quorum;
@@ -127,6 +128,26 @@ pub(crate) fn describe_fault<'a>(writer: LineWriter<'_>, fault: &Fault<'a>) -> C
             );
             tr!(catalog, "cause-min-size", pool, left, least).into()
         }
+        Cause::CrushRule(it) => {
+            let [pool, root] = [&it.name, &it.root].map(|name| quote_word(catalog, name));
+            tr!(
+                catalog,
+                "cause-crush-rule",
+                pool,
+                root,
+                places = it.places,
+                size = it.size
+            )
+            .into()
+        }
+        Cause::Scattered => tr!(catalog, "cause-scattered").into(),
+        Cause::ClosedFileSystem(name, closure) => tr!(
+            catalog,
+            "cause-closed-file-system",
+            name = quote_word(catalog, name),
+            closure = closure.selector()
+        )
+        .into(),
         Cause::NoMetadataServer => {
             let what = name_file_systems(catalog, cluster, Restriction::FileSystemOffline);
             tr!(catalog, "cause-no-mds", what).into()
@@ -224,7 +245,22 @@ pub(crate) fn describe_culprit(catalog: &Catalog, culprit: &Culprit<'_>) -> Stri
             let ids = phrases::list_osds_on_hosts(catalog, osds);
             tr!(catalog, "cause-read-errors", ids)
         }
-        Culprit::SlowHost(host) => tr!(catalog, "cause-slow-host", host = host.to_string()),
+        Culprit::Common(CommonSuspect {
+            host,
+            sign: Sign::SlowWrites,
+            ..
+        }) => tr!(catalog, "cause-slow-host", host = host.to_string()),
+        Culprit::Common(CommonSuspect { host, osd, sign }) => {
+            let what = osd.map_or(quote_word(catalog, host), |it| {
+                phrases::list_osds_on_hosts(catalog, &[(it, Some(host.clone()))])
+            });
+            tr!(
+                catalog,
+                "cause-common-suspect",
+                what,
+                sign = sign.selector()
+            )
+        }
     }
 }
 

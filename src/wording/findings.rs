@@ -173,18 +173,17 @@ pub(super) fn describe_gateways(catalog: &Catalog, cluster: &Cluster, kind: Gate
 }
 
 /// Returns, for example, `S3 gateways`, or `S3 gateway of zone east`.
-fn name_gateways(catalog: &Catalog, kind: &str, number: usize, zones: &[&Name]) -> String {
-    let what = tr!(catalog, "gateways", kind, number);
+fn name_gateways(catalog: &Catalog, kind: &str, count: usize, zones: &[&Name]) -> String {
+    let what = tr!(catalog, "gateways", kind, number = count);
     if zones.is_empty() {
         return what;
     }
-    tr!(
-        catalog,
-        "gateways-of-zones",
-        what,
-        number = zones.len(),
-        names = list_zones(catalog, zones)
-    )
+    let (number, names) = (zones.len(), list_zones(catalog, zones));
+    if kind == GatewayKind::Nvmeof.as_str() {
+        tr!(catalog, "gateways-of-groups", what, number, names)
+    } else {
+        tr!(catalog, "gateways-of-zones", what, number, names)
+    }
 }
 
 /// Names the subject of a prediction: `rgw`, `rgw/east`, or `rgw/` if the zone is not known.

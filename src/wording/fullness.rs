@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::phrases::{format_threshold, list, quote_word};
+use super::phrases::{describe_osd_usage, format_threshold, list, quote_word};
 use crate::i18n::Catalog;
 use crate::monitor::codes::{details, leading_number};
 use crate::monitor::problems::entity::{Entity, Name};
@@ -39,7 +39,7 @@ impl Part {
     }
 }
 
-/// Returns, for example, `Ceph refuses writes: osd.7 is full` or `12 OSDs are nearly full`.
+/// Returns, for example, `Ceph refuses writes: osd.7 is full` or `12 OSDs are nearfull`.
 pub(crate) fn describe_fullness(catalog: &Catalog, entity: &Entity, fullness: &Fullness) -> String {
     let said = name_full_parts(catalog, fullness);
     match (entity, fullness.quota) {
@@ -77,6 +77,11 @@ pub(super) fn name_full_parts(catalog: &Catalog, fullness: &Fullness) -> String 
         }
         let names = fullness.details.iter().filter_map(|it| part.name_in(it));
         let names: BTreeSet<Name> = names.collect();
+        let fullest = fullness.fullest_osd.as_ref().filter(|it| {
+            *part == Part::Osds
+                && *how != "full"
+                && (number > 1 || names.iter().all(|name| name.0 == it.osd.to_string()))
+        });
         let is_named = names.len() as u64 == number && names.len() <= MAX_NAMES;
         let names = list(catalog, names.iter().map(|it| quote_word(catalog, it)));
         let what = match (part, is_named) {
@@ -85,7 +90,17 @@ pub(super) fn name_full_parts(catalog: &Catalog, fullness: &Fullness) -> String 
             (Part::Pools, true) => tr!(catalog, "named-pools", number, names),
             (Part::Pools, false) => tr!(catalog, "counted-pools", number),
         };
-        Some(tr!(catalog, "too-full", what, number, how = *how))
+        Some(match fullest.map(|it| describe_osd_usage(catalog, it)) {
+            Some((osd, percent)) => tr!(
+                catalog,
+                "osds-at-level",
+                what = if number == 1 { osd } else { what },
+                number,
+                percent,
+                how = *how
+            ),
+            None => tr!(catalog, "too-full", what, number, how = *how),
+        })
     });
     list(catalog, phrases)
 }

@@ -16,6 +16,7 @@ use super::recoveries::recovery_titles;
 use super::selector::Selector as _;
 use super::times::{agree, group_by_time};
 use super::titles::{cause_titles, failed_check_title, iscsi_disk_lists};
+use crate::config::CheckName;
 use crate::facts::{CheckErrorKind, Gateway, GatewayKind};
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
@@ -163,7 +164,20 @@ impl LineWriter<'_> {
             let causes = parts.iter().flat_map(|it| CauseGroup::group(it));
             lines.extend(causes.map(|it| self.describe_recovery(&it)));
         }
+        lines.extend(self.describe_returned_monitors(entities));
         self.truncate(lines)
+    }
+
+    fn describe_returned_monitors(&self, entities: &[ProblemRef<'_>]) -> Option<String> {
+        let quorum = self.cluster.situation().monitors();
+        let back = quorum.remaining().filter(|name| {
+            entities
+                .iter()
+                .any(|(_, it)| it.lost_monitor.as_ref() == Some(name))
+        });
+        let (number, names) = phrases::count_and_list(self.catalog, back, MAX_LISTED);
+        (number > 0 && self.cluster.is_current(CheckName::Health))
+            .then(|| tr!(self.catalog, "monitors-back", number, names))
     }
 
     /// Returns when the monitors failed, if that is the cause. The check of the capacity may have

@@ -58,6 +58,10 @@ pub(crate) fn describe_reason(
     let common = common_crash_error(causes());
     Some(match group.first()?.1.cause.reason() {
         Reason::Unknown => return None,
+        Reason::Unresponsive if cluster.osd_reports.may_manager_hang() => {
+            tr!(catalog, "osds-all-unresponsive")
+        }
+        Reason::Unresponsive => tr!(catalog, "osds-unresponsive", ids, number, place),
         Reason::Stopped(Stop::Silent) if do_machines_run => {
             tr!(catalog, "osds-hang", ids, number, place)
         }
@@ -95,6 +99,7 @@ pub(super) fn describe_reason_briefly(catalog: &Catalog, reason: Reason) -> Opti
     let reason = match reason {
         Reason::Unknown => return None,
         Reason::Stopped(stop) => stop.selector(),
+        Reason::Unresponsive => Stop::Silent.selector(),
         Reason::Crashed => "Crashed",
         Reason::DiskError(_) => "DiskError",
     };

@@ -15,6 +15,7 @@ use crate::monitor::age;
 use crate::monitor::cluster::{Cluster, Storage};
 use crate::monitor::memory::forecast::UsageGrowth;
 use crate::monitor::problems::entity::Name;
+use crate::monitor::problems::usage::OsdUsage;
 use crate::monitor::problems::usage::{UsageLevel, UsageReading};
 use crate::notify::diff::ProblemRef;
 use crate::triage::groups::osd_ids;
@@ -127,7 +128,7 @@ pub(crate) fn storage_name(catalog: &Catalog, class: Option<&Name>) -> String {
     }
 }
 
-/// Returns, for example, `ssd storage 61 % full (over 60 %)`.
+/// Returns, for example, `ssd storage 61 % full (warning threshold 60 %)`.
 pub(crate) fn storage_title(
     catalog: &Catalog,
     class: Option<&Name>,
@@ -138,7 +139,7 @@ pub(crate) fn storage_title(
     tr!(catalog, "storage-title", storage, level)
 }
 
-/// Returns, for example, `storage 61 % full (over 60 %), 55.7 TiB of 90.9 TiB; grows by 1.2 TiB a
+/// Returns, for example, `storage 61 % full (warning threshold 60 %), 55.7 TiB of 90.9 TiB; grows by 1.2 TiB a
 /// week: writes stop at 95 % in about 5 weeks or sooner`.
 pub(crate) fn describe_space(catalog: &Catalog, cluster: &Cluster, storage: Storage<'_>) -> String {
     let (class, reading) = storage;
@@ -146,11 +147,18 @@ pub(crate) fn describe_space(catalog: &Catalog, cluster: &Cluster, storage: Stor
         [reading.used_bytes, reading.total_bytes].map(|it| format_bytes(catalog, it));
     let title = storage_title(catalog, class, reading);
     let used = tr!(catalog, "used-of-total", used, total);
-    let space = tr!(catalog, "clauses", first = title, then = used);
+    let mut space = tr!(catalog, "clauses", first = title, then = used);
+    if let Some(fullest) = cluster
+        .fullest_osd(class)
+        .filter(|it| it.is_far_above(reading))
+    {
+        let (osd, percent) = describe_osd_usage(catalog, fullest);
+        space = tr!(catalog, "with-fullest-osd", space, osd, percent);
+    }
     let growth = cluster
         .last_evaluated
         .and_then(|now| cluster.growth(storage, now));
-    match growth.and_then(|growth| describe_forecast(catalog, &growth, reading, cluster)) {
+    match growth.and_then(|growth| describe_forecast(catalog, &growth, storage, cluster)) {
         Some(growth) => space + &tr!(catalog, "note-separator") + &growth,
         None => space,
     }
@@ -167,7 +175,7 @@ pub(crate) fn describe_missing_forecast(
     match cluster.growth(storage, now) {
         None if number > 0 => Some(tr!(catalog, "growth-too-few-days", number)),
         None => Some(tr!(catalog, "growth-uncertain")),
-        Some(growth) if describe_forecast(catalog, &growth, storage.1, cluster).is_some() => None,
+        Some(growth) if describe_forecast(catalog, &growth, storage, cluster).is_some() => None,
         Some(growth) => {
             let amount = growth.bytes_per_day.saturating_mul(7).unsigned_abs();
             Some(tr!(
@@ -184,11 +192,11 @@ pub(crate) fn describe_missing_forecast(
 fn describe_forecast(
     catalog: &Catalog,
     growth: &UsageGrowth,
-    reading: &UsageReading,
+    storage: Storage<'_>,
     cluster: &Cluster,
 ) -> Option<String> {
     let full_percent = cluster.diagnosis.full_percent();
-    let ahead = growth.days_until_limits(reading, full_percent);
+    let ahead = cluster.limits_ahead(storage, *growth);
     if ahead.is_empty() {
         return None;
     }
@@ -217,12 +225,11 @@ fn describe_forecast(
     Some(tr!(catalog, "growth", amount, limits))
 }
 
-/// Returns, for example, `61 % full (over 60 %)`.
+/// Returns, for example, `61 % full (warning threshold 60 %)`.
 pub(crate) fn describe_level(catalog: &Catalog, reading: &UsageReading) -> String {
     let percent = format_percent(catalog, reading);
     let limit = format_threshold(catalog, reading.limit());
-    // A warning continues until the storage is some percent below the limit. So say "over" only if
-    // the storage really is over the limit.
+    // A warning continues until the storage is some percent below the limit. The text says so.
     let severity = match reading.level {
         UsageLevel::Ok => return tr!(catalog, "level-fine", percent),
         UsageLevel::Warn => Severity::Warning.as_str(),
@@ -396,4 +403,12 @@ pub(crate) fn list_iscsi_disks(catalog: &Catalog, ids: &[impl Display], most: us
         _ => String::new(),
     };
     tr!(catalog, "iscsi-disks", number, named)
+}
+
+/// Returns, for example, `osd.5 on node2` and `91 %`.
+pub(super) fn describe_osd_usage(catalog: &Catalog, usage: &OsdUsage) -> (String, String) {
+    (
+        list_osds_on_hosts(catalog, &[(usage.osd, usage.host.clone())]),
+        format_threshold(catalog, usage.percent().floor()),
+    )
 }

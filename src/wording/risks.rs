@@ -244,20 +244,39 @@ impl<'a> RiskGroup<'a> {
         let set_min_size =
             (build.min_size != min_size).then(|| (PoolSetting::MinSize, Word::new(min_size)));
         let (text, settings) = if build.size >= size {
-            let text = tr!(catalog, "remedy-min-size", min = min_size);
+            let text = if build.min_size < min_size {
+                tr!(catalog, "remedy-raise-min-size", min = min_size)
+            } else {
+                tr!(catalog, "remedy-min-size", min = min_size)
+            };
             (text, Vec::from_iter(set_min_size))
         } else if build.is_erasure_coded {
             (tr!(catalog, "remedy-coding", hosts = size), Vec::new())
         } else {
-            let settings = [(PoolSetting::Size, Word::new(size))]
-                .into_iter()
-                .chain(set_min_size);
+            // Ceph raises `min_size` together with `size`, which blocks data that has one copy so far.
+            let has_one_copy = build.size < min_size;
+            let settings =
+                [(PoolSetting::Size, Word::new(size))]
+                    .into_iter()
+                    .chain(if has_one_copy {
+                        Some((PoolSetting::MinSize, Word::new(1)))
+                    } else {
+                        set_min_size
+                    });
             let lacking = size.saturating_sub(build.hosts);
             let text = match build.domain.as_ref().filter(|_| lacking > 0) {
                 Some(kind) => tr!(catalog, "remedy-domains", kind = kind.to_string(), lacking),
                 None => tr!(catalog, "remedy-size", lacking),
             };
-            (text, settings.collect())
+            let first = text.trim_end_matches([':', '：']);
+            (
+                if has_one_copy {
+                    tr!(catalog, "remedy-from-one-copy", first)
+                } else {
+                    text
+                },
+                settings.collect(),
+            )
         };
         Remedy {
             text,

@@ -2,7 +2,8 @@
 //! of enum variants. Administrators' own catalogs use them, so a variant that is renamed must keep
 //! its name with `#[strum(serialize)]`. A test of the catalogs fails otherwise.
 
-use crate::facts::{Application, DiskRole, HealthSeverity, Stop};
+use crate::facts::{Application, Closure, DiskRole, HealthSeverity, Stop};
+use crate::monitor::diagnosis::symptoms::Sign;
 use crate::monitor::effect::{Effect, Outlook, Restriction};
 use crate::monitor::harm::{Harm, Urgency};
 use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
@@ -33,6 +34,7 @@ macro_rules! selectors {
 selectors!(
     Application,
     ClientAccess,
+    Closure,
     DataRedundancy,
     DiskRole,
     Effect,
@@ -42,6 +44,7 @@ selectors!(
     ProblemLabel,
     Restriction,
     Shortfall,
+    Sign,
     StartCase,
     Stop,
     Urgency

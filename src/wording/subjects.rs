@@ -331,7 +331,7 @@ fn beside_known_harm(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
         .collect();
     let (ended, number) = (
         CauseGroup::group(&ended),
-        CauseGroup::group(&Vec::from_iter(diff.active())).len(),
+        CauseGroup::group(&diff.active().collect::<Vec<_>>()).len(),
     );
     let titles = CauseGroup::leading(&ended)
         .filter(|_| number > 0)

@@ -158,7 +158,7 @@ pub(crate) fn describe_effect(catalog: &Catalog, effect: PastImpact) -> Option<S
     (!parts.is_empty()).then(|| parts.join(&tr!(catalog, "list-separator")))
 }
 
-/// Returns, for example, `storage 61 % full (over 60 %), 55.7 TiB of 90.9 TiB`.
+/// Returns, for example, `storage 61 % full (warning threshold 60 %), 55.7 TiB of 90.9 TiB`.
 fn summarize_storage(catalog: &Catalog, cluster: &Cluster) -> String {
     let full = cluster
         .unresolved(Category::Capacity)

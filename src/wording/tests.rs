@@ -12,10 +12,12 @@ use strum::{IntoEnumIterator as _, VariantNames as _};
 
 use super::steps::sentence;
 use crate::config::Language;
+use crate::facts::Closure;
 use crate::facts::{Application, DiskRole, HealthSeverity, Stop};
 use crate::i18n::tests::source;
 use crate::i18n::{Catalog, builtin_source, find_mistakes, known_variables};
 use crate::monitor::codes::CodeStep;
+use crate::monitor::diagnosis::symptoms::Sign;
 use crate::monitor::effect::{Effect, Outlook, Restriction};
 use crate::monitor::harm::{Harm, Urgency};
 use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
@@ -93,6 +95,12 @@ fn selectors_are_the_names_that_the_code_passes() {
         ("disk-role", "role", &[DiskRole::VARIANTS]),
         ("osds-stopped", "stop", &[Stop::VARIANTS, &["SilentHost"]]),
         ("mark", "mark", &[ProblemLabel::VARIANTS]),
+        ("cause-closed-file-system", "closure", &[Closure::VARIANTS]),
+        (
+            "cause-common-suspect",
+            "sign",
+            &[Sign::VARIANTS, &["other"]],
+        ),
         ("cause-monitors", "needs", &[Shortfall::VARIANTS]),
         ("step-start-osd", "stop", &[StartCase::VARIANTS]),
         ("step-start-osds-of-hosts", "stop", &[StartCase::VARIANTS]),

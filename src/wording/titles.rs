@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use super::filling::filling_titles;
 use super::findings::finding_titles;
-use super::fullness::describe_fullness;
+use super::fullness::{describe_fullness, name_full_parts};
 use super::phrases;
 use super::selector::Selector as _;
 use crate::config::CheckName;
@@ -202,9 +202,36 @@ fn full_titles(catalog: &Catalog, cluster: &Cluster, cause: &CauseGroup<'_>) -> 
             _ => None,
         })
         .collect();
-    let all = titles.join(&tr!(catalog, "note-separator"));
-    let first = titles.into_iter().take(1);
-    [all].into_iter().chain(first).collect()
+    // Without thresholds and consequences, a title leaves room for another fault.
+    let short: Vec<String> = worst_first
+        .iter()
+        .filter_map(|(entity, problem)| match &problem.detail {
+            ProblemDetail::Full(it) if **entity == Entity::BackfillFull => {
+                Some(name_full_parts(catalog, it))
+            }
+            ProblemDetail::Full(it) => Some(describe_fullness(catalog, entity, it)),
+            ProblemDetail::Storage(reading) => {
+                let class = cluster.storage_of(entity).and_then(|(class, _)| class);
+                let percent = phrases::format_percent(catalog, reading);
+                let (storage, level) = (
+                    phrases::storage_name(catalog, class),
+                    tr!(catalog, "level-fine", percent),
+                );
+                Some(tr!(catalog, "storage-title", storage, level))
+            }
+            _ => None,
+        })
+        .collect();
+    let separator = tr!(catalog, "note-separator");
+    let mut alternatives = vec![titles.join(&separator), short.join(&separator)];
+    if titles.len() > 1 {
+        alternatives.extend(
+            [titles, short]
+                .into_iter()
+                .filter_map(|it| it.into_iter().next()),
+        );
+    }
+    alternatives
 }
 
 pub(super) fn failed_check_title(

@@ -8,6 +8,7 @@ mod disks;
 mod flapping;
 mod growth;
 mod health;
+mod hidden_outages;
 mod language;
 mod on_call;
 mod pass;

@@ -92,7 +92,13 @@ impl Report {
         let (first, all) = (first_to("phone", during), [during, after].concat());
         let step = |text: String| {
             let words = text.split_once("First:")?.1.split_whitespace();
-            Some(Vec::from_iter(words.filter(|it| *it != "1.").take(6)).join(" "))
+            Some(
+                words
+                    .filter(|it| *it != "1.")
+                    .take(6)
+                    .collect::<Vec<_>>()
+                    .join(" "),
+            )
         };
         let rings = all
             .iter()
@@ -211,12 +217,11 @@ fn old_problem_changes_no_alert_about_a_new_one() {
     }
     println!("{dependent} of {played} pairs differ, {wrong} of them without a reason");
     assert_eq!(wrong, 0);
-    let unused = Vec::from_iter(
-        DEPENDENCIES
-            .iter()
-            .map(|it| it.reason)
-            .filter(|it| !used.contains(it)),
-    );
+    let unused = DEPENDENCIES
+        .iter()
+        .map(|it| it.reason)
+        .filter(|it| !used.contains(it))
+        .collect::<Vec<_>>();
     assert!(
         unused.is_empty() || crate::PERCENT_OF_SEEDS < 100,
         "{unused:#?}"
@@ -244,7 +249,7 @@ fn worse_fault_is_never_reported_later_or_calmer() {
                 })
         };
         for ladder in LADDERS {
-            let steps = Vec::from_iter(ladder.iter().copied().filter(is_fault));
+            let steps = ladder.iter().copied().filter(is_fault).collect::<Vec<_>>();
             for (&lesser, &worse) in steps.iter().zip(steps.iter().skip(1)) {
                 let instead = site.try_out(|| begin(worse));
                 let (first, then) = site.try_out(|| {

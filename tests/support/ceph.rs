@@ -556,7 +556,7 @@ case " $* " in
 esac
 case " $* " in
 *' health detail '* | *' dump '* | *' log last '* | *' ls-new '* | *' metadata '*) exit 22 ;;
-*' node ls '* | *' quorum_status '* | *' osd df '*) exit 22 ;;
+*' node ls '* | *' quorum_status '* | *' osd df '* | *' last-stat-seq '* | *' balancer '*) exit 22 ;;
 esac
 printf '%s\n' "$*" >>"$here/calls"
 case "$*" in

@@ -15,7 +15,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
 use super::budget::Budget;
-use super::fsmap::add_laggy_servers;
+use super::fsmap::{add_laggy_servers, add_stopped_file_systems};
 use super::question::beginning;
 use crate::facts::{
     ClusterStatus, DiskLocation, Domain, DownOsd, Gateway, GatewayKind, GatewayZone, Health,
@@ -385,13 +385,19 @@ pub fn parse_health(printed: &[u8]) -> anyhow::Result<Health> {
         health.checks.insert(code, found);
     }
     add_failed_repairs(&mut health);
-    add_laggy_servers(&mut health, &whole["fsmap"], |code| {
+    let has_sticky_mute = |code: &str| {
         answer
             .health
             .mutes
             .iter()
             .any(|it| it.sticky && it.code == code)
-    });
+    };
+    add_laggy_servers(&mut health, &whole["fsmap"], has_sticky_mute);
+    if whole["fsmap"].get("max").is_some()
+        && let Ok(limits) = parse_json(printed)
+    {
+        add_stopped_file_systems(&mut health, &limits, has_sticky_mute);
+    }
     Ok(health)
 }
 
@@ -440,8 +446,11 @@ fn gateway_zone(metadata: &Value) -> Option<GatewayZone> {
         let value = metadata[key].as_str().filter(|it| !it.is_empty());
         value.map(text::sanitize_name)
     };
-    let name = field("zone_name").or_else(|| field("zone_id"))?;
-    let realm = field("realm_name");
+    // NVMe-oF gateways stand in for each other if they have the same pool and group.
+    let name = ["zone_name", "zone_id", "group"]
+        .into_iter()
+        .find_map(field)?;
+    let realm = ["realm_name", "pool_name"].into_iter().find_map(field);
     let by_name = || format!("{}/{name}", realm.as_deref().unwrap_or_default());
     let id = field("zone_id").unwrap_or_else(by_name);
     Some(GatewayZone { id, name, realm })
@@ -496,6 +505,9 @@ pub fn parse_osd_tree(printed: &[u8]) -> anyhow::Result<OsdTree> {
         let status = status.with_context(|| format!("{osd} has no status in the answer"))?;
         if status == "up" {
             tree.up.insert(osd);
+            if node.reweight != Some(0.0) {
+                tree.serving.insert(osd, None);
+            }
             continue;
         }
         // An OSD may be listed twice, for example below two CRUSH roots. Keep its first entry. The
@@ -510,6 +522,7 @@ pub fn parse_osd_tree(printed: &[u8]) -> anyhow::Result<OsdTree> {
     }
     // An OSD that is listed as both up and down counts as down.
     tree.up.retain(|osd| !tree.down.contains_key(osd));
+    tree.serving.retain(|osd, _| tree.up.contains(osd));
     add_hosts(&mut tree, &nodes);
     Ok(tree)
 }
@@ -526,17 +539,17 @@ fn add_hosts(tree: &mut OsdTree, nodes: &[Node]) {
         let mut up = 0;
         let mut has_osds = false;
         for osd in node.descendants(&buckets).into_iter().map(OsdId) {
-            if tree.up.contains(&osd) {
-                up += 1;
-                has_osds = true;
-            } else if let Some(down) = tree.down.get_mut(&osd) {
-                has_osds = true;
-                // A machine below two CRUSH roots has two host names, such as node2 and node2-fast.
-                // Use the shorter one.
-                let is_better = |host: &String| node.name.len() < host.len();
-                if down.host.as_ref().is_none_or(is_better) {
-                    down.host = Some(node.name.clone());
-                }
+            up += u32::from(tree.up.contains(&osd));
+            has_osds |= tree.up.contains(&osd) || tree.down.contains_key(&osd);
+            // A machine below two CRUSH roots has two host names, such as node2 and node2-fast.
+            // Use the shorter one.
+            if let Some(host) = tree
+                .serving
+                .get_mut(&osd)
+                .or(tree.down.get_mut(&osd).map(|it| &mut it.host))
+                && host.as_ref().is_none_or(|it| node.name.len() < it.len())
+            {
+                *host = Some(node.name.clone());
             }
         }
         if has_osds {

@@ -107,8 +107,10 @@ pub(super) fn command(
         .args(arguments)
         .args(connection_options(settings, limit))
         .args(question.words())
-        .args(["--format", "json"])
         .env("CEPH_ARGS", ceph_args_without_files());
+    if question.wants_json() {
+        command.args(["--format", "json"]);
+    }
     Ok(command)
 }
 

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use self::osds::CrashReports;
 use super::answer::parse_places;
-use super::survey::{groups_question, parse_file_systems};
+use super::survey::{groups_question, parse_ranks_and_closures};
 use super::{Question, Session, parse};
 use crate::facts::{Evidence, OsdId};
 use crate::logging::Log;
@@ -68,7 +68,7 @@ fn ask_at_once(session: &Session, wanted: &Questions, limit: Duration, log: &Log
         let ranks = asker.start(
             wanted.ranks,
             Question::to_monitors("fs dump"),
-            parse_file_systems,
+            parse_ranks_and_closures,
         );
         let osd_map = asker.start(
             wanted.osd_map,
@@ -123,6 +123,7 @@ fn ask_at_once(session: &Session, wanted: &Questions, limit: Duration, log: &Log
             of_osds: named.collect(),
             ..CrashReports::default()
         });
+        let (ranks, closures) = ranks.finish().unzip();
         let logged = logged.finish().unwrap_or_default();
         Evidence {
             crashes: reports.of_osds,
@@ -130,7 +131,8 @@ fn ask_at_once(session: &Session, wanted: &Questions, limit: Duration, log: &Log
             latencies: latencies.finish().unwrap_or_default(),
             balancer: balancer.finish(),
             places: places.finish(),
-            ranks: ranks.finish(),
+            ranks,
+            closures: closures.unwrap_or_default(),
             details,
             osd_map: osd_map.finish(),
             crush_map: crush_map.finish(),

@@ -1,11 +1,14 @@
-//! Finds dead metadata servers that Ceph's health does not report.
+//! Finds what Ceph's health does not report: dead metadata servers, and file systems that are set
+//! down.
 //!
 //! Ceph fails a silent metadata server only if another one can take its rank. Otherwise it counts
 //! as up, and the health can stay `HEALTH_OK` while the clients of the file system hang.
 
 use std::collections::BTreeSet;
+use std::fmt;
 
 use serde::Deserialize;
+use serde::de::{Deserializer, MapAccess, Visitor};
 use serde_json::Value;
 
 use crate::facts::{Health, HealthCheck, HealthSeverity};
@@ -48,23 +51,84 @@ pub(super) fn add_laggy_servers(
         if affected.is_empty() {
             continue;
         }
-        // Ceph's summary has no names, so a file system with failed and laggy ranks counts twice.
-        let known = health
-            .checks
-            .get(code)
-            .and_then(|it| leading_number(&it.summary));
-        let number = known.unwrap_or(0).saturating_add(affected.len() as u64);
+        let number = counted(health, code).saturating_add(affected.len() as u64);
         let summary = laggy::summary(number, servers.iter().map(|it| it.name));
-        health
-            .checks
-            .insert(code.to_owned(), HealthCheck { severity, summary });
+        raise(
+            health,
+            code,
+            HealthCheck { severity, summary },
+            has_sticky_mute(code),
+        );
         let names = servers.iter().map(|it| it.name.to_owned()).collect();
         health.laggy_servers.insert(code.to_owned(), names);
-        if has_sticky_mute(code) {
-            health.muted.insert(code.to_owned());
-        } else {
-            health.muted.remove(code);
+    }
+}
+
+/// Ceph's summary has no names, so a file system with failed and laggy ranks counts twice.
+fn counted(health: &Health, code: &str) -> u64 {
+    health
+        .checks
+        .get(code)
+        .and_then(|it| leading_number(&it.summary))
+        .unwrap_or(0)
+}
+
+fn raise(health: &mut Health, code: &str, check: HealthCheck, is_muted: bool) {
+    health.checks.insert(code.to_owned(), check);
+    if is_muted {
+        health.muted.insert(code.to_owned());
+    } else {
+        health.muted.remove(code);
+    }
+}
+
+/// The `max_mds` of each file system in `ceph status`. Ceph repeats the key `max` in one object, so
+/// a [`Value`] would keep only the last.
+#[derive(Deserialize)]
+pub(super) struct RankLimits {
+    #[serde(deserialize_with = "each_max")]
+    fsmap: Vec<u64>,
+}
+
+fn each_max<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<u64>, D::Error> {
+    struct Entries;
+    impl<'de> Visitor<'de> for Entries {
+        type Value = Vec<u64>;
+
+        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            f.write_str("a map")
         }
+
+        fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Vec<u64>, A::Error> {
+            let mut limits = Vec::new();
+            while let Some((key, value)) = map.next_entry::<String, Value>()? {
+                limits.extend(value.as_u64().filter(|_| key == "max"));
+            }
+            Ok(limits)
+        }
+    }
+    deserializer.deserialize_map(Entries)
+}
+
+/// `ceph fs set NAME down true` sets `max_mds` to 0, and the health stays `HEALTH_OK`.
+pub(super) fn add_stopped_file_systems(
+    health: &mut Health,
+    limits: &RankLimits,
+    has_sticky_mute: impl Fn(&str) -> bool,
+) {
+    let code = codes::MDS_ALL_DOWN;
+    if let stopped @ 1.. = limits.fsmap.iter().filter(|it| **it == 0).count() {
+        let number = counted(health, code).saturating_add(stopped as u64);
+        let summary = format!("{number} filesystem(s) offline; {stopped} set down");
+        raise(
+            health,
+            code,
+            HealthCheck {
+                severity: HealthSeverity::Error,
+                summary,
+            },
+            has_sticky_mute(code),
+        );
     }
 }
 
@@ -112,6 +176,16 @@ mod tests {
             "MDS_ALL_DOWN 1 filesystem affected; MDS laggy or crashed: a, b",
         ];
         assert_eq!(checks(&json!({"checks": {}}), &servers), expected);
+    }
+
+    #[test]
+    fn first_of_two_file_systems_is_set_down() {
+        let status =
+            br#"{"health": {"checks": {}}, "fsmap": {"id": 1, "max": 0, "id": 2, "max": 1}}"#;
+        assert_eq!(
+            parse_health(status).unwrap().checks["MDS_ALL_DOWN"].summary,
+            "1 filesystem(s) offline; 1 set down"
+        );
     }
 
     #[test]

@@ -17,6 +17,9 @@ const MAX_DUMP_BYTES: usize = 32 << 20;
 /// The same for questions about one OSD or pool, of which a pass asks many. They take 2 kB.
 const MAX_SINGLE_BYTES: usize = 1 << 20;
 
+/// Its answer is a bare number, and is empty if JSON is asked for.
+pub(super) const REPORT_COUNT: &str = "osd last-stat-seq";
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Question {
     /// The words that name the command, such as `osd tree`.
@@ -52,10 +55,14 @@ impl Question {
         self.is_for_manager
     }
 
+    pub(super) fn wants_json(&self) -> bool {
+        self.prefix != REPORT_COUNT
+    }
+
     pub(super) fn max_bytes(&self) -> usize {
         match self.prefix {
             "osd dump" | "osd crush dump" | "pg dump" => MAX_DUMP_BYTES,
-            "osd metadata" | "osd pool get-quota" => MAX_SINGLE_BYTES,
+            "osd metadata" | "osd pool get-quota" | REPORT_COUNT => MAX_SINGLE_BYTES,
             _ => MAX_BYTES,
         }
     }
@@ -79,7 +86,10 @@ impl Question {
 
     /// Returns the command in the form that Ceph's daemons take.
     pub(super) fn to_json(&self) -> String {
-        let mut command = json!({"prefix": self.prefix, "format": "json"});
+        let mut command = json!({"prefix": self.prefix});
+        if self.wants_json() {
+            command["format"] = "json".into();
+        }
         for (name, value) in &self.arguments {
             command[name] = value.clone();
         }

@@ -70,6 +70,10 @@ impl Session {
         self.has_library_hung.load(Ordering::Relaxed)
     }
 
+    pub(crate) fn has_library_answered(&self) -> bool {
+        self.has_library_answered.load(Ordering::Relaxed)
+    }
+
     /// Returns the current time, or that of the simulated cluster.
     pub(super) fn now(&self) -> Timestamp {
         self.simulated
@@ -109,7 +113,7 @@ impl Session {
     }
 
     fn start<'a>(&'a self, question: &'a Question, limit: Duration) -> Attempt<'a> {
-        let is_library_proven = self.has_library_answered.load(Ordering::Relaxed);
+        let is_library_proven = self.has_library_answered();
         Attempt {
             session: self,
             question,

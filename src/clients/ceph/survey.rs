@@ -11,6 +11,7 @@ use super::answer::{parse_df, parse_health, parse_json, parse_places};
 use super::evidence::answer::{parse_crush_map, parse_groups, parse_osd_map};
 use super::evidence::osds::parse_space;
 use super::{Error, Question, Reply, Session, parse};
+use crate::facts::Closure;
 use crate::facts::{Part, Rank, Survey};
 
 /// The time limit for all questions in a pass. It is short, because mails wait for the answers.
@@ -179,6 +180,12 @@ pub fn parse_managers(printed: &[u8]) -> anyhow::Result<BTreeSet<String>> {
 
 /// Parses the output of `ceph fs dump`.
 pub fn parse_file_systems(printed: &[u8]) -> anyhow::Result<Vec<Rank>> {
+    Ok(parse_ranks_and_closures(printed)?.0)
+}
+
+pub(super) fn parse_ranks_and_closures(
+    printed: &[u8],
+) -> anyhow::Result<(Vec<Rank>, BTreeMap<String, Closure>)> {
     #[derive(Deserialize)]
     struct Answer {
         standbys: Vec<MetadataServer>,
@@ -194,6 +201,7 @@ pub fn parse_file_systems(printed: &[u8]) -> anyhow::Result<Vec<Rank>> {
         fs_name: String,
         #[serde(default)]
         flags: u64,
+        max_mds: Option<u64>,
         /// The ranks that the file system needs.
         r#in: Vec<i64>,
         info: BTreeMap<String, MetadataServer>,
@@ -203,8 +211,13 @@ pub fn parse_file_systems(printed: &[u8]) -> anyhow::Result<Vec<Rank>> {
     const ONLY_OWN_STANDBYS: u64 = 1 << 7;
     let mut answer: Answer = parse_json(printed)?;
     answer.standbys.retain(MetadataServer::is_alive);
-    let mut ranks = Vec::new();
+    let (mut ranks, mut closures) = (Vec::new(), BTreeMap::new());
     for FileSystem { id, mdsmap } in &answer.filesystems {
+        if mdsmap.max_mds == Some(0) {
+            closures.insert(mdsmap.fs_name.clone(), Closure::Down);
+        } else if mdsmap.flags & NOT_JOINABLE != 0 {
+            closures.insert(mdsmap.fs_name.clone(), Closure::NotJoinable);
+        }
         let may_join = |it: &&MetadataServer| {
             let is_of_another = it.join_fscid.is_some_and(|own| own >= 0 && own != *id);
             mdsmap.flags & NOT_JOINABLE == 0
@@ -231,7 +244,7 @@ pub fn parse_file_systems(printed: &[u8]) -> anyhow::Result<Vec<Rank>> {
             }
         }));
     }
-    Ok(ranks)
+    Ok((ranks, closures))
 }
 
 #[derive(Deserialize)]

@@ -102,7 +102,10 @@ mod tests {
     #[test]
     fn bar_promises_no_room_that_is_uncertain() {
         let play = || Play::small().used(610).pass("02:14");
-        assert_eq!(titles(play()), ["storage 61 % full (over 60 %)"]);
+        assert_eq!(
+            titles(play()),
+            ["storage 61 % full (warning threshold 60 %)"]
+        );
         let uneven = play().reports(Warning, "OSD_NEARFULL", "1 nearfull osd(s)");
         assert!(titles(uneven)[0].ends_with("the fullest OSD stops writes sooner"));
         let full = play().reports(Error, "OSD_FULL", "1 full osd(s)");

@@ -108,7 +108,7 @@ fn three_faults_are_named_above_the_steps() {
 fn manager_is_started_before_the_commands_that_need_it() {
     assert_in_order(
         &mail_after(with_damage, without_manager),
-        &["start ceph-mgr", "ceph pg repair"],
+        &["restart --all 'ceph-mgr@*'", "ceph pg repair"],
     );
 }
 
@@ -325,7 +325,7 @@ fn known_fault_with_a_long_title_does_not_push_the_news_out_of_the_subject() {
     let very_full = |it: Play| it.reports(Warning, "OSD_BACKFILLFULL", "1 backfillfull osd(s)");
     assert_in_order(
         &mail_after(with_full_monitor_disk, very_full),
-        &["] a monitor's disk", "is very full", "Urgent:"],
+        &["] a monitor's disk", "is backfillfull", "Urgent:"],
     );
 }
 

@@ -139,7 +139,10 @@ fn metadata_server_is_restarted_on_its_host_and_not_started_on_a_dead_one() {
     });
     assert_in_order(
         &read_only,
-        &["ceph log last", "systemctl restart ceph-mds@a # node2"],
+        &[
+            "journalctl -n 100 -u ceph-mds@a",
+            "systemctl restart ceph-mds@a # node2",
+        ],
     );
     let offline = mail_after(with_servers, |it| without_file_system(without_node5(it)));
     assert_in_order(&offline, &["Start the metadata server on node2."]);
@@ -158,7 +161,10 @@ fn mail_about_space_names_the_urgent_one_of_two_other_problems() {
         |it| without_node5(with_full_monitor_disk(it)),
         |it| it.used(612),
     );
-    assert_in_order(&text, &["] a monitor's disk is almost full; also storage"]);
+    assert_in_order(
+        &text,
+        &["] a monitor's disk is almost full: node1; also storage"],
+    );
 }
 
 #[test]

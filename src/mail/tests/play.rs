@@ -514,6 +514,7 @@ impl Play {
             host.up += u32::from(osd.status == UP);
         }
         let tree = OsdTree {
+            serving: up.iter().map(|(id, it)| (**id, it.host.clone())).collect(),
             up: up.into_iter().map(|(id, _)| *id).collect(),
             down: down
                 .into_iter()
@@ -537,6 +538,7 @@ impl Play {
             space: Some(&self.space),
         };
         Observations {
+            osd_reports: None,
             consul_stall: None,
             inquiry: Inquiry::plan(answers, &self.checks, &self.state.cluster, self.now),
             evidence: self.evidence(),

@@ -69,6 +69,11 @@ fn full_problems(
             ceph_messages,
             quota: None,
             details: details.concat(),
+            fullest_osd: diagnosis
+                .fullest_osds
+                .first()
+                .filter(|_| !is_quota)
+                .cloned(),
             is_pressing: urgencies.into_iter().any(|it| it > Urgency::No),
         };
         if !fullness.ceph_messages.is_empty() {
@@ -297,6 +302,7 @@ impl Evaluation<'_> {
                 is_quota: true,
                 quota: Some(quota),
                 details: Vec::new(),
+                fullest_osd: None,
                 is_pressing: self.has_reached(percent, PRESSING_QUOTA_PERCENT, was_pressing),
             };
             self.has_reached(percent, FULL_POOL_PERCENT, before.is_some())

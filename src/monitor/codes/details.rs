@@ -9,6 +9,8 @@ pub(crate) struct Names {
     pub group: Option<String>,
     /// The acting set of that placement group.
     pub acting: Vec<OsdId>,
+    /// Set if no OSD reports on that placement group, so that none can be asked about it.
+    pub is_stale: bool,
     pub metadata_server: Option<String>,
     pub monitor: Option<String>,
     /// Only the number.
@@ -39,6 +41,10 @@ impl Names {
         let server = lines.iter().find_map(|line| metadata_server(line));
         Names {
             group: name_after("pg "),
+            is_stale: lines
+                .iter()
+                .find(|it| placement_group(it).is_some())
+                .is_some_and(|it| it.contains("stale")),
             acting: ids.map(|id| OsdId(id.into())).collect(),
             metadata_server: server.map(str::to_owned).or_else(|| name_after("mds.")),
             monitor: name_after("mon."),

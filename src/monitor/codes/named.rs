@@ -44,3 +44,14 @@ pub(crate) fn is_of_full_osds(code: &str) -> bool {
 pub(crate) fn is_of_flags(code: &str) -> bool {
     code.ends_with("_FLAGS")
 }
+
+/// petanotify raises these two itself.
+pub(crate) const POOL_WITHOUT_OSDS: &str = "POOL_WITHOUT_OSDS";
+pub(crate) const NEW_POOL_WITHOUT_OSDS: &str = "NEW_POOL_WITHOUT_OSDS";
+
+/// Returns whether the check may come from a dead OSD that counts as up, or may keep one up. The
+/// summary of `OSD_FLAGS` does not say which flags single OSDs have.
+pub(crate) fn may_hide_dead_osds(code: &str, check: &HealthCheck) -> bool {
+    matches!(code, OSD_FLAGS | SLOW_OPS | "MDS_SLOW_METADATA_IO")
+        || (code == OSDMAP_FLAGS && check.summary.contains("nodown"))
+}

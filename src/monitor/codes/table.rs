@@ -28,6 +28,9 @@ pub(super) static TABLE: &[Row] = &[
         .means(Effect::ReadOnly).restricts(Restriction::Full),
     mail(&["PG_AVAILABILITY"], Now, Step::MissingOsds)
         .means(Effect::Unreachable).restricts(Restriction::Pools).from(OsdReports).transient(),
+    mail(&["POOL_WITHOUT_OSDS"], Now, Step::CrushRule).only_title("health-pool-without-osds")
+        .means(Effect::Unreachable).restricts(Restriction::Pools),
+    mail(&["NEW_POOL_WITHOUT_OSDS"], Today, Step::CrushRule).only_title("health-new-pool-without-osds"),
     mail(&["OBJECT_UNFOUND"], Now, Step::Unfound).title("health-unfound")
         .means(Effect::Unreachable).restricts(Restriction::Pools).from(OsdFindings),
     mail(&["SLOW_OPS", "REQUEST_*"], Now, Step::SlowOsds).of_slow_osds().when(Form::Blocked)
@@ -50,6 +53,8 @@ pub(super) static TABLE: &[Row] = &[
         .means(Effect::Damaged).from(OsdFindings).title("health-snaptrim"),
     mail(&["OSD_SCRUB_ERRORS"], Today, Step::Repair)
         .means(Effect::Damaged).from(OsdFindings).worse(&["PG_DAMAGED"]),
+    mail(&["MDS_DAMAGE"], Now, Step::MetadataDamage).when(Form::Says("damaged metadata"))
+        .means(Effect::Damaged).title("health-mds-damage"),
     mail(&["MDS_DAMAGE"], Now, Step::MdsDamage).means(Effect::Damaged).title("health-mds-damage"),
     mail(&["*DAMAGE*"], Now, Step::Damage).means(Effect::Damaged).from(OsdFindings),
     mail(&["PG_DEGRADED"], Today, Step::NotRestored).mailed(Mailed::OnceStuck)

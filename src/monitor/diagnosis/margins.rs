@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::pg_states::{self, NO_USABLE_COPY, RECOVERING, STUCK, UNREPORTED};
 use super::placement::{self, DomainOsds};
+use crate::facts::DownOsd;
 use crate::facts::{CrushMap, OsdId, OsdMap, OsdTree, PlacementGroup, Pool};
 use crate::monitor::problems::entity::Name;
 use crate::stored::is_default;
@@ -57,6 +58,12 @@ pub struct PoolList {
 }
 
 impl PoolList {
+    pub(crate) fn add(&mut self, pool: &Name) {
+        self.count += 1;
+        self.names.push(pool.clone());
+        self.names.truncate(MAX_NAMED);
+    }
+
     fn new<'a>(pools: impl Iterator<Item = &'a Pool>) -> Self {
         let mut names: Vec<Name> = pools.map(|it| it.name.as_str().into()).collect();
         let count = names.len();
@@ -147,7 +154,11 @@ impl Tally {
             };
             tally.left = tally.left.min(left);
             tally.may_have_less |= is(&RECOVERING) || (left >= pool.size && is(&["degraded"]));
-            if left < pool.min_size || is(&STUCK) {
+            let waits_for_dead_osd = group
+                .acting
+                .iter()
+                .any(|id| tree.down.get(id).is_some_and(DownOsd::is_unresponsive));
+            if left < pool.min_size || is(&STUCK) || waits_for_dead_osd {
                 tally.blocked += 1;
                 let down: Vec<&OsdId> = group
                     .acting

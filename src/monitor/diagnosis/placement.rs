@@ -233,7 +233,7 @@ pub(crate) fn unknown_step(crush: &CrushMap, rule: i64) -> Option<&str> {
 }
 
 /// Returns the name of the bucket that has each OSD, which is usually its host.
-pub(super) fn parents_of_osds(crush: &CrushMap) -> BTreeMap<OsdId, &str> {
+pub(crate) fn parents_of_osds(crush: &CrushMap) -> BTreeMap<OsdId, &str> {
     let of_buckets = crush.buckets.values().flat_map(|bucket| {
         let osds = bucket.items.iter().filter(|id| **id >= 0);
         osds.map(|id| (OsdId(*id), split_class(&bucket.name).0))

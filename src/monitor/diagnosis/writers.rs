@@ -13,6 +13,7 @@ use crate::monitor::problems::usage::used_percent;
 #[serde(default)]
 pub struct GrowingPool {
     pub application: Option<Application>,
+    pub is_erasure_coded: bool,
     pub fullest_osd: Option<OsdId>,
     /// The device class of that OSD.
     pub class: Option<Name>,
@@ -30,6 +31,7 @@ pub(super) fn read(
         let class = osd.and_then(|id| evidence.crush_map.as_ref()?.classes.get(&id));
         let growing = GrowingPool {
             application: pool.application,
+            is_erasure_coded: pool.is_erasure_coded,
             fullest_osd: osd,
             class: class.map(Name::from),
         };

@@ -16,6 +16,7 @@ use self::watch::Marks;
 use super::machines::Loss;
 use super::services::{ServiceKind, ServiceLoss};
 use super::{Layout, PoolLoss, Starting, has_all_osds, is_up};
+use crate::facts::ReportCounts;
 use crate::facts::{OsdId, Part, Presence};
 use crate::monitor::age;
 use crate::monitor::codes;
@@ -57,6 +58,8 @@ pub(crate) enum Obstacle {
     /// The rule of a pool finds places for only this many copies, so it never heals.
     TooFewPlaces(PoolMargin),
     OsdsDown(Vec<OsdId>),
+    /// These count as up, but have sent no report during several looks.
+    OsdsUnresponsive(Vec<OsdId>),
     NodesDown(Vec<Name>),
     MembersDown(ServiceKind, Vec<Name>),
     /// Consul has no leader, or does not count all its servers yet.
@@ -82,6 +85,7 @@ pub(crate) struct Verdict {
     /// What is wrong, but no obstacle.
     pub cautions: Vec<Complaint>,
     marks: Marks,
+    report_counts: ReportCounts,
     /// How long it may take until Ceph shows a failure that has happened before this look.
     blind_time: Duration,
 }
@@ -128,6 +132,7 @@ impl Layout<'_> {
         let map = &self.survey.osd_map;
         let mut verdict = Verdict {
             marks: self.marks(),
+            report_counts: self.survey.report_counts.clone(),
             blind_time: self.blind_time(),
             ..Verdict::default()
         };

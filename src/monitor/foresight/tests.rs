@@ -399,13 +399,14 @@ fn pools_that_need_every_host_are_named_with_their_remedy() {
         (
             Built::new(&[2, 2]).pool("tmp", (1, 1), BY_HOST),
             "If any one host fails, data of pool tmp is unreachable, and lost if its disks do not come back: it has only one copy. | \
-             Add a host, and then keep three copies, if there is room for them: | \
-             ceph osd pool set tmp size 3 | ceph osd pool set tmp min_size 2",
+             Add a host, and then keep three copies, if there is room for them. Run both commands at once: clients wait between the two. \
+             Raise min_size only when all placement groups are active+clean again. | \
+             ceph osd pool set tmp size 3 | ceph osd pool set tmp min_size 1",
         ),
         (
             three().pool("vms", (3, 1), BY_HOST),
             "After 2 failures, new data in pool vms has no spare copy: min_size is 1. | \
-             Set min_size to 2: | ceph osd pool set vms min_size 2",
+             When all placement groups are active+clean, set min_size to 2: | ceph osd pool set vms min_size 2",
         ),
         (
             three().pool("archive", (3, 2), BY_HOST).coded(2),

@@ -246,22 +246,28 @@ impl UsageGrowth {
 
     /// Returns the limits that the storage will reach next, and in how many days. These are the
     /// next limit for a warning or a critical alert, and `full_percent`. Leaves out limits that
-    /// are more than a year away.
+    /// are more than a year away. Writes stop when the `fullest_osd` reaches `full_percent`, and that
+    /// OSD keeps its share of the data.
     pub(crate) fn days_until_limits(
         &self,
         reading: &UsageReading,
         full_percent: f64,
+        fullest_osd: Option<f64>,
     ) -> Vec<(f64, f64)> {
+        let fullest = fullest_osd.filter(|it| *it > reading.percent);
+        let average_at_stop =
+            fullest.map_or(full_percent, |it| full_percent * reading.percent / it);
         let mut levels = [reading.warn_percent, reading.critical_percent]
             .into_iter()
-            .filter(|it| *it > reading.percent && *it < full_percent);
-        let full = Some(full_percent).filter(|full| reading.percent < *full);
+            .filter(|it| *it > reading.percent && *it < average_at_stop);
+        let full = (reading.percent < average_at_stop).then_some(full_percent);
         levels
             .next()
             .into_iter()
             .chain(full)
             .map(|limit| {
-                let missing = (limit - reading.percent) / 100.0 * reading.total_bytes as f64;
+                let missing = (limit.min(average_at_stop) - reading.percent) / 100.0
+                    * reading.total_bytes as f64;
                 (limit, missing / self.bytes_per_day as f64)
             })
             .filter(|(_, days)| *days <= MAX_FORECAST_DAYS)
@@ -555,12 +561,16 @@ mod tests {
             critical_percent: 85.0,
         };
         let ahead = |bytes_per_day, percent| {
-            let ahead = UsageGrowth { bytes_per_day }.days_until_limits(&reading(percent), 95.0);
+            let ahead =
+                UsageGrowth { bytes_per_day }.days_until_limits(&reading(percent), 95.0, None);
             ahead
                 .into_iter()
                 .map(|(limit, days)| (limit, days.round()))
                 .collect::<Vec<_>>()
         };
+        let of_fullest =
+            UsageGrowth { bytes_per_day: 10 }.days_until_limits(&reading(72.0), 95.0, Some(90.0));
+        assert_eq!(of_fullest, [(95.0, 4.0)]);
         let warn = 60.0;
         let critical = 85.0;
         assert_eq!(ahead(10, 50.0), [(warn, 10.0), (95.0, 45.0)]);

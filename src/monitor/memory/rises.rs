@@ -30,6 +30,9 @@ const MAX_GAUGES: usize = 24;
 /// and the fullest OSD may get more than its share.
 const MAX_AMPLIFICATION: i64 = 4;
 
+/// An object of 256 bytes in a block of 64 KiB.
+const MAX_OVERHEAD: i64 = 256;
+
 /// RBD, CephFS and RGW cut large data into objects of this many bytes.
 const LARGE_OBJECT: i64 = 4 << 20;
 
@@ -122,22 +125,26 @@ impl Rises {
                 difference(before.used, level.used)
             };
             let taken = difference(level.room, before.room);
-            Some((name.clone(), Change { written, taken }))
+            let allocated = written.saturating_mul(overhead(before, level, self.has_data_moved));
+            Some((name, allocated, Change { written, taken }))
         });
-        let mut steps: BTreeMap<Name, Change> = steps.collect();
-        let all_writes = || steps.values().map(|it| it.written.max(0));
+        let steps: Vec<_> = steps.collect();
+        let all_writes = || steps.iter().map(|(_, it, _)| 0.max(*it));
         let most = all_writes().max();
         let sum = all_writes().fold(0, i64::saturating_add);
-        for Change { written, taken } in steps.values_mut() {
-            let is_main_writer =
-                Some(*written) == most || written.saturating_mul(MAX_AMPLIFICATION) >= *taken;
-            *taken = match (self.has_data_moved, is_main_writer) {
-                (true, _) => *written,
-                (false, true) => sum.saturating_mul(MAX_AMPLIFICATION).min(*taken),
-                (false, false) => (*written).max(0).min(*taken),
-            };
-        }
-        steps
+        let explained = steps
+            .iter()
+            .map(|&(name, allocated, Change { written, taken })| {
+                let is_main_writer =
+                    Some(allocated) == most || allocated.saturating_mul(MAX_AMPLIFICATION) >= taken;
+                let taken = match (self.has_data_moved, is_main_writer) {
+                    (true, _) => allocated,
+                    (false, true) => sum.saturating_mul(MAX_AMPLIFICATION).min(taken),
+                    (false, false) => allocated.max(0).min(taken),
+                };
+                (name.clone(), Change { written, taken })
+            });
+        explained.collect()
     }
 
     /// Returns whether too few samples have been taken since a gap to say that the pool has stopped
@@ -169,6 +176,19 @@ impl Gauge {
     fn is_comparable_with(&self, other: &Gauge) -> bool {
         (self.limit, self.is_exact) == (other.limit, other.is_exact)
     }
+}
+
+/// Returns how many times more room the new data takes than three copies of it would. BlueStore gives
+/// even the smallest object 4 or 64 KiB. While data moves, only the pool's average can be trusted.
+fn overhead(before: Level, level: Level, has_data_moved: bool) -> i64 {
+    let (allocated, stored) = if has_data_moved || before.allocated == 0 {
+        (0, 0)
+    } else {
+        (before.allocated, before.used)
+    };
+    let per_byte =
+        difference(allocated, level.allocated).checked_div(difference(stored, level.used));
+    per_byte.map_or(1, |it| (it / 3).clamp(1, MAX_OVERHEAD))
 }
 
 fn difference(from: u64, to: u64) -> i64 {
@@ -227,6 +247,7 @@ fn pool_gauges(space: &SpaceUsage, at: Timestamp) -> BTreeMap<Name, Gauge> {
             used: it.stored,
             room: it.room,
             objects: it.objects,
+            allocated: space.pool_bytes.get(name).copied().unwrap_or(0),
         };
         (name, Gauge::new(Limit::FullOsd, false, level))
     }))
@@ -244,6 +265,7 @@ fn quota_gauges(space: &SpaceUsage, at: Timestamp) -> BTreeMap<Name, Gauge> {
             used: it.used,
             room: it.limit.saturating_sub(it.used),
             objects: 0,
+            allocated: 0,
         };
         (name, Gauge::new(limit, it.is_exact, level))
     }))

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::entity::Entity;
 use super::osd_cause::OsdCause;
+use super::usage::OsdUsage;
 use crate::facts::{Disk, HealthCheck, HealthSeverity, OsdId, Quota};
 use crate::monitor::codes::details::FailedDaemon;
 use crate::monitor::codes::{self, Mailed, Row};
@@ -176,6 +177,9 @@ pub struct Fullness {
     /// Set if somebody should act today, although Ceph still accepts writes.
     #[serde(default, skip_serializing_if = "is_default")]
     pub is_pressing: bool,
+    /// The fullest of these OSDs.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub fullest_osd: Option<OsdUsage>,
     /// The first lines of `ceph health detail`, which name the OSDs and pools.
     #[serde(default, skip_serializing_if = "is_default")]
     pub details: Vec<String>,

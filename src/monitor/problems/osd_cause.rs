@@ -40,6 +40,9 @@ pub struct OsdCause {
     /// The epoch of the OSD's last start. It shows a start that no pass has seen.
     #[serde(skip_serializing_if = "is_default")]
     pub up_from: Option<u64>,
+    /// Set while the OSD sends no reports, although Ceph shows it as up.
+    #[serde(skip_serializing_if = "is_default")]
+    pub is_unresponsive: bool,
 }
 
 /// The most precise thing that is known about an OSD that is down, from the least to the most
@@ -48,6 +51,7 @@ pub struct OsdCause {
 pub(crate) enum Reason {
     Unknown,
     Stopped(Stop),
+    Unresponsive,
     Crashed,
     DiskError(DiskRole),
 }
@@ -57,6 +61,7 @@ impl OsdCause {
         match (self.disk_error, self.crashed_at, self.stop) {
             (Some(role), ..) => Reason::DiskError(role),
             (None, Some(_), _) => Reason::Crashed,
+            _ if self.is_unresponsive => Reason::Unresponsive,
             (None, None, Some(stop)) => Reason::Stopped(stop),
             (None, None, None) => Reason::Unknown,
         }
@@ -67,6 +72,7 @@ impl OsdCause {
         match self.reason() {
             Reason::Unknown => None,
             Reason::Stopped(stop) => Some(stop),
+            Reason::Unresponsive => Some(Stop::Silent),
             Reason::Crashed | Reason::DiskError(_) => Some(Stop::Ended),
         }
     }

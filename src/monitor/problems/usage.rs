@@ -8,7 +8,9 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::entity::Name;
 use crate::config::Limits;
+use crate::facts::OsdId;
 use crate::facts::{CheckError, CheckErrorKind, NO_MANAGER, NO_SIZE, Usage};
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -112,6 +114,27 @@ pub(crate) fn next_level(percent: f64, before: UsageLevel, limits: &Limits) -> U
         UsageLevel::Warn
     } else {
         UsageLevel::Ok
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OsdUsage {
+    pub osd: OsdId,
+    pub host: Option<Name>,
+    pub class: Option<Name>,
+    pub permille: u16,
+}
+
+/// Balanced OSDs are within this many percentage points of the average.
+const BALANCED_SPREAD: f64 = 5.0;
+
+impl OsdUsage {
+    pub(crate) fn is_far_above(&self, average: &UsageReading) -> bool {
+        self.percent() > average.percent + BALANCED_SPREAD
+    }
+
+    pub(crate) fn percent(&self) -> f64 {
+        f64::from(self.permille) / 10.0
     }
 }
 

@@ -40,7 +40,8 @@ impl Consequences {
         let has_pause_lasted = before.file_system().is_none() || before.are_groups_paused;
 
         // Clients may be stopped by something else, while only ignored groups are idle.
-        let are_groups_idle = stuck > 0 || (are_groups_paused && has_pause_lasted);
+        let are_groups_idle =
+            stuck > 0 || health.has_unresponsive_osds || (are_groups_paused && has_pause_lasted);
         if is_unreachable && are_groups_idle && !ignores(codes::PG_AVAILABILITY) {
             restrictions.insert(Restriction::Pools);
         }

@@ -42,11 +42,14 @@ fn of_copies(cluster: &Cluster, impact: Impact) -> Data {
         DataRedundancy::Unknown => return Data::Unknown,
         DataRedundancy::Undecided => Repair::Undecided,
         DataRedundancy::Awaited => awaited_repair(cluster),
-        DataRedundancy::Restoring => match found.repair_seconds {
+        DataRedundancy::Restoring => match (found.repair_seconds, &cluster.clues.lack_of_room) {
+            (_, Some(lack)) => Repair::WillNotFit(lack.shortage.clone()),
             // The estimate leaves out the copies of OSDs that are still in.
             _ if impact.awaited_osds > 0 => Repair::PartlyRunning,
-            Some(seconds) => Repair::DoneIn(Duration::from_secs(seconds)),
-            None => Repair::Running,
+            (Some(seconds), _) if !found.may_lack_room => {
+                Repair::DoneIn(Duration::from_secs(seconds))
+            }
+            _ => Repair::Running,
         },
         DataRedundancy::NoRoom => Repair::NoRoom,
         DataRedundancy::Missing => Repair::Stuck {

@@ -108,6 +108,9 @@ impl Cluster {
             self.clues.stranded.groups = found.stranded_groups;
             self.clues.stranded.pools.clone_from(&found.pools.blocked);
         }
+        for pool in self.unplaced.with_code(codes::POOL_WITHOUT_OSDS) {
+            found.pools.blocked.add(&pool.name);
+        }
         found.is_only_own_pool_blocked = is_only_own;
         let mut codes = health
             .checks

@@ -101,7 +101,10 @@ fn client_access(
             .and_then(|it| ClientAccess::from_harm(it.harm()))
             .max(*worst);
     }
-    if health.has_no_osd_up && counts_groups && !health.pg_states.is_empty() {
+    if (health.has_no_osd_up || health.has_unresponsive_osds)
+        && counts_groups
+        && !health.pg_states.is_empty()
+    {
         return ClientAccess::Unreachable;
     }
     // If the states of placement groups are out of date, or would not show the fault, use only
@@ -168,7 +171,8 @@ fn data_redundancy(health: &Health, before: Option<Impact>) -> DataRedundancy {
             || (!is_set("nobackfill") && pg_states::any(health, &[&INCOMPLETE, &BACKFILLING])));
     if health.is_stale {
         DataRedundancy::Unknown
-    } else if are_pg_stats_stale_after_failure(health, before)
+    } else if health.has_unresponsive_osds
+        || are_pg_stats_stale_after_failure(health, before)
         || are_pg_stats_stale_after_recovery(health, before)
     {
         DataRedundancy::Undecided

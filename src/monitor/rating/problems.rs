@@ -9,7 +9,7 @@ use crate::monitor::harm::{Harm, Urgency};
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::problem::{Problem, ProblemDetail};
-use crate::monitor::problems::usage::{UsageLevel, UsageReading};
+use crate::monitor::problems::usage::UsageLevel;
 
 /// Storage that will be full within this many days cannot wait for the next working day.
 const FULL_SOON_DAYS: f64 = 0.5;
@@ -84,7 +84,7 @@ fn of_problem(cluster: &Cluster, entity: &Entity, problem: &Problem) -> Option<O
         ProblemDetail::Storage(reading) if reading.percent >= cluster.diagnosis.full_percent() => {
             Urgency::Now
         }
-        ProblemDetail::Storage(reading) if is_full_soon(cluster, entity, reading) => {
+        ProblemDetail::Storage(_) if is_full_soon(cluster, entity) => {
             let class = cluster.storage_of(entity).and_then(|(class, _)| class);
             return Some(Other::FullSoon(class.cloned()));
         }
@@ -102,12 +102,12 @@ fn of_problem(cluster: &Cluster, entity: &Entity, problem: &Problem) -> Option<O
     })
 }
 
-fn is_full_soon(cluster: &Cluster, entity: &Entity, reading: &UsageReading) -> bool {
+fn is_full_soon(cluster: &Cluster, entity: &Entity) -> bool {
     let storage = cluster.storage_of(entity);
     let growth = storage.and_then(|storage| cluster.growth(storage, cluster.last_evaluated?));
     let full_percent = cluster.diagnosis.full_percent();
-    growth.is_some_and(|growth| {
-        let mut limits = growth.days_until_limits(reading, full_percent).into_iter();
+    storage.zip(growth).is_some_and(|(storage, growth)| {
+        let mut limits = cluster.limits_ahead(storage, growth).into_iter();
         limits.any(|(limit, days)| limit == full_percent && days < FULL_SOON_DAYS)
     })
 }

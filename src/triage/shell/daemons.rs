@@ -6,6 +6,7 @@ use super::command::{Command, Line, OsdList, Word};
 use crate::facts::{Deployment, OsdId, Stop};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::codes::CodeStep;
+use crate::monitor::codes::details::Names;
 use crate::monitor::problems::entity::Name;
 use crate::triage::reader::Watcher;
 
@@ -25,6 +26,14 @@ pub(crate) struct Platform {
     lacks_manager: bool,
     is_nautilus: bool,
     pub is_petasan: bool,
+}
+
+/// A daemon, by the name of its systemd instance.
+pub(crate) struct Instance<'a> {
+    pub id: String,
+    pub host: &'a str,
+    /// Set if it is known to do no work. `start` does nothing to a frozen process, so it is restarted.
+    pub may_hang: bool,
 }
 
 impl Platform {
@@ -50,6 +59,7 @@ impl Platform {
     /// Returns the form of a step that works on this release of Ceph.
     pub(crate) fn adapt(self, step: CodeStep) -> CodeStep {
         match step {
+            CodeStep::Unfound if self.is_nautilus => CodeStep::UnfoundByQuery,
             CodeStep::MdsRequests if self.is_nautilus => CodeStep::MdsRequestsLocally,
             CodeStep::ManagerModule if self.restart_manager().is_none() => {
                 CodeStep::ManagerModuleByHand
@@ -72,44 +82,77 @@ impl Platform {
         }
     }
 
-    pub(crate) fn start_managers(self) -> Vec<Line> {
-        start_all(self.other_daemons, "ceph-mgr")
+    pub(crate) fn start_managers(self, managers: &[Instance<'_>]) -> Vec<Line> {
+        self.start_instances("ceph-mgr", managers, Command::RestartAllUnits)
     }
 
-    pub(crate) fn start_s3_gateways(self) -> Vec<Line> {
-        start_all(self.other_daemons, "ceph-radosgw")
-    }
-
-    pub(crate) fn start_all_monitors(self) -> Vec<Line> {
-        start_all(self.other_daemons, "ceph-mon")
-    }
-
-    pub(crate) fn start_all_osds(self) -> Vec<Line> {
-        start_all(self.osds, "ceph-osd")
-    }
-
-    pub(crate) fn start_monitors(self, monitors: &[Name]) -> Vec<Line> {
-        if self.other_daemons != Some(Deployment::Cephadm) {
-            return self.start_monitors_without_quorum(monitors);
+    /// Starts these daemons of a `service` such as `ceph-mgr`, and shows their log. If they are not
+    /// known, or too many, `for_all` starts those of one machine.
+    fn start_instances(
+        self,
+        service: &str,
+        instances: &[Instance<'_>],
+        for_all: fn(Word) -> Command,
+    ) -> Vec<Line> {
+        if self.other_daemons != Some(Deployment::Systemd)
+            || !(1..=MAX_WITHOUT_LOOP).contains(&instances.len())
+        {
+            return start_all(self.other_daemons, service, for_all);
         }
-        monitors
-            .iter()
-            .map(|it| Command::StartDaemon(Word::new(format!("mon.{it}"))).into())
+        let starts = instances.iter().map(|it| {
+            let start = if it.may_hang {
+                Command::RestartUnit
+            } else {
+                Command::StartUnit
+            };
+            start(Word::new(format!("{service}@{}", it.id))).on(&it.host.into())
+        });
+        [reset_all(service).into()]
+            .into_iter()
+            .chain(starts)
+            .chain([Command::UnitLog(all_units(service)).into()])
             .collect()
     }
 
-    /// Returns nothing for cephadm, because `ceph orch` needs a quorum.
-    pub(crate) fn start_monitors_without_quorum(self, monitors: &[Name]) -> Vec<Line> {
+    /// The cluster log has lost the error after some minutes.
+    pub(crate) fn metadata_server_log(self, names: &Names) -> Command {
+        let name = names.metadata_server.as_deref();
+        match self.other_daemons {
+            Some(Deployment::Cephadm) => {
+                Command::DaemonLog(Word::new(format!("mds.{}", name.unwrap_or("NAME"))))
+            }
+            _ => Command::UnitLog(Word::new(format!("ceph-mds@{}", name.unwrap_or("*")))),
+        }
+    }
+
+    pub(crate) fn start_s3_gateways(self, gateways: &[Instance<'_>]) -> Vec<Line> {
+        self.start_instances("ceph-radosgw", gateways, Command::StartAllUnits)
+    }
+
+    pub(crate) fn start_all_monitors(self) -> Vec<Line> {
+        start_all(self.other_daemons, "ceph-mon", Command::StartAllUnits)
+    }
+
+    pub(crate) fn start_all_osds(self) -> Vec<Line> {
+        start_all(self.osds, "ceph-osd", Command::StartAllUnits)
+    }
+
+    /// A monitor that is out of the quorum may hang, so it is restarted.
+    pub(crate) fn start_monitors(self, monitors: &[Name]) -> Vec<Line> {
         let unit = |name: &Name| Word::new(format!("ceph-mon@{name}"));
         match (self.other_daemons, monitors) {
-            (Some(Deployment::Cephadm) | None, _) | (_, []) => Vec::new(),
-            (_, [name]) => [Command::ResetUnit, Command::StartUnit, Command::UnitLog]
+            (None, _) | (_, []) => Vec::new(),
+            (Some(Deployment::Cephadm), _) => monitors
+                .iter()
+                .map(|it| Command::RestartDaemon(Word::new(format!("mon.{it}"))).on(it))
+                .collect(),
+            (_, [name]) => [Command::ResetUnit, Command::RestartUnit, Command::UnitLog]
                 .map(|command| command(unit(name)).into())
                 .into(),
             _ => {
                 let starts = monitors
                     .iter()
-                    .map(|it| Command::StartUnit(unit(it)).on(it));
+                    .map(|it| Command::RestartUnit(unit(it)).on(it));
                 [reset_all("ceph-mon").on_each_host()]
                     .into_iter()
                     .chain(starts)
@@ -118,9 +161,13 @@ impl Platform {
         }
     }
 
-    pub(crate) fn start_metadata_servers(self, file_systems: &BTreeSet<Name>) -> Vec<Line> {
+    pub(crate) fn start_metadata_servers(
+        self,
+        file_systems: &BTreeSet<Name>,
+        servers: &[Instance<'_>],
+    ) -> Vec<Line> {
         if self.other_daemons != Some(Deployment::Cephadm) {
-            return start_all(self.other_daemons, "ceph-mds");
+            return self.start_instances("ceph-mds", servers, Command::StartAllUnits);
         }
         file_systems
             .iter()
@@ -130,7 +177,9 @@ impl Platform {
 
     pub(crate) fn restart_metadata_server(self, name: &str, host: Option<&Name>) -> Option<Line> {
         Some(match self.other_daemons? {
-            Deployment::Cephadm => Command::RestartDaemon(Word::new(format!("mds.{name}"))).into(),
+            Deployment::Cephadm => {
+                Command::RestartDaemon(Word::new(format!("mds.{name}"))).on(host?)
+            }
             Deployment::Systemd => {
                 Command::RestartUnit(Word::new(format!("ceph-mds@{name}"))).on(host?)
             }
@@ -160,8 +209,8 @@ impl Platform {
         stop: Option<Stop>,
     ) -> Option<Vec<Line>> {
         // A process that hangs counts as running, so `start` would do nothing.
-        let may_hang = stop == Some(Stop::Silent);
-        let may_have_failed = matches!(stop, None | Some(Stop::Ended));
+        let may_hang = matches!(stop, None | Some(Stop::Silent));
+        let may_have_failed = stop != Some(Stop::Orderly);
         let all: Vec<OsdId> = machines.iter().flat_map(|(_, ids)| ids).copied().collect();
         let start_unit = if may_hang {
             Command::RestartUnit
@@ -169,24 +218,27 @@ impl Platform {
             Command::StartUnit
         };
         let start_units = |ids: &[OsdId]| start_unit(Word::osd_units(ids));
+        let restart_daemons = |ids: &[OsdId]| match ids {
+            [only] => Command::RestartDaemon(Word::new(only)),
+            _ => Command::RestartOsdDaemons(OsdList(ids.to_vec())),
+        };
+        let on_hosts = |command: &dyn Fn(&[OsdId]) -> Command| -> Vec<Line> {
+            machines
+                .iter()
+                .flat_map(|(host, osds)| in_lines(osds, |ids| command(ids).on(host)))
+                .collect()
+        };
         if_they_fit(match (self.osds?, machines) {
-            (Deployment::Cephadm, _) if self.lacks_manager => return None,
-            (Deployment::Cephadm, _) if all.len() <= MAX_WITHOUT_LOOP => {
-                let start = if may_hang {
-                    Command::RestartDaemon
-                } else {
-                    Command::StartDaemon
-                };
-                all.iter().map(|osd| start(Word::new(osd)).into()).collect()
+            (Deployment::Cephadm, _) if may_hang || self.lacks_manager => {
+                on_hosts(&restart_daemons)
             }
-            (Deployment::Cephadm, _) => {
-                let start = if may_hang {
-                    Command::RestartOsdDaemons
-                } else {
-                    Command::StartOsdDaemons
-                };
-                in_lines(&all, |ids| start(OsdList(ids.to_vec())).into())
-            }
+            (Deployment::Cephadm, _) if all.len() <= MAX_WITHOUT_LOOP => all
+                .iter()
+                .map(|osd| Command::StartDaemon(Word::new(osd)).into())
+                .collect(),
+            (Deployment::Cephadm, _) => in_lines(&all, |ids| {
+                Command::StartOsdDaemons(OsdList(ids.to_vec())).into()
+            }),
             (Deployment::Systemd, [_]) => {
                 let reset =
                     Some(Command::ResetUnit(Word::osd_units(&all)).into()).filter(Line::fits);
@@ -199,12 +251,18 @@ impl Platform {
             }
             (Deployment::Systemd, _) => {
                 let reset = may_have_failed.then(|| reset_all("ceph-osd").on_each_host());
-                let starts = machines
-                    .iter()
-                    .flat_map(|(host, osds)| in_lines(osds, |ids| start_units(ids).on(host)));
-                reset.into_iter().chain(starts).collect()
+                reset.into_iter().chain(on_hosts(&start_units)).collect()
             }
         })
+    }
+
+    /// Restarts an OSD that is up, but does no work.
+    pub(crate) fn restart_osd(self, osd: OsdId, host: &Name) -> Option<Line> {
+        let command = match self.other_daemons? {
+            Deployment::Cephadm => Command::RestartDaemon(Word::new(osd)),
+            Deployment::Systemd => Command::RestartUnit(Word::osd_units(&[osd])),
+        };
+        Some(command.on(host))
     }
 }
 
@@ -231,24 +289,41 @@ pub(crate) fn kernel_logs<'a>(hosts: impl Iterator<Item = &'a Name>) -> Vec<Line
 }
 
 pub(crate) fn mark_out(osds: &[OsdId]) -> Vec<Line> {
-    let command = |ids: &[OsdId]| Command::MarkOut(OsdList(ids.to_vec())).into();
+    mark(osds, Command::MarkOut)
+}
+
+pub(crate) fn mark_down(osds: &[OsdId]) -> Vec<Line> {
+    mark(osds, Command::MarkDown)
+}
+
+fn mark(osds: &[OsdId], how: fn(OsdList) -> Command) -> Vec<Line> {
+    let command = |ids: &[OsdId]| how(OsdList(ids.to_vec())).into();
     if_they_fit(in_lines(osds, command)).unwrap_or_else(|| vec![command(&[])])
+}
+
+/// A target such as `ceph-mgr.target` would also start `ceph.target`, and so every stopped OSD.
+fn all_units(service: &str) -> Word {
+    Word::new(format!("{service}@*"))
 }
 
 /// After a few failures in half an hour, systemd refuses to start any daemon of Ceph.
 fn reset_all(service: &str) -> Command {
-    Command::ResetUnit(Word::new(format!("{service}@*")))
+    Command::ResetUnit(all_units(service))
 }
 
 /// Starts all daemons of a `service`, such as `ceph-mgr`, on one machine, and shows their log.
-fn start_all(deployment: Option<Deployment>, service: &str) -> Vec<Line> {
+fn start_all(
+    deployment: Option<Deployment>,
+    service: &str,
+    start: fn(Word) -> Command,
+) -> Vec<Line> {
     if deployment != Some(Deployment::Systemd) {
         return Vec::new();
     }
     vec![
         reset_all(service).into(),
-        Command::StartUnit(Word::new(format!("{service}.target"))).into(),
-        Command::UnitLog(Word::new(format!("{service}@*"))).into(),
+        start(all_units(service)).into(),
+        Command::UnitLog(all_units(service)).into(),
     ]
 }
 
@@ -281,7 +356,7 @@ mod tests {
             osds: Some(deployment),
             ..Platform::default()
         }
-        .start_osds(machines, None)
+        .start_osds(machines, Some(Stop::Ended))
     }
 
     /// Returns the OSDs that bash would start, in their order.

@@ -33,7 +33,7 @@ pub(super) fn start_servers(context: Context<'_>) -> Vec<Step> {
     let cluster = context.cluster;
     let servers = cluster.situation().consul_servers();
     if servers.missing.is_empty() {
-        return vec![Action::FindConsulServers.quoting(Command::ConsulPeers)];
+        return vec![Action::FindConsulServers.quoting(Command::ConsulMembers)];
     }
     let (off, running): (Vec<_>, Vec<_>) = servers
         .missing

@@ -4,12 +4,15 @@ use std::collections::BTreeSet;
 
 use super::list::{Context, StepList};
 use crate::facts::GatewayKind;
+use crate::facts::{Closure, Gateway};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::codes::{CodeStep, details};
 use crate::monitor::problems::finding::Finding;
 use crate::triage::action::{Action, Step};
+use crate::triage::services::closed_file_systems;
 use crate::triage::services::{MissingGateways, StartHosts, file_systems_of};
 use crate::triage::shell::Command;
+use crate::triage::shell::Instance;
 
 /// Monitors on machines that run are preferred. A machine that is down has a step of its own, unless
 /// it is silenced or acknowledged.
@@ -49,7 +52,16 @@ pub(super) fn start_manager(context: Context<'_>) -> Step {
     } else {
         Action::StartManagerOn(Vec::from_iter(hosts))
     };
-    action.running(context.platform.start_managers())
+    let managers = topology.daemons_of("mgr").map(|(id, it)| Instance {
+        id: id.to_owned(),
+        host: &it.host.0,
+        may_hang: true,
+    });
+    action.running(
+        context
+            .platform
+            .start_managers(&managers.collect::<Vec<_>>()),
+    )
 }
 
 pub(super) fn start_metadata_servers(
@@ -66,13 +78,14 @@ pub(super) fn start_metadata_servers(
     } else {
         Action::StartMetadataServers(names).into()
     };
-    step.running(platform.start_metadata_servers(&file_systems_of(cluster, finding)))
+    step.running(platform.start_metadata_servers(
+        &file_systems_of(cluster, finding),
+        &metadata_servers(cluster, finding),
+    ))
 }
 
 pub(super) fn add_steps_for_degraded_file_system(
-    Context {
-        cluster, platform, ..
-    }: Context<'_>,
+    context: Context<'_>,
     finding: &Finding,
     steps: &mut StepList,
 ) {
@@ -80,7 +93,20 @@ pub(super) fn add_steps_for_degraded_file_system(
         Step::from(CodeStep::FsDegraded),
         Action::WaitForReplay.into(),
     ]);
-    let lines = platform.start_metadata_servers(&file_systems_of(cluster, finding));
+    start_metadata_servers_if_none(context, finding, steps);
+}
+
+pub(super) fn start_metadata_servers_if_none(
+    Context {
+        cluster, platform, ..
+    }: Context<'_>,
+    finding: &Finding,
+    steps: &mut StepList,
+) {
+    let lines = platform.start_metadata_servers(
+        &file_systems_of(cluster, finding),
+        &metadata_servers(cluster, finding),
+    );
     // The step of a worse health check may already start the metadata servers.
     if !steps.already_runs(&lines) {
         steps.push(
@@ -121,11 +147,64 @@ pub(super) fn add_steps_for_gateways(
             .is_empty()
             .then(|| Action::RetireGateways.quoting(Command::AcknowledgeHealth)),
     );
+    let instances: Option<Vec<_>> = startable.iter().map(|it| s3_instance(it)).collect();
     let action = if startable.is_empty() && !hosts_off.is_empty() {
         Action::StartGatewaysAfterBoot(Vec::from_iter(hosts_off))
     } else {
         Action::StartGateways(startable.into_iter().cloned().collect())
     };
-    let lines = (kind == GatewayKind::Rgw).then(|| context.platform.start_s3_gateways());
+    let lines = (kind == GatewayKind::Rgw).then(|| {
+        context
+            .platform
+            .start_s3_gateways(&instances.unwrap_or_default())
+    });
     steps.push(action.running(lines.unwrap_or_default()));
+}
+
+/// The service map has the name of the key without `client.rgw.`, or else without `client.`.
+fn s3_instance(gateway: &Gateway) -> Option<Instance<'_>> {
+    let (id, host) = gateway.id.as_deref().zip(gateway.host.as_deref())?;
+    let prefix = if id.starts_with("radosgw.") {
+        ""
+    } else {
+        "rgw."
+    };
+    Some(Instance {
+        id: format!("{prefix}{id}"),
+        host,
+        may_hang: true,
+    })
+}
+
+/// A restart would disturb a server that replays its journal, or serves another file system.
+fn metadata_servers<'a>(cluster: &'a Cluster, finding: &Finding) -> Vec<Instance<'a>> {
+    let hosts = StartHosts::of_metadata_servers(cluster).names;
+    let servers = cluster
+        .topology
+        .daemons_of("mds")
+        .filter(|(_, it)| hosts.contains(&it.host));
+    servers
+        .map(|(id, it)| Instance {
+            id: id.to_owned(),
+            host: &it.host.0,
+            may_hang: it.is_missing || finding.laggy_servers.iter().any(|laggy| laggy == id),
+        })
+        .collect()
+}
+
+/// Returns whether these steps are about all file systems of the finding.
+pub(super) fn open_file_systems(
+    cluster: &Cluster,
+    finding: &Finding,
+    steps: &mut StepList,
+) -> bool {
+    let closed = closed_file_systems(cluster, finding);
+    for (name, closure) in &closed {
+        let command = match closure {
+            Closure::Down => Command::SetFileSystemUp,
+            Closure::NotJoinable => Command::SetJoinable,
+        };
+        steps.push(Action::OpenFileSystem(name.clone()).quoting(command(name.into())));
+    }
+    !closed.is_empty() && closed.len() == file_systems_of(cluster, finding).len()
 }

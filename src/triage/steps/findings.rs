@@ -14,6 +14,7 @@ use crate::triage::action::{Action, Consent, FaultyDisks, Step};
 use crate::triage::groups::CauseGroup;
 use crate::triage::services::hosts_to_power_on;
 use crate::triage::shell::{Command, PoolSetting, Word};
+use crate::triage::suspects::of_symptoms;
 use crate::triage::suspects::{
     Suspect, are_all_osds_up, of_damage, of_slow_requests, of_stranded_data, osds_with_read_errors,
     pool_below_min_size,
@@ -57,6 +58,17 @@ pub(super) fn add_steps(
         }
         (Entity::Job(_), _) => steps.push(Action::RerunReplicationJob),
         (Entity::Contact(_), _) => steps.push(check_configuration(context)),
+        (Entity::Health(code), Some(CodeStep::CrushRule)) => {
+            steps.push(CodeStep::CrushRule);
+            steps.extend(
+                context
+                    .cluster
+                    .unplaced
+                    .with_code(&code.0)
+                    .first()
+                    .map(|it| change_rule(&it.name)),
+            );
+        }
         (_, Some(step)) => add_refined(context, step, finding, steps),
         (_, None) => steps.push(Action::ReadHealthDetail.quoting(Command::HealthDetail)),
     }
@@ -97,6 +109,9 @@ fn add_refined(context: Context<'_>, step: CodeStep, finding: &Finding, steps: &
     match step {
         CodeStep::StartMonitor => steps.push(daemons::start_monitors(context)),
         CodeStep::StartMds => {
+            if daemons::open_file_systems(cluster, finding, steps) {
+                return daemons::start_metadata_servers_if_none(context, finding, steps);
+            }
             steps.push(daemons::start_metadata_servers(context, finding));
             if !finding.laggy_servers.is_empty() {
                 steps.push(Action::CheckLaggyMetadataServer.quoting(Command::MetadataServerStatus));
@@ -106,7 +121,10 @@ fn add_refined(context: Context<'_>, step: CodeStep, finding: &Finding, steps: &
             daemons::add_steps_for_degraded_file_system(context, finding, steps)
         }
         CodeStep::FsReadOnly => {
-            steps.extend(plain());
+            let log = context
+                .platform
+                .metadata_server_log(&Names::read(&finding.details));
+            steps.extend(plain().into_iter().map(|it| it.action.quoting(log.clone())));
             steps.push(daemons::restart_metadata_server(context, finding));
         }
         CodeStep::MdsRequests => {
@@ -125,10 +143,14 @@ fn add_refined(context: Context<'_>, step: CodeStep, finding: &Finding, steps: &
                     .iter()
                     .map(|it| suspects::step(context, it)),
             );
-            if cluster.diagnosis.slowest.is_none() {
+            if cluster.diagnosis.slowest.is_none() && of_symptoms(cluster).is_none() {
                 steps.extend(plain());
             }
         }
+        CodeStep::SlowNetwork => steps.push(suspects::step(
+            context,
+            &of_symptoms(cluster).unwrap_or(Suspect::Network),
+        )),
         CodeStep::Unpause => {
             steps.extend(plain());
             steps.extend(unset_other_flags(cluster));
@@ -161,11 +183,21 @@ fn as_prescribed(context: Context<'_>, step: CodeStep, finding: &Finding) -> Vec
     let any_server = match servers[..] {
         [only] => Some(only),
         // `ceph tell` takes a star for all of them.
-        _ => (step == CodeStep::MdsRequests).then_some("*"),
+        _ => matches!(step, CodeStep::MdsRequests | CodeStep::MetadataDamage).then_some("*"),
     };
     names.metadata_server = names.metadata_server.or(any_server.map(str::to_owned));
     let is_group_known = names.group.is_some();
-    let step = Step::of_code(step, names);
+    let cannot_be_asked = names.is_stale
+        && !names.acting.is_empty()
+        && matches!(step, CodeStep::MissingOsds | CodeStep::QueryGroups);
+    let step = Step::of_code(
+        if cannot_be_asked {
+            CodeStep::StaleGroup
+        } else {
+            step
+        },
+        names,
+    );
     if is_group_known || !step.quoted.iter().any(Command::names_placement_group) {
         return vec![step];
     }
@@ -210,6 +242,8 @@ fn for_blocked_groups(context: Context<'_>, finding: &Finding) -> Vec<Step> {
             Word::new(margin.left),
         );
         vec![Action::LowerMinSize(margin.pool.clone()).running([command])]
+    } else if let Some(suspect) = of_symptoms(cluster) {
+        vec![suspects::step(context, &suspect)]
     } else {
         vec![Action::CheckNetworkThenManager.quoting(Command::BlockingOsds)]
     }
@@ -224,4 +258,11 @@ fn unset_other_flags(cluster: &Cluster) -> Option<Step> {
         .filter(|it| ![Flag::Pauserd, Flag::Pausewr].contains(it));
     let commands: Vec<Command> = others.copied().map(Command::unset).collect();
     (!commands.is_empty()).then(|| Action::UnsetOtherFlags.running(commands))
+}
+
+fn change_rule(pool: &Name) -> Step {
+    Action::ChangeRule(pool.clone()).running([
+        Command::CrushRules,
+        Command::SetPool(pool.into(), PoolSetting::CrushRule, Word::new("RULE")),
+    ])
 }

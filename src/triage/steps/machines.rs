@@ -6,6 +6,7 @@ use std::cmp::Reverse;
 use super::consul;
 use super::list::{Context, StepList};
 use super::osds::{self, RecurringCrash, Start};
+use super::suspects;
 use crate::facts::{DownOsd, Stop};
 use crate::monitor::problems::entity::Name;
 use crate::monitor::situation::{HostCondition, OsdHost};
@@ -16,6 +17,7 @@ use crate::triage::groups::{CauseGroup, osd_ids};
 use crate::triage::shell::Command;
 use crate::triage::silences::is_under_maintenance;
 use crate::triage::suspects::monitors_lost_with;
+use crate::triage::suspects::{Suspect, can_do_without, of_osds};
 
 /// If more machines than this fail together, they probably share the cause.
 const MAX_UNRELATED: usize = 3;
@@ -54,6 +56,7 @@ pub(super) fn add_steps_for_nodes(context: Context<'_>, item: &Item<'_>, steps: 
     let mut in_doubt = nodes_with(Consent::NotNeeded);
     in_doubt.retain(|it| cluster.situation().machine(it).has_osds_counted_as_up());
 
+    steps.extend(osds::correct_map(context, &fault.osds));
     steps.extend(check_shared_cause(context, fault, down.len()));
     steps.extend(power_on(Consent::NotNeeded));
     steps.extend(consul::start(
@@ -77,6 +80,14 @@ pub(super) fn add_steps_for_osds<'a>(
         .entities
         .iter()
         .partition(|(_, it)| it.detail.osd().is_some_and(DownOsd::is_destroyed));
+    steps.extend(osds::correct_map(context, &down));
+    if let Some(suspect) = of_osds(cluster, &down) {
+        steps.push(suspects::step(context, &Suspect::Common(suspect)));
+        if can_do_without(cluster, &suspect.host) {
+            steps.push(osds::keep_stopped(cluster, &suspect.host));
+            down.retain(|it| of_osds(cluster, &[*it]).is_none());
+        }
+    }
     steps.extend(osds::unset_noup(cluster, &down));
     let check_disks = osds::check_disks(cluster, &down);
     down.retain(|(_, it)| !it.cause.blames_disk());

@@ -202,7 +202,7 @@ fn start_without_commands(context: Context<'_>, mut osds: Vec<ProblemRef<'_>>) -
         osds.sort_by_key(|(entity, it)| (Reverse(it.last_onset()), *entity));
         return Action::StartOsdsByHand(osd_ids(&osds)).into();
     }
-    // The systemd target restarts no OSD that hangs, and would undo a planned stop.
+    // A start of all units restarts no OSD that hangs, and would undo a planned stop.
     let have_ended = osds
         .iter()
         .all(|(_, it)| matches!(it.cause.effective_stop(), None | Some(Stop::Ended)));
@@ -213,5 +213,43 @@ fn start_without_commands(context: Context<'_>, mut osds: Vec<ProblemRef<'_>>) -
             .running(lines)
     } else {
         Action::StartRemainingOsds.quoting(Command::OsdsDown)
+    }
+}
+
+/// Returns the steps for those OSDs that are dead, but count as up in Ceph.
+pub(super) fn correct_map(
+    Context {
+        cluster, platform, ..
+    }: Context<'_>,
+    osds: &[ProblemRef<'_>],
+) -> Vec<Step> {
+    let dead = osds.iter().filter(|(_, it)| it.cause.is_unresponsive);
+    let ids: Vec<OsdId> = dead.filter_map(|(it, _)| it.osd()).collect();
+    if ids.is_empty() {
+        return Vec::new();
+    }
+    // Restarting all OSDs of a cluster that works would cause the outage.
+    if cluster.osd_reports.may_manager_hang() {
+        return vec![Action::RuleOutManager.running(platform.restart_manager())];
+    }
+    let has_nodown = cluster.maintenance.flags.contains(&Flag::Nodown);
+    let lines = shell::mark_down(&ids);
+    [Action::MarkDown(ids).running(lines)]
+        .into_iter()
+        .chain(has_nodown.then(|| Action::UnsetNodown.quoting(Command::unset(Flag::Nodown))))
+        .collect()
+}
+
+/// OSDs behind a bad link hold up clients each time they come up.
+pub(super) fn keep_stopped(cluster: &Cluster, host: &Name) -> Action {
+    if cluster
+        .topology
+        .hosts
+        .get(host)
+        .is_some_and(|it| it.up == 0)
+    {
+        Action::KeepOsdsStopped(host.clone())
+    } else {
+        Action::StopFlappingOsds(host.clone())
     }
 }

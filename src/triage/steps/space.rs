@@ -9,6 +9,7 @@ use crate::monitor::cluster::Cluster;
 use crate::monitor::codes::{CodeStep, leading_number};
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::problem::ProblemDetail;
+use crate::monitor::problems::usage::{OsdUsage, UsageLevel};
 use crate::triage::action::{Action, Step};
 use crate::triage::groups::CauseGroup;
 use crate::triage::shell::{self, Command, QuotaKind};
@@ -60,7 +61,14 @@ pub(super) fn add_steps(cluster: &Cluster, fault: &CauseGroup<'_>, steps: &mut S
     if let Some(step) = correct_low_ratio(cluster).filter(|_| !is_storage_full) {
         return steps.push(step);
     }
-    let make_room = if is_storage_full || do_most_osds_lack_room(cluster, fault) {
+    let is_uneven = cluster.fullest().is_some_and(|(class, it)| {
+        it.level != UsageLevel::Ok
+            && it.percent <= MAX_BALANCED_PERCENT
+            && cluster
+                .fullest_osd(class)
+                .is_some_and(|osd| osd.is_far_above(it))
+    });
+    let make_room = if (is_storage_full && !is_uneven) || do_most_osds_lack_room(cluster, fault) {
         vec![CodeStep::MakeRoom.into()]
     } else if are_copies_missing(cluster) {
         // The balancer waits while copies are missing.
@@ -84,14 +92,15 @@ pub(super) fn add_steps(cluster: &Cluster, fault: &CauseGroup<'_>, steps: &mut S
 /// Returns `None` unless the entity is a pool that grows fast.
 pub(super) fn stop_writer(cluster: &Cluster, entity: &Entity) -> Option<Step> {
     let pool = entity.filling_pool()?;
-    let application = cluster
+    let growing = cluster
         .diagnosis
         .growing_pools
         .get(pool)
-        .and_then(|it| it.application);
+        .cloned()
+        .unwrap_or_default();
     Some(
-        Action::StopWriter(pool.clone(), application)
-            .running([shell::find_writer(pool, application)]),
+        Action::StopWriter(pool.clone(), growing.application)
+            .running([shell::find_writer(pool, &growing)]),
     )
 }
 
@@ -194,15 +203,31 @@ fn raise_full_ratio(cluster: &Cluster) -> Option<(Step, Option<Step>)> {
             None,
         ));
     };
-    let [ratio, raised] = [percent, percent + 1.0].map(|it| (it * 100.0).round() / 1e4);
+    let fullest = cluster.fullest_osd(None).map_or(percent, OsdUsage::percent);
+    let [ratio, raised] =
+        [percent, raised_limit(percent, fullest)?].map(|it| (it * 100.0).round() / 1e4);
     let raise = Action::RaiseFullRatio(Some(raised)).quoting(Command::SetFullRatio(raised));
     let restore = Action::RestoreFullRatio(ratio).quoting(Command::SetFullRatio(ratio));
-    (percent + 1.0 < FAILSAFE_PERCENT).then_some((raise, Some(restore)))
+    Some((raise, Some(restore)))
+}
+
+/// Returns a limit, in percent, at which the `fullest` OSD takes writes again. Writes that are under
+/// way take an OSD beyond the `limit`.
+fn raised_limit(limit: f64, fullest: f64) -> Option<f64> {
+    let reached = limit.max(fullest);
+    let raised = (limit + 1.0).max(reached + 0.5).min(FAILSAFE_PERCENT - 0.1);
+    (raised > reached + 0.1).then_some(raised)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn raised_limit_is_above_the_fullest_osd_and_below_the_failsafe() {
+        let raised = [95.0, 96.2, 96.6, 96.9].map(|it| raised_limit(95.0, it));
+        assert_eq!(raised, [Some(96.0), Some(96.7), Some(96.9), None]);
+    }
 
     #[test]
     fn proposed_quota_is_above_the_old_one_and_the_usage() {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::list::Context;
 use crate::monitor::codes::CodeStep;
+use crate::monitor::diagnosis::symptoms::{CommonSuspect, Sign};
 use crate::monitor::problems::entity::Name;
 use crate::text::is_same_machine;
 use crate::triage::action::{Action, Step};
@@ -22,7 +23,7 @@ pub(super) fn step(context: Context<'_>, suspect: &Suspect<'_>) -> Step {
         |machine: &&Name| is_own_node(machine) || cluster.situation().machine(machine).answers();
     let for_monitors = |action: fn(Vec<Name>) -> Action, monitors: &[&Name]| {
         let names: Vec<Name> = monitors.iter().copied().cloned().collect();
-        let lines = platform.start_monitors_without_quorum(&names);
+        let lines = platform.start_monitors(&names);
         action(names).running(lines)
     };
     match suspect {
@@ -55,9 +56,7 @@ pub(super) fn step(context: Context<'_>, suspect: &Suspect<'_>) -> Step {
             Action::CheckOwnNetwork(own_node.into()).running([Command::NetworkLinks])
         }
         Suspect::Network => CodeStep::SlowNetwork.into(),
-        Suspect::Host(host) => {
-            Action::CheckDiskController((*host).clone()).running([Command::KernelLog])
-        }
+        Suspect::Common(common) => against_common(context, common),
         Suspect::SlowDisks(slowest) => {
             let osds: Vec<_> = slowest.iter().map(|it| (it.osd, it.host.clone())).collect();
             let lines = shell::inspect_disks(&osds);
@@ -67,6 +66,21 @@ pub(super) fn step(context: Context<'_>, suspect: &Suspect<'_>) -> Step {
             let osds = osds_with_read_errors(errors);
             let lines = shell::inspect_disks(&osds);
             Action::CheckUnreadableDisks(osds).running(lines)
+        }
+    }
+}
+
+fn against_common(context: Context<'_>, CommonSuspect { host, osd, sign }: &CommonSuspect) -> Step {
+    let on_host = |action: fn(Name) -> Action| action(host.clone()).running([Command::KernelLog]);
+    match (sign, *osd) {
+        (Sign::SlowHeartbeat, _) => on_host(Action::CheckHostNetwork),
+        (Sign::SlowWrites, None) => on_host(Action::CheckDiskController),
+        (_, None) => on_host(Action::CheckSuspectHost),
+        (Sign::StuckGroup, Some(osd)) => Action::RestartStuckOsd(osd, host.clone())
+            .running(context.platform.restart_osd(osd, host)),
+        (_, Some(osd)) => {
+            let osds = [(osd, Some(host.clone()))];
+            Action::CheckSlowDisks(osds.to_vec()).running(shell::inspect_disks(&osds))
         }
     }
 }

@@ -4,6 +4,7 @@
 use super::{describe_consequence, with_count, with_effect};
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
+use crate::monitor::problems::finding::Fullness;
 use crate::monitor::problems::problem::ProblemDetail;
 use crate::notify::diff::ProblemRef;
 use crate::tr;
@@ -87,7 +88,13 @@ pub(super) fn titles_of(
     titles.dedup();
     titles.extend(match &fault.problem.detail {
         _ if fault.refuses_writes() => Some(tr!(catalog, "effect", effect = "ReadOnly")),
-        ProblemDetail::Full(it) if !it.is_quota => Some(name_full_parts(catalog, it)),
+        ProblemDetail::Full(it) if !it.is_quota => Some(name_full_parts(
+            catalog,
+            &Fullness {
+                fullest_osd: None,
+                ..it.clone()
+            },
+        )),
         _ => None,
     });
     titles

@@ -316,7 +316,7 @@ fn mail_says_what_the_worst_pool_has_left() {
     for release in RELEASES {
         let mail = mail_about_pools(release, &[0], "stopped", "one-down");
         let said = [
-            " left: enough for now, but one more failure can stop its clients",
+            " left; one more failure can stop its clients",
             "nobody has to get up",
         ];
         assert_says(&mail, &said, &["waits for"]);

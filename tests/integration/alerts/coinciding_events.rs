@@ -175,7 +175,7 @@ fn play(stories: &[&[Line<'_>]]) {
 #[test]
 fn greater_harm_is_reported_despite_earlier_suppression() {
     let waits = "boss, ops, sleeper: clients wait for I/O: requests are blocked for 300 sec";
-    let critical = "boss, ops, sleeper: storage 90 % full (over 85 %, critical)";
+    let critical = "boss, ops, sleeper: storage 90 % full (critical threshold 85 %)";
     play(&[
         &[
             ("deaf; health A", ""),
@@ -188,29 +188,41 @@ fn greater_harm_is_reported_despite_earlier_suppression() {
             ("", ""),
         ],
         &[
-            ("full 61", "ops, sleeper: storage 61 % full (over 60 %)"),
+            (
+                "full 61",
+                "ops, sleeper: storage 61 % full (warning threshold 60 %)",
+            ),
             ("ack; full 90", critical),
             (
                 "ack; full 70",
-                "boss: no longer critical: storage 70 % full (over 60 %)",
+                "boss: no longer critical: storage 70 % full (warning threshold 60 %)",
             ),
             // The last mail to the others said that it was not urgent.
             (
                 "after 30; full 99",
-                "boss, ops, sleeper: storage 99 % full (over 85 %, critical)",
+                "boss, ops, sleeper: storage 99 % full (critical threshold 85 %)",
             ),
         ],
         &[
-            ("full 61", "ops, sleeper: storage 61 % full (over 60 %)"),
+            (
+                "full 61",
+                "ops, sleeper: storage 61 % full (warning threshold 60 %)",
+            ),
             ("ack; deaf; night; full 90", ""),
             (
                 "hears",
-                "boss, ops: storage 90 % full (over 85 %, critical)",
+                "boss, ops: storage 90 % full (critical threshold 85 %)",
             ),
-            ("day", "sleeper: storage 90 % full (over 85 %, critical)"),
+            (
+                "day",
+                "sleeper: storage 90 % full (critical threshold 85 %)",
+            ),
         ],
         &[
-            ("full 61", "ops, sleeper: storage 61 % full (over 60 %)"),
+            (
+                "full 61",
+                "ops, sleeper: storage 61 % full (warning threshold 60 %)",
+            ),
             ("silence add --for 1h; full 90", ""),
             ("after 60", critical),
             ("", ""),
@@ -237,15 +249,15 @@ fn silences_acknowledgements_and_quiet_hours_hold_mails_back() {
         &[
             (
                 "set notify.remind_every \"1h\"; full 90",
-                "boss, ops, sleeper: storage 90 % full (over 85 %, critical)",
+                "boss, ops, sleeper: storage 90 % full (critical threshold 85 %)",
             ),
             (
                 "night; after 60",
-                "boss, ops: still* storage 90 % full (over 85 %, critical)",
+                "boss, ops: still* storage 90 % full (critical threshold 85 %)",
             ),
             (
                 "day",
-                "sleeper: still* storage 90 % full (over 85 %, critical)",
+                "sleeper: still* storage 90 % full (critical threshold 85 %)",
             ),
             ("ack; after 600", ""),
         ],
@@ -272,10 +284,16 @@ fn mail_is_up_to_date_when_sent() {
         &[
             ("deaf; full 70", ""),
             ("full 61", ""),
-            ("hears", "ops, sleeper: storage 61 % full (over 60 %)"),
+            (
+                "hears",
+                "ops, sleeper: storage 61 % full (warning threshold 60 %)",
+            ),
             ("deaf; full 50", ""),
             ("full 70", ""),
-            ("hears", "ops, sleeper: storage 70 % full (over 60 %)"),
+            (
+                "hears",
+                "ops, sleeper: storage 70 % full (warning threshold 60 %)",
+            ),
         ],
         // What petanotify cannot check counts as unchanged.
         &[

@@ -87,14 +87,22 @@ fn each_class_of_disks_is_reported_by_its_name() {
     assert!(cluster.pass(0).is_empty());
     for (hdd, ssd, expected) in [
         (30, 55, None),
-        (30, 62, Some("[prod] ssd storage 62 % full (over 60 %)")),
+        (
+            30,
+            62,
+            Some("[prod] ssd storage 62 % full (warning threshold 60 %)"),
+        ),
         (
             30,
             87,
-            Some("[prod] ssd storage 87 % full (over 85 %, critical)"),
+            Some("[prod] ssd storage 87 % full (critical threshold 85 %)"),
         ),
         // A second class is reported after ten minutes over its limit.
-        (69, 87, Some("[prod] hdd storage 69 % full (over 60 %)")),
+        (
+            69,
+            87,
+            Some("[prod] hdd storage 69 % full (warning threshold 60 %)"),
+        ),
         (56, 40, Some("[prod] hdd storage back to 56 % (below 60 %)")),
     ] {
         cluster.ceph.space(classes(hdd, ssd), json!([]));

@@ -117,7 +117,7 @@ fn full_osds_are_reported_however_full_the_storage_is() {
     let nearly = ("OSD_NEARFULL", "HEALTH_WARN", "1 nearfull osd(s)", false);
     let cluster = Cluster::for_story();
     cluster.ceph.capacity(status_with(&[nearly]));
-    assert_eq!(cluster.subjects(), ["[prod] 1 OSD is nearly full"]);
+    assert_eq!(cluster.subjects(), ["[prod] 1 OSD is nearfull"]);
     cluster.ceph.capacity(status_with(&[full, pools]));
     let refuses = "[prod] Ceph refuses writes: 1 OSD is full";
     assert_eq!(cluster.run_minutes(5), [refuses]);
@@ -268,7 +268,10 @@ fn manager_that_has_just_taken_over_knows_only_some_of_the_storage() {
     cluster
         .ceph
         .capacity(status(61_000_000_000, 100_000_000_000, true));
-    assert_eq!(cluster.subjects(), ["[prod] storage 61 % full (over 60 %)"]);
+    assert_eq!(
+        cluster.subjects(),
+        ["[prod] storage 61 % full (warning threshold 60 %)"]
+    );
     // The manager knows only a tenth of the storage, so the change of the percentage means nothing.
     for used in [9_000_000_000, 2_000_000_000] {
         cluster.ceph.capacity(status(used, 10_000_000_000, true));
@@ -286,7 +289,7 @@ fn manager_that_has_just_taken_over_knows_only_some_of_the_storage() {
     cluster.advance_time(SignedDuration::from_mins(2));
     assert_eq!(
         cluster.subjects(),
-        ["[prod] storage 90 % full (over 85 %, critical)"]
+        ["[prod] storage 90 % full (critical threshold 85 %)"]
     );
 }
 

@@ -283,19 +283,31 @@ fn capacity_has_two_levels_and_a_margin_below_each() {
     for (percent, subject) in [
         (59.9, None),
         (60.0, None),
-        (61.0, Some("[prod] storage 61 % full (over 60 %)")),
+        (
+            61.0,
+            Some("[prod] storage 61 % full (warning threshold 60 %)"),
+        ),
         (60.0, None),
         (58.1, None),
         (61.0, None),
         (85.0, None),
-        (86.0, Some("[prod] storage 86 % full (over 85 %, critical)")),
+        (
+            86.0,
+            Some("[prod] storage 86 % full (critical threshold 85 %)"),
+        ),
         (84.0, None),
         (86.0, None),
         (82.9, None),
-        (86.0, Some("[prod] storage 86 % full (over 85 %, critical)")),
+        (
+            86.0,
+            Some("[prod] storage 86 % full (critical threshold 85 %)"),
+        ),
         (57.0, Some("[prod] storage back to 57 % (below 60 %)")),
         (59.0, None),
-        (90.0, Some("[prod] storage 90 % full (over 85 %, critical)")),
+        (
+            90.0,
+            Some("[prod] storage 90 % full (critical threshold 85 %)"),
+        ),
         (40.0, Some("[prod] storage back to 40 % (below 60 %)")),
     ] {
         cluster.ceph.capacity(status_used(percent));
@@ -313,11 +325,14 @@ fn thresholds_and_margin_are_as_configured() {
     cluster.set("checks.capacity.critical_percent", "50");
     cluster.set("checks.capacity.clear_margin_percent", "5.0");
     cluster.ceph.capacity(recorded("18.2.7/status.used-30"));
-    assert_eq!(cluster.subjects(), ["[prod] storage 34 % full (over 30 %)"]);
+    assert_eq!(
+        cluster.subjects(),
+        ["[prod] storage 34 % full (warning threshold 30 %)"]
+    );
     cluster.ceph.capacity(recorded("18.2.7/status.used-50"));
     assert_eq!(
         cluster.subjects(),
-        ["[prod] storage 53 % full (over 50 %, critical)"]
+        ["[prod] storage 53 % full (critical threshold 50 %)"]
     );
     cluster.ceph.capacity(status_used(25.1));
     cluster.calms_down();
@@ -432,7 +447,7 @@ fn one_check_that_fails_does_not_stop_the_others() {
         subjects,
         [
             "[prod] node down: node5",
-            "[prod] storage 61 % full (over 60 %)"
+            "[prod] storage 61 % full (warning threshold 60 %)"
         ]
     );
     cluster
@@ -569,7 +584,10 @@ fn disabled_check_makes_no_query() {
         "../../fixtures/consul/members.node5-failed.json"
     ));
     cluster.ceph.capacity(status_used(61.0));
-    assert_eq!(cluster.subjects(), ["[prod] storage 61 % full (over 60 %)"]);
+    assert_eq!(
+        cluster.subjects(),
+        ["[prod] storage 61 % full (warning threshold 60 %)"]
+    );
     assert!(
         cluster
             .ceph

@@ -150,7 +150,7 @@ fn unsilenced_problem_is_reported_and_the_mail_names_the_silences() {
     assert_eq!(ended.as_array().unwrap().len(), 2);
     assert_eq!(
         cluster.subjects(),
-        [DOWN, "[prod] storage 61 % full (over 60 %)"]
+        [DOWN, "[prod] storage 61 % full (warning threshold 60 %)"]
     );
     for command in [&["silence", "end", "--all"][..], &["silence", "list"]] {
         cluster.run(command).prints("Nothing is silenced.\n");

@@ -354,7 +354,7 @@ fn nodes_that_are_not_listed_or_cannot_be_read_are_reported() {
 fn consul_without_a_leader_is_a_warning() {
     let cluster = cluster();
     cluster.consul.lose_leader();
-    let peers = ["  consul operator raft list-peers -stale"];
+    let peers = ["  consul members"];
     Found::by(&cluster)
         .exits(0)
         .told("consul", "agent", "warning", "without a leader", &peers);

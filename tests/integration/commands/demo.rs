@@ -171,7 +171,10 @@ const CLAIMS: &[Claim] = &[
     ("03:23 A mail arrives:", |it| it.shows("03:23", &["mail 4"])),
     (
         "04:30 A backup takes the storage over its limit of 60 %.",
-        |it| it.has_no_mail("03:24", "04:30") && it.shows("04:30", &["full (over 60 %)"]),
+        |it| {
+            it.has_no_mail("03:24", "04:30")
+                && it.shows("04:30", &["full (warning threshold 60 %)"])
+        },
     ),
     ("04:30 A mail arrives:", |it| {
         it.shows("04:30", &["incident capacity-", "mail 1"])

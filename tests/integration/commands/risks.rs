@@ -99,7 +99,7 @@ fn after_hours(cluster: &Cluster, hours: i64) -> Vec<String> {
 fn sound_cluster_gets_one_line_and_no_mail() {
     let cluster = sound_cluster();
     cluster.run(&["risks"]).exits(0).prints(
-        "No risk. Examined: 3 hosts, 6 OSDs, 1 pool, room to heal, 3 monitors, 3 managers.\n",
+        "No risk. Examined: 3 hosts, 6 OSDs, 1 pool, space for recovery, 3 monitors, 3 managers.\n",
     );
     assert_eq!(cluster.subjects(), [""; 0]);
     assert!(!cluster.run(&["status"]).stdout.contains("risks"));
@@ -190,7 +190,10 @@ fn people_hear_of_a_risk_once_and_pagers_never() {
     let [subject] = &after_hours(&cluster, 24)[..] else {
         panic!("{}", cluster.relay.report());
     };
-    assert!(subject.ends_with("new risk: room to heal"), "{subject}");
+    assert!(
+        subject.ends_with("new risk: not enough free space to recover"),
+        "{subject}"
+    );
     assert!(!cluster.run(&["status"]).stdout.contains("scans"));
 }
 

@@ -185,7 +185,7 @@ const STORIES: [(&str, Story, Mails, Mails); 6] = [
         },
         &[
             "boss: data may be damaged: 1 wrong; also node down: node5; 1 OSD down on node2",
-            "boss: data may be damaged: 1 wrong; also storage 61 % full (over 60 %)",
+            "boss: data may be damaged: 1 wrong; also storage 61 % full",
         ],
         &[
             "Ops: all nodes are up again",
@@ -264,7 +264,7 @@ const STORIES: [(&str, Story, Mails, Mails); 6] = [
         },
         &[
             "ops: 1 OSD down on node2: osd.4",
-            "ops: storage 61 % full (over 60 %)",
+            "ops: storage 61 % full (warning threshold 60 %)",
         ],
         &[
             "ops: all OSDs are up again",

@@ -84,10 +84,11 @@ const OF_CLIENTS: [(&str, Claim); 17] = [
     ("no monitor of Ceph answers", Claim::NoMonitor),
 ];
 
-const OF_DATA: [(&str, Claim); 9] = [
+const OF_DATA: [(&str, Claim); 10] = [
     ("all copies in this cluster are there", Claim::Complete),
     ("normally starts to restore", Claim::WillRestore),
     ("is restoring them", Claim::Restoring),
+    ("is restoring the missing", Claim::Restoring),
     ("is restoring some", Claim::RestoringSome),
     ("does not restore", Claim::NotRestoring),
     ("has not begun", Claim::NotBegun),
@@ -131,7 +132,10 @@ pub(super) fn read_clients(text: &str) -> Result<Vec<Claim>, Fault> {
 
 pub(super) fn read_data(text: &str) -> Result<Vec<Claim>, Fault> {
     let mut claims = phrases_in(text, OF_DATA);
-    if text.contains("are missing") {
+    if ["are missing", "copies left", "chunks left"]
+        .iter()
+        .any(|it| text.contains(it))
+    {
         let percent = if text.contains("ess than 1 %") {
             Some(0)
         } else {

@@ -117,7 +117,7 @@ fn rolling_restart_pages_as_often_beside_an_old_warning() {
             site.end(Osd(id));
             [down, site.passes([0, 4])].concat()
         };
-        pages(&Vec::from_iter((0..7).flat_map(restart)), "trigger").len()
+        pages(&(0..7).flat_map(restart).collect::<Vec<_>>(), "trigger").len()
     });
     assert_eq!((alone, beside), (3, 3));
 }
@@ -134,12 +134,11 @@ fn monitor_that_came_and_went_is_reported_when_it_stays_down() {
     site.begin(Monitor);
     let posts = site.passes([0, 1, 2, 10, 20]);
     assert_eq!(
-        Vec::from_iter(
-            posts
-                .iter()
-                .filter(|it| it.is_to("phone"))
-                .map(|it| it.minute)
-        ),
+        posts
+            .iter()
+            .filter(|it| it.is_to("phone"))
+            .map(|it| it.minute)
+            .collect::<Vec<_>>(),
         [10]
     );
 }

@@ -132,7 +132,7 @@ impl Site {
     }
 
     pub(super) fn run(&self, command: &str) -> Run {
-        self.cluster.run(&Vec::from_iter(command.split(' ')))
+        self.cluster.run(&command.split(' ').collect::<Vec<_>>())
     }
 
     fn set_clock(&self, time: Timestamp) {
@@ -146,7 +146,9 @@ impl Site {
         });
         consul.nodes(
             NODES,
-            &Vec::from_iter((1..=NODES).filter(|it| has(Trouble::Node(*it)))),
+            &(1..=NODES)
+                .filter(|it| has(Trouble::Node(*it)))
+                .collect::<Vec<_>>(),
         );
         for disk in ISCSI_DISKS {
             consul.put_base64(&format!("PetaSAN/Disks/{disk}"), &STANDARD.encode("disk"));

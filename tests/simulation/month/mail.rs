@@ -13,7 +13,10 @@ const WORDS: &[(&str, &[&str])] = &[
     ("PG_DAMAGED", &["damaged data"]),
     ("PG_DEGRADED", &["no longer stuck"]),
     ("MDS_SLOW_REQUEST", &["no longer slow"]),
-    ("nearly full", &["warning limit", "have room again"]),
+    (
+        "nearly full",
+        &["nearfull", "warning limit", "have room again"],
+    ),
 ];
 
 #[derive(Clone)]

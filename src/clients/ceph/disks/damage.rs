@@ -25,9 +25,11 @@ enum Source {
 
 #[rustfmt::skip]
 const SOURCES: [(Counter, Source); 7] = [
-    (Counter::Reallocated, Source::Attribute(5, &["Reallocated_Sector_Ct", "Retired_Block_Count", "Reallocate_NAND_Blk_Cnt"])),
+    (Counter::Reallocated, Source::Attribute(5, &[
+        "Reallocated_Sector_Ct", "Retired_Block_Count", "Reallocate_NAND_Blk_Cnt", "Reallocated_Block_Count", "Runtime_Bad_Block",
+    ])),
     (Counter::Pending, Source::Attribute(197, &["Current_Pending_Sector", "Pending_Sector_Count"])),
-    (Counter::Uncorrectable, Source::Attribute(198, &["Offline_Uncorrectable", "Uncorrectable_Sector_Ct"])),
+    (Counter::Uncorrectable, Source::Attribute(198, &["Offline_Uncorrectable", "Uncorrectable_Sector_Ct", "Uncor_Read_Error_Ct"])),
     (Counter::GrownDefects, Source::Fields(&["/scsi_grown_defect_list"])),
     (Counter::UncorrectedErrors, Source::Fields(&[
         "/scsi_error_counter_log/read/total_uncorrected_errors",

@@ -19,7 +19,7 @@ const WRITES: Subject = Subject("consul", "writes");
 const LOG: &str = "Look at what the agent logs while it runs:\n  consul monitor";
 
 const SERVERS: &str = "See which servers there are, and start those that are missing:\n  \
-                       consul operator raft list-peers -stale";
+                       consul members";
 
 const ENTRIES: &str = "Look at it:\n  consul kv get KEY";
 

@@ -1,6 +1,7 @@
 //! Records what the further questions have shown about OSDs that are down. What is learnt after the
 //! alert is worth one more mail if it changes what the administrator must do, or when.
 
+use crate::facts::DownOsd;
 use crate::facts::{Flag, OsdId, Stop};
 use crate::monitor::Category;
 use crate::monitor::checks::Evaluation;
@@ -21,6 +22,8 @@ impl Evaluation<'_> {
             let had_disk_error = problem.cause.disk_error.is_some();
             let onset = problem.last_onset();
             evidence.add_to(&mut problem.cause, id, onset);
+            problem.cause.is_unresponsive =
+                problem.detail.osd().is_some_and(DownOsd::is_unresponsive);
             // Under `noup`, an OSD that has been started again stays down.
             problem
                 .cause

@@ -1,13 +1,17 @@
 //! Turns a series of looks into an answer. Ceph notices a failure late, so one good look is no yes.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
 use super::{Obstacle, Verdict};
 use crate::facts::{OsdId, Part};
+use crate::facts::{ReportCounts, Survey};
+use crate::monitor::diagnosis::placement::parents_of_osds;
 use crate::monitor::foresight::Layout;
+use crate::monitor::memory::osd_reports::{SAMPLE_SIZE, spread_over_hosts};
 use crate::monitor::problems::entity::Name;
+use crate::monitor::timing::REPORTS_LATE;
 use crate::monitor::timing::{MDS_ELECTION_GRACE, SLOW_LOOK, STOP_CONFIRMATION};
 
 /// Something that runs. Two looks at a cluster at rest find the same marks.
@@ -37,6 +41,8 @@ pub(crate) enum Outcome {
 #[derive(Debug, Default)]
 pub(crate) struct Watch {
     calm: Option<Calm>,
+    /// The count of each OSD's reports, and the end of the first look that found it.
+    reports: BTreeMap<OsdId, (u64, Duration)>,
 }
 
 /// A series of looks without an obstacle.
@@ -50,9 +56,29 @@ struct Calm {
 }
 
 impl Watch {
+    fn find_dead_osds(
+        &mut self,
+        counts: &ReportCounts,
+        time: &Range<Duration>,
+    ) -> Option<Obstacle> {
+        self.reports
+            .retain(|id, (count, _)| counts.get(id).is_none_or(|it| it == count));
+        for (id, count) in counts {
+            self.reports.entry(*id).or_insert((*count, time.end));
+        }
+        let late = self.reports.iter().filter(|(id, (_, since))| {
+            counts.contains_key(id) && *since + REPORTS_LATE <= time.start
+        });
+        let dead: Vec<OsdId> = late.map(|(id, _)| *id).collect();
+        (!dead.is_empty()).then_some(Obstacle::OsdsUnresponsive(dead))
+    }
+
     /// Adds a look. `time` is when it began and ended, on a clock that never jumps.
     pub(crate) fn add(&mut self, mut verdict: Verdict, time: Range<Duration>) -> Outcome {
         let before = self.calm.take();
+        verdict
+            .passing
+            .extend(self.find_dead_osds(&verdict.report_counts, &time));
         if !verdict.is_yes() {
             return Outcome::Decided(verdict);
         }
@@ -122,4 +148,23 @@ impl Layout<'_> {
         }
         marks
     }
+}
+
+/// Returns the OSDs whose reports a look counts. If Ceph can miss a dead OSD, one of these is dead.
+pub(crate) fn sample_of_osds(survey: &Survey) -> Vec<OsdId> {
+    let is_serving = |id: &OsdId| {
+        !survey.health.is_stale
+            && survey
+                .osd_map
+                .osds
+                .get(id)
+                .is_some_and(|it| it.is_up && it.is_in)
+    };
+    let mut osds = spread_over_hosts(
+        parents_of_osds(&survey.crush_map)
+            .into_iter()
+            .filter(|(id, _)| is_serving(id)),
+    );
+    osds.truncate(SAMPLE_SIZE);
+    osds
 }

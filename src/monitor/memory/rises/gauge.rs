@@ -53,6 +53,9 @@ pub(super) struct Level {
     pub room: u64,
     #[serde(default, skip_serializing_if = "is_default")]
     pub objects: u64,
+    /// The bytes on disk, with all copies. 0 if they are not known.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub allocated: u64,
 }
 
 /// A change between two levels, or the same for an hour.

@@ -301,3 +301,21 @@ fn state_stays_small_with_many_pools_and_round_trips() {
     assert!(text.len() < 40_000, "{}", text.len());
     assert_eq!(serde_json::from_str::<Rises>(&text).unwrap(), rises);
 }
+
+#[test]
+fn small_objects_are_urgent_as_early_as_large_ones() {
+    let [large, small] = [1, 16].map(|factor| {
+        let story = |minute| {
+            let figures = pool(35.0 + written(minute, 20, 340, 10.0));
+            SpaceUsage {
+                pool_bytes: [("vms".to_owned(), 3 * figures.stored)].into(),
+                ..alone(PoolSpace {
+                    stored: figures.stored / factor,
+                    ..figures
+                })
+            }
+        };
+        first_now(&changes(0..360, false, story)).unwrap()
+    });
+    assert_eq!(small, large);
+}

@@ -1,0 +1,79 @@
+//! Checks that the OSDs which Ceph shows as up are alive, see
+//! [`osd_reports`](crate::monitor::memory::osd_reports).
+
+use std::time::{Duration, Instant};
+
+use crate::clients::ceph::{self, Answers, Session};
+use crate::facts::{Health, OsdTree};
+use crate::monitor::age;
+use crate::monitor::cluster::Cluster;
+use crate::monitor::memory::osd_reports::{OsdReports, SAMPLE_SIZE};
+use crate::runtime::context::Context;
+
+/// Changes `answers` so that dead OSDs are down in them. Returns `None` if Ceph has not answered.
+pub(super) fn find_dead_osds(
+    context: &Context,
+    session: &Session,
+    before: &Cluster,
+    answers: &mut Answers,
+    budget: Duration,
+) -> Option<OsdReports> {
+    let tree = answers.osd_tree.as_mut()?.as_mut().ok()?;
+    let limit = budget
+        .min(ceph::osd_reports::TIME_LIMIT)
+        .min(context.settings.ceph.timeout);
+    let reports = match &answers.health {
+        Some(Ok(health)) => read(context, session, before, (health, tree), limit),
+        Some(Err(_)) => before.osd_reports.clone(),
+        // Only the status shows whether a manager forwards the reports.
+        None => OsdReports::default(),
+    };
+    reports
+        .unresponsive()
+        .for_each(|id| tree.mark_unresponsive(id));
+    if let Some(Ok(health)) = &mut answers.health {
+        health.has_unresponsive_osds = reports.unresponsive().next().is_some();
+        health.has_no_osd_up |= health.has_unresponsive_osds && tree.serving.is_empty();
+    }
+    Some(reports)
+}
+
+/// Asks about a sample, and about the other OSDs only on suspicion.
+fn read(
+    context: &Context,
+    session: &Session,
+    before: &Cluster,
+    (health, tree): (&Health, &OsdTree),
+    limit: Duration,
+) -> OsdReports {
+    let (known, begin) = (&before.osd_reports, Instant::now());
+    let ask = |osds| {
+        ceph::osd_reports::ask(
+            session,
+            osds,
+            limit.saturating_sub(begin.elapsed()),
+            &context.log,
+        )
+    };
+    let interval = before
+        .last_evaluated
+        .map(|it| age(it, context.now))
+        .unwrap_or_default();
+    let order = if health.is_stale {
+        Vec::new()
+    } else {
+        known.order(tree)
+    };
+    // A command is costly, and one OSD shows that all have died. Survivors soon cause suspicion.
+    let size = if session.has_library_answered() {
+        SAMPLE_SIZE
+    } else {
+        1
+    };
+    let (sample, others) = order.split_at(size.min(order.len()));
+    let mut counts = ask(sample);
+    if !counts.is_empty() && known.after(&counts, health, tree, interval).is_suspicious() {
+        counts.extend(ask(others));
+    }
+    known.after(&counts, health, tree, interval)
+}
