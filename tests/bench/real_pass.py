@@ -4,6 +4,7 @@ These are a C program, Python over librados, and one ceph command after the othe
 
 All run in turn, so that whatever else the machine does affects all alike. Prints medians of ROUNDS (40)
 rounds and asserts nothing. Needs what tests/system/install installs and a release build.
+Further builds of petanotify, such as the last release, can be given as arguments.
 """
 
 import os
@@ -21,10 +22,11 @@ ROUNDS = int(os.environ.get("ROUNDS", "40"))
 HERE = Path(__file__).resolve().parent
 
 
-def healthy_pass(folder, cluster):
+def healthy_pass(folder, cluster, program=None):
     """The command line of a pass that has nothing left to do."""
     settings = cluster.settings("ops")
-    petanotify = Petanotify(folder / "petanotify", settings)
+    petanotify = Petanotify(folder, settings)
+    petanotify.program = program
     settings["smtp"]["password_file"] = petanotify.write_secret("password", cluster.password)
     first = petanotify.run("check")
     if first.status != 0:
@@ -42,8 +44,8 @@ def commands(folder, cluster):
         "C program": [program, *access],
         "Python": ["/usr/bin/python3", HERE / "python_rados.py", *access],
         "ceph commands": ["sh", "-c", f"{call} status && {call} osd tree"],
-        "petanotify": healthy_pass(folder, cluster),
-    }
+        "petanotify": healthy_pass(folder / "petanotify", cluster),
+    } | {path: healthy_pass(folder / f"other{n}", cluster, Path(path)) for n, path in enumerate(sys.argv[1:])}
 
 
 def main():
@@ -55,7 +57,7 @@ def main():
         wall = spread([run.wall * 1000 for run in runs], "ms")
         processor = spread([run.whole * 1000 for run in runs], "ms")
         print(f"  {name:<14} wall {wall}, processor {processor}")
-    for other in ("C program", "Python", "ceph commands"):
+    for other in ("C program", "Python", "ceph commands", *sys.argv[1:]):
         pairs = list(zip(costs["petanotify"], costs[other]))
         wall = statistics.median(ours.wall / theirs.wall for ours, theirs in pairs)
         processor = statistics.median(ours.whole / theirs.whole for ours, theirs in pairs)

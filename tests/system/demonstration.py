@@ -142,7 +142,7 @@ class Demonstration:
         narrate("3. Clients write a lot, and the storage passes its limit of 60 %.")
         objects = self.ceph.write(POOL, 52)
         self.ceph.wait_until_used(lambda used: used > 61, "above 61 %")
-        alert = self.expect_mail(r"storage 6\d % full \(over 60 %\)")
+        alert = self.expect_mail(r"storage 6\d % full \(warning threshold 60 %\)")
 
         narrate("`status` shows at any time what the last run has found.")
         require(re.search(r"capacity +alert", self.command("status")), "status shows the alert")

@@ -1,4 +1,4 @@
-"""Whether `risks` is right about room to heal, as judged by `crushtool` on random maps and rules.
+"""Whether `risks` is right about space for recovery, as judged by `crushtool` on random maps and rules.
 
 Each map counts as one test. Needs the release build, but no root.
 """

@@ -71,6 +71,12 @@ osd op num shards = 1
 ms async op threads = 1
 rgw thread pool size = 8
 
+# `ceph tell` and `ceph pg ID query` need the socket.
+[osd]
+admin socket = {folder}/$name.asok
+
+[mds]
+admin socket = {folder}/$name.asok
 [client.petanotify]
 log file =
 

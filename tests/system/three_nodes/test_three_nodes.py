@@ -1,6 +1,6 @@
 """Whether `ok-to-stop` is right about monitors, managers, metadata servers, gateways and Consul. Real clients judge.
 
-Also covers the alert about a dead metadata server, because no other test has a real one.
+Also covers the alert about a dead metadata server, because no other test has a real one, and runs advice.py.
 Runs all tests, or those whose name contains an argument. Needs root and the release build.
 """
 
@@ -12,6 +12,7 @@ from tests.system.cluster.common import run_cases
 from tests.system.parts.machines import into_private_network
 from tests.system.parts.petanotify import MailedToFiles, binary
 from tests.system.parts.processes import PartFailed, end_orderly_on_signals, private_folder, wait_until
+from tests.system.three_nodes.advice import HiddenOutages
 from tests.system.three_nodes.nodes import DAEMONS, GATEWAY, HOMES, Nodes
 from tests.system.truth.watcher import NOISE
 
@@ -149,7 +150,8 @@ def main(names):
     with private_folder("petanotify-three") as folder, contextlib.closing(Nodes(folder / "nodes")) as nodes:
         nodes.create()
         Predictions.folder, Predictions.nodes = folder, nodes
-        return run_cases([Predictions], names)
+        HiddenOutages.folder, HiddenOutages.ceph = folder, nodes
+        return run_cases([HiddenOutages, Predictions], names)
 
 
 if __name__ == "__main__":

@@ -131,7 +131,7 @@ def judge_copies(text, truth):
         yield Verdict("data", OPEN, text)
     if text.startswith("all copies"):
         yield Verdict("data", true_if(not truth.degraded, COMFORT), text)
-    if "copies are missing" in text:
+    if "copies are missing" in text or "the missing copies" in text:
         yield Verdict("data", true_if(truth.undersized, ALARM), text)
     # The cluster is at rest, so what is still missing is not being restored.
     if "Ceph is restoring" in text:

@@ -1,0 +1,1 @@
+"""Whether the commands that mails advise do what the mails say."""

@@ -1,0 +1,191 @@
+"""Causes faults on a real Ceph, runs the commands from the mails, and lets a real client judge the result.
+
+The advice about file systems and dead OSDs is in three_nodes/advice.py. Runs all tests, or those whose name contains
+an argument. PETANOTIFY_SHOW_MAILS=1 prints the mails. Needs root and the release build.
+"""
+
+import re
+import sys
+import uuid
+from datetime import UTC, datetime
+
+from tests.system.advice.reader import Reader
+from tests.system.cluster.common import run_cases
+from tests.system.parts.ceph import Ceph
+from tests.system.parts.machines import into_private_network
+from tests.system.parts.processes import end_orderly_on_signals, private_folder, run, wait_until
+
+# Ceph's own waits, from minutes to seconds.
+CONFIGURATION = """\
+[global]
+mon pg stuck threshold = 3
+mon osd down out interval = 3
+osd recovery sleep hdd = 0
+"""
+
+
+class Advice(Reader):
+    def setUp(self):
+        self.ceph.heal()
+        self.ceph.command("osd", "in", *self.ceph.osds)
+        self.addCleanup(self.ceph.delete_pool, "vms")
+        self.ceph.create_pool("vms", groups=8)
+        self.expect_working()
+        wait_until(lambda: self.ceph.pool_usage("vms")["objects"], "the objects to be counted")
+        super().setUp()
+
+    def set_flag(self, flag):
+        self.addCleanup(self.ceph.command, "osd", "unset", flag)
+        self.ceph.command("osd", "set", flag)
+
+    def set_pool(self, key, value, *more):
+        self.ceph.command("osd", "pool", "set", "vms", key, value, *more)
+
+    def set_ratio(self, name, value, default):
+        self.addCleanup(self.ceph.command, "osd", f"set-{name}-ratio", default)
+        self.ceph.command("osd", f"set-{name}-ratio", value)
+
+    def expect_recovery(self, pattern):
+        """The copies of a dead OSD stay missing until the advised commands that match have run."""
+        self.ceph.kill_osd(0)
+        self.ceph.wait_until_degraded()
+        self.shell(*self.advised(pattern))
+        self.ceph.wait_until_clean()
+        self.expect_working()
+
+    def remedies(self):
+        self.text += (said := self.petanotify.run("risks").stdout)
+        return re.findall(r"^ +(ceph .*)$", said, re.MULTILINE)
+
+    def test_crashes(self):
+        """archiving the crash reports ends their warning"""
+        self.addCleanup(self.ceph.forget_crashes)
+        time = f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%S.%fZ}"
+        for _ in range(3):
+            report = {"crash_id": f"{time}_{uuid.uuid4()}", "timestamp": time, "entity_name": "mgr.x"}
+            self.ceph.post_crash(report | {"backtrace": []})
+        wait_until(lambda: "3 daemons" in self.ceph.command("health"), "three crashes")
+        self.shell(*self.advised("ceph crash archive-all", passes=40))
+        self.wait_for_code("RECENT_CRASH", is_there=False)
+
+    def test_damaged_copy(self):
+        """the repair mends a damaged copy"""
+        place = self.ceph.json("osd", "map", "vms", "object-0")
+        socket = self.ceph.folder / f"ceph-osd.{place['acting'][1]}.asok"
+        run(["ceph", "--admin-daemon", socket, "truncobj", "vms", "object-0", 0])
+        self.ceph.scrub("deep-scrub", place["pgid"], "active+clean+inconsistent")
+        self.assertIn("object-0", self.shell(*self.advised(r"rados list-inconsistent-obj \d+\.\w+")))
+        self.shell(*self.advised(r"ceph pg repair \d+\.\w+"))
+        self.ceph.wait_until_clean()
+        self.assertEqual(self.shell("rados -p vms get object-0 -"), "x")
+
+    def test_full_osd(self):
+        """the raised limit lets clients write although an OSD is well beyond the old one"""
+        self.ceph.write("vms", 50)
+        self.ceph.wait_until_used(lambda used: used >= 50, "of half the storage")
+        fullest = max(it["utilization"] for it in self.ceph.json("osd", "df")["nodes"])
+        limit = round(fullest / 100 - 0.02, 2)
+        for name, default in (("nearfull", 0.85), ("backfillfull", 0.9), ("full", 0.95)):
+            self.set_ratio(name, limit, default)
+        self.wait_for_code("OSD_FULL")
+        self.expect_cure(r"write again: (ceph osd set-full-ratio [\d.]+)")
+
+    def test_limit_mistyped(self):
+        """restoring the default ratios lets clients write"""
+        self.ceph.write("vms", 10)
+        for name, default in (("nearfull", 0.85), ("backfillfull", 0.9), ("full", 0.95)):
+            self.set_ratio(name, default / 10, default)
+        self.wait_for_code("OSD_FULL")
+        self.expect_cure(r"ceph osd set-\w*full-ratio [\d.]+")
+
+    def test_mark_out(self):
+        """marking an OSD out starts the recovery that Ceph does not start"""
+        self.addCleanup(self.shell, "ceph tell mon.a config set mon_osd_down_out_interval 3")
+        self.shell("ceph tell mon.a config set mon_osd_down_out_interval 0")
+        self.expect_recovery(r"ceph osd out \d+")
+
+    def test_min_size(self):
+        """a lower min_size unblocks a pool that has too few hosts"""
+        self.set_pool("size", 4)
+        self.set_pool("min_size", 4)
+        self.wait_for_code("PG_AVAILABILITY")
+        self.expect_cure(r"ceph osd pool set vms min_size \d")
+
+    def test_noout(self):
+        """lifting noout starts the recovery"""
+        self.set_flag("noout")
+        self.expect_recovery("ceph osd unset noout")
+
+    def test_noout_of_host(self):
+        """lifting the noout of a host starts the recovery"""
+        self.addCleanup(self.ceph.command, "osd", "unset-group", "noout", "node1")
+        self.ceph.command("osd", "set-group", "noout", "node1")
+        self.expect_recovery("ceph osd unset-group noout node1")
+
+    def test_one_copy(self):
+        """clients go on while a pool with one copy gets three"""
+        self.set_pool("size", 1, "--yes-i-really-mean-it")
+        self.ceph.wait_until_settled()
+        # The OSDs that have dropped their copies need a backfill, which this flag makes last.
+        self.ceph.write("vms", 3)
+        self.set_flag("nobackfill")
+        self.shell(*self.remedies())
+        self.assertEqual(self.ceph.json("osd", "pool", "get", "vms", "min_size")["min_size"], 1)
+        self.expect_working()
+        self.ceph.command("osd", "unset", "nobackfill")
+        self.ceph.wait_until_settled("clean")
+        self.shell(*self.remedies())
+        self.expect_working()
+        pool = self.ceph.json("osd", "pool", "get", "vms", "all")
+        self.assertEqual((pool["size"], pool["min_size"]), (3, 2))
+
+    def test_pause(self):
+        """unpausing lets clients go on"""
+        self.set_flag("pause")
+        self.expect_cure("ceph osd unpause")
+
+    def test_quota(self):
+        """the suggested quota lets clients write"""
+        self.ceph.command("osd", "pool", "set-quota", "vms", "max_objects", 20)
+        self.wait_for_code("POOL_FULL")
+        self.expect_blocked()
+        ((example, command),) = self.advised(r"such as (\w+): (ceph osd pool set-quota vms \w+) LIMIT")
+        self.shell(f"{command} {example}")
+        self.expect_working()
+
+    def test_rule_by_osd(self):
+        """the new rule puts the copies on different hosts"""
+        self.set_pool("crush_rule", "replicated_rule")
+        self.ceph.wait_until_settled("clean")
+        self.shell(*self.remedies())
+        self.expect_working()
+        self.ceph.wait_until_settled("clean")
+        for group in self.ceph.json("pg", "ls")["pg_stats"]:
+            self.assertEqual(len({osd % len(self.ceph.hosts) for osd in group["acting"]}), 3, group["pgid"])
+
+    def test_rule_without_osds(self):
+        """another rule unblocks a pool whose rule finds no OSD"""
+        self.ceph.command("osd", "crush", "add-bucket", "spare", "root")
+        self.ceph.command("osd", "crush", "rule", "create-replicated", "nowhere", "spare", "host")
+        self.set_pool("crush_rule", "nowhere")
+        self.expect_blocked()
+        (command,) = self.advised("(ceph osd pool set vms crush_rule) RULE")
+        self.assertIn("yes, now", self.text)
+        self.assertIn("by-host", self.shell(*self.advised("ceph osd crush rule ls")))
+        self.shell(f"{command} by-host")
+        self.expect_working()
+
+
+def main(names):
+    into_private_network()
+    with (
+        private_folder("petanotify-advice") as folder,
+        Ceph(folder / "ceph", osds=6, hosts=3, configuration=CONFIGURATION) as ceph,
+    ):
+        Advice.folder, Advice.ceph = folder, ceph
+        return run_cases([Advice], names)
+
+
+if __name__ == "__main__":
+    end_orderly_on_signals()
+    sys.exit(main(sys.argv[1:]))
