@@ -23,7 +23,7 @@ pub(super) const IN_RESTLESS_HISTORIES: KnownFaults = &[
     // A pass is killed before a new recipient's first mail, about a harm that is acknowledged. A
     // silence follows, so the mail counts as read.
     ("left with Calm: urgency", &[(87, 2)]),
-    ("promise 1: no urgent mail says Hanging", &[(87, 2)]),
+    ("promise 1: no urgent mail says Hanging", &[(87, 3)]),
     // The first pass without a monitor sends a calm mail after an urgent one.
     ("promise 3: comfort without knowledge", &[(38, 1)]),
 ];
