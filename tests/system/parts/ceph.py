@@ -351,16 +351,23 @@ class Ceph:
         self.wait_until_osd(osd, "up")
 
     def break_disk(self, osd, pool):
-        """Lets a BlueStore OSD's disk fail, and writes to the pool until the OSD has crashed and is down."""
+        """Lets a BlueStore OSD's disk fail, and writes to the pool until the OSD is down with a crash report."""
 
         def crashed():
             self._administrator.does("write", pool, [f"last-words-{uuid.uuid4()}"], MIB // 16)
             return not self._daemons[f"osd.{osd}"].running()
 
-        with self._disks[osd].failing():
-            wait_until(crashed, f"osd.{osd} to crash", log=self.folder / f"osd.{osd}.log")
-        self.wait_until_osd(osd, "down")
-        self._daemons.pop(f"osd.{osd}").kill()
+        earlier = set(self.folder.glob("*Z_*/done"))
+        # Now and then an OSD dies without finishing its report.
+        for _ in range(3):
+            with self._disks[osd].failing():
+                wait_until(crashed, f"osd.{osd} to crash", log=self.folder / f"osd.{osd}.log")
+            self.wait_until_osd(osd, "down")
+            self._daemons.pop(f"osd.{osd}").kill()
+            if set(self.folder.glob("*Z_*/done")) - earlier:
+                return
+            self.return_osd(osd)
+        raise PartFailed(f"osd.{osd} has crashed three times without a report")
 
     def post_crash(self, report):
         self._administrator.does("send", {"prefix": "crash post"}, json.dumps(report))
