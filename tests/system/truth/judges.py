@@ -66,7 +66,12 @@ def judge_answers(said, passes):
 
 
 def shows(line, reason):
-    return reason["text"].lower() in line.lower()
+    """Beside the copies that a pool has left, "Data" says the same about the recovery, but gives no percentage."""
+    line, text = line.lower(), reason["text"].lower()
+    _, is_of_copies, recovery = text.partition(" copies are missing")
+    if is_of_copies and re.search(r"has \d+ of \d+ \w+ left", line):
+        return recovery in line or recovery.removeprefix("; ").replace("them", "the missing copies") in line
+    return text in line
 
 
 def judge_screen(passes):
