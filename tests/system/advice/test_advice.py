@@ -26,8 +26,8 @@ osd recovery sleep hdd = 0
 
 class Advice(Reader):
     def setUp(self):
-        self.ceph.heal()
         self.ceph.command("osd", "in", *self.ceph.osds)
+        self.ceph.heal()
         self.addCleanup(self.ceph.delete_pool, "vms")
         self.ceph.create_pool("vms", groups=8)
         self.expect_working()
