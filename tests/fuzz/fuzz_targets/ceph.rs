@@ -67,6 +67,8 @@ fuzz_target!(|printed: &[u8]| {
             groups: evidence::answer::parse_groups(printed).ok().flatten(),
             osd_space: evidence::osds::parse_space(printed).ok(),
             ranks: survey::parse_file_systems(printed).ok(),
+            // `parse_file_systems` runs their parser too.
+            closures: Default::default(),
         },
         ..Observations::default()
     };
