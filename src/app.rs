@@ -362,7 +362,7 @@ fn create_context(
         if matches!(cli.command, Some(Command::Config(Config::Check(_)))) {
             let reason = describe_other_state(&context, &own_state);
             context.settings.warnings.push(format!(
-                "state.file: {reason}; see SEVERAL CLUSTERS in petanotify-setup(7)"
+                "state.file: {reason}; see /usr/share/doc/petanotify/guide/several-clusters.md"
             ));
         }
         context.use_state_of_other_cluster(own_state);

@@ -13,7 +13,7 @@ use crate::monitor::timing::MAX_SILENCE;
 use crate::notify::queue::IdPrefix;
 use crate::text::WHY_CHARS;
 
-/// Alerts the administrators of a PetaSAN or Ceph cluster by e-mail
+/// Alerts the administrators of a PetaSAN or Ceph cluster by mail, chat or pager
 #[derive(Debug, Clone, Parser)]
 #[command(
     name = "petanotify",
@@ -28,7 +28,7 @@ Examples:
   petanotify help queue drop         the help of a command
 
 A timer runs petanotify check every minute. Without a command, the status
-is shown. See petanotify(1) and petanotify.toml(5).
+is shown. See petanotify(1), and the guide in /usr/share/doc/petanotify/guide.
 
 Exit status:
   0   done: every check was carried out, no mail is left over
@@ -150,7 +150,8 @@ Examples:
     #[command(after_help = "\
 Examples:
   petanotify test-mail                   to every recipient
-  petanotify test-mail ops@example.org   to somebody in particular")]
+  petanotify test-mail ops@example.org   to somebody in particular
+  petanotify test-mail --urgent          does the phone ring?")]
     TestMail(TestMail),
     /// Check, show or create the configuration
     #[command(
@@ -346,6 +347,9 @@ pub struct Ack {
     /// The reason, which is shown in all further mails about the incident
     #[arg(long, value_name = "TEXT", value_parser = parse_reason, value_hint = ValueHint::Other, conflicts_with = "undo")]
     pub why: Option<String>,
+    /// Who takes over, for mails and the history [default: your login name]
+    #[arg(long, value_name = "NAME", value_parser = parse_person, value_hint = ValueHint::Username, conflicts_with = "undo")]
+    pub by: Option<String>,
     /// Withdraw the acknowledgement, so that mails report the problems again
     #[arg(long)]
     pub undo: bool,
@@ -418,6 +422,10 @@ fn parse_reason(text: &str) -> Result<String, String> {
     parse_single_line(text, WHY_CHARS)
 }
 
+fn parse_person(text: &str) -> Result<String, String> {
+    parse_single_line(text, 60)
+}
+
 /// Names in DNS have at most 255 characters (RFC 1035, section 2.3.4).
 fn parse_node_name(text: &str) -> Result<String, String> {
     parse_single_line(text, 255)
@@ -464,6 +472,9 @@ pub struct TestMail {
     /// The addresses that get the test mail [default: all recipients]
     #[arg(value_name = "ADDRESS", value_parser = parse_recipient, value_delimiter = ',', value_hint = ValueHint::EmailAddress)]
     pub addresses: Vec<Address>,
+    /// Ring and mention like an urgent alert, and print who would be woken when
+    #[arg(long)]
+    pub urgent: bool,
     #[command(flatten)]
     pub format: OutputFormat,
 }

@@ -21,6 +21,7 @@ use std::io::{self, Write as _};
 
 use anyhow::anyhow;
 
+use crate::runtime::context::Context;
 use crate::runtime::exit::CommandError;
 
 fn confirm(question: &str) -> Result<bool, CommandError> {
@@ -34,6 +35,13 @@ fn confirm(question: &str) -> Result<bool, CommandError> {
 
 fn is_yes(answer: &str) -> bool {
     ["y", "yes"].contains(&answer.trim().to_lowercase().as_str())
+}
+
+/// A standby and its primary share no silences and no acknowledgements.
+fn remind_of_primary(context: &Context) {
+    if let Some(primary) = context.standby_for() {
+        context.log.warning(format!("this applies only to this node, the standby for {primary}; if {primary} is up, run the same command there"));
+    }
 }
 
 #[cfg(test)]

@@ -51,7 +51,8 @@ use self::webhook::Webhook;
 use self::weekly_time::WeeklyTime;
 
 pub use self::checks::{
-    CheckName, Checks, HealthRules, HealthScope, Hold, Hosts, Limits, Severity,
+    CheckName, Checks, GrowthAlert, HealthRules, HealthScope, Hold, Hosts, Limits, PoolRules,
+    Severity,
 };
 pub(crate) use self::destination::Destination;
 pub(crate) use self::key_name::KeyName;
@@ -115,6 +116,12 @@ impl Default for Checks {
 impl Default for HealthRules {
     fn default() -> Self {
         RawSettings::default().section("checks.health")
+    }
+}
+
+impl Default for PoolRules {
+    fn default() -> Self {
+        RawSettings::default().section("checks.capacity")
     }
 }
 
@@ -208,6 +215,13 @@ impl Settings {
         self.uses_petasan_relay() || (has_only_host && self.checks.nodes.is_some())
     }
 
+    /// Returns the [`Recipient::label`] for an address from the state.
+    pub(crate) fn label(&self, address: &str) -> String {
+        let mut named = self.recipients.iter().filter(|it| it.name.is_some());
+        let recipient = named.find(|it| address.eq_ignore_ascii_case(it.address.as_ref()));
+        recipient.map_or_else(|| address.to_owned(), Recipient::label)
+    }
+
     pub(crate) fn origin(&self, key: &KeyName) -> Origin {
         self.raw.origin(key)
     }
@@ -227,7 +241,7 @@ impl Settings {
 
     pub(crate) fn shares_state(&self) -> bool {
         match self.ha.mode {
-            HaMode::Auto => self.uses_consul(),
+            HaMode::Auto => self.uses_consul() && self.ha.standby_for.is_none(),
             HaMode::Consul => true,
             HaMode::Off => false,
         }
@@ -288,9 +302,10 @@ pub struct Consul {
     pub nodes_prefix: String,
 }
 
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 pub struct Ha {
     pub mode: HaMode,
+    pub standby_for: Option<String>,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -323,6 +338,7 @@ pub struct Notify {
 pub struct Mail {
     pub html: bool,
     pub language: Language,
+    pub link: Option<String>,
     pub template_dir: Option<PathBuf>,
     /// `None` means the time zone of the machine.
     #[serde(skip)]
@@ -479,6 +495,20 @@ pub struct Recipient {
     pub repeat: Option<Duration>,
     /// Set for a second person, who gets only what has been urgent and unacknowledged this long.
     pub after: Option<Duration>,
+    pub wake: Wake,
+    /// `None` means `notify.recovery`.
+    pub recovery: Option<bool>,
+    /// Only for display. The state knows a recipient by the address.
+    pub name: Option<String>,
+}
+
+/// The lowest urgency that wakes a recipient.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Wake {
+    Today,
+    #[default]
+    Now,
 }
 
 /// A silence that returns every week.
@@ -504,6 +534,18 @@ impl Recipient {
             language: None,
             repeat: None,
             after: None,
+            wake: Wake::Now,
+            recovery: None,
+            name: None,
+        }
+    }
+
+    /// Returns what screens show. A mailbox keeps its address, because several may share a name.
+    pub(crate) fn label(&self) -> String {
+        match (&self.name, &self.webhook) {
+            (Some(name), Some(_)) => name.clone(),
+            (Some(name), None) => format!("{name} <{}>", self.address),
+            (None, _) => self.address.to_string(),
         }
     }
 
@@ -552,6 +594,11 @@ impl Recipient {
         self.language = self.language.or(other.language);
         self.repeat = self.repeat.into_iter().chain(other.repeat).min();
         self.after = self.after.min(other.after);
+        self.wake = self.wake.min(other.wake);
+        if self.recovery == Some(false) || other.recovery == Some(true) {
+            self.recovery = other.recovery;
+        }
+        self.name = self.name.take().or(other.name);
     }
 
     /// Returns whether the recipient is a pager, that is, uses PagerDuty. Pagers get new problems

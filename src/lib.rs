@@ -76,7 +76,7 @@
 //!   4. Say: it is treated like the others of its [`Kind`](triage::groups::Kind). For a new kind,
 //!      the compiler asks for its cause and steps in [`triage`], and for its title and line in
 //!      [`wording`]. Add the texts to each file in `src/i18n/`; an effect needs one in `effect`.
-//!   5. Describe it in petanotify-alerts(7), and add it to the faults in `tests/system/releases`.
+//!   5. Describe it in `man/alerts.md`, and add it to the faults in `tests/system/releases`.
 //! * **A step**: Add an [`Action`](triage::action::Action), the rule that chooses it in
 //!   `triage/steps/`, its arm in [`wording::steps`], and its text in each catalog. A new command is a
 //!   [`Command`](triage::shell::Command); `UPDATE_GOLDEN=1 cargo test --lib triage` lists it.
@@ -94,7 +94,7 @@
 //! * **A setting**: Add it to [`config::keys`]. Then update the manual with
 //!   `PETANOTIFY_WRITE_MANUAL=1 cargo test --test integration the_manual_describes`.
 //! * **A service that takes webhooks**: Describe it as a [`Service`](webhook::Service), and add a
-//!   recipe to petanotify.toml(5).
+//!   recipe to `man/mail-and-chat.md`.
 
 // The documentation is for developers, and is built with `--document-private-items`.
 #![allow(rustdoc::private_intra_doc_links)]

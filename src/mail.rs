@@ -50,7 +50,7 @@ use crate::notify::deadlines::Row;
 use crate::notify::diff::{ProblemDiff, ProblemRef};
 use crate::notify::log::{LastNotified, NotificationLog, recipient_key};
 use crate::notify::news::Comparison;
-use crate::notify::on_call::Call;
+use crate::notify::on_call::{Call, is_awake};
 use crate::notify::open_alerts::page_keys;
 use crate::notify::pages;
 use crate::notify::queue::{MailKind, QueuedMail};
@@ -71,6 +71,9 @@ pub struct SenderSettings {
     pub zone: TimeZone,
     pub node: String,
     pub html: bool,
+    /// `mail.link`.
+    pub link: Option<String>,
+    pub standby_for: Option<String>,
     /// Set if the configuration has an error. Mails mention this, because administrators may not
     /// read the log in time.
     pub is_misconfigured: bool,
@@ -101,7 +104,7 @@ pub struct Notification<'a> {
     incident: &'a Incident,
     pub queued: &'a QueuedMail,
     last_notified: LastNotified,
-    /// Set if a mail of either topic has said "now", and none has taken that back.
+    /// Set if a mail of either topic has woken the recipient, and none has taken that back.
     was_woken: bool,
     pub diff: ProblemDiff<'a>,
     pub now: Timestamp,
@@ -139,7 +142,7 @@ impl<'a> Notification<'a> {
             was_woken: Topic::ALL
                 .iter()
                 .filter_map(|it| source.log.get(&to, *it))
-                .any(LastNotified::is_awake),
+                .any(|it| is_awake(source.cluster, it, pending.subscription.wake)),
             now: source.now,
         })
     }
@@ -181,7 +184,24 @@ impl<'a> Notification<'a> {
     /// Returns whether the mail is sent because nobody has acknowledged what is urgent.
     fn is_call(&self) -> bool {
         matches!(self.queued.row, Some(Row::Repeat | Row::SecondPerson))
-            && matches!(Call::of(self.cluster, self.queued.topic()), Call::Open(_))
+            && self.is_unanswered(self.queued.topic())
+    }
+
+    fn is_unanswered(&self, topic: Topic) -> bool {
+        let call = Call::of(self.cluster, topic).for_reader(
+            self.cluster,
+            topic,
+            &self.queued.subscription,
+        );
+        matches!(call, Call::Open(_))
+    }
+
+    fn rings_for_today(&self) -> bool {
+        let QueuedMail {
+            row, subscription, ..
+        } = self.queued;
+        self.urgency() == Urgency::Today
+            && row.is_some_and(|it| self.comparison().rings_for_today(subscription, it))
     }
 
     fn is_relief(&self) -> bool {
@@ -199,7 +219,9 @@ impl<'a> Notification<'a> {
     /// Returns whether the mail reports only recoveries. Returns `false` if the previous mail may
     /// be lost, because this mail then repeats the problems.
     pub(crate) fn has_only_recoveries(&self) -> bool {
-        self.queued.unconfirmed.is_none() && self.comparison().is_good_news()
+        self.queued.unconfirmed.is_none()
+            && self.comparison().is_good_news()
+            && (self.is_relief() || !self.rings_for_today())
     }
 
     fn occasion(&self) -> Occasion<'a> {
@@ -496,7 +518,7 @@ impl<'a> Composer<'a> {
             thread: &notification.thread_id(),
             first: notification.last_notified.thread.as_deref(),
             delay: notification.delay(),
-            is_urgent,
+            is_urgent: is_urgent || notification.rings_for_today(),
         };
         let bytes = headers.format_message(&drawn.body)?;
         Ok(Message { id, bytes })
@@ -549,12 +571,27 @@ fn render_content(
     (text::render_text(content, catalog), html.flatten())
 }
 
-/// Returns the end of a mail: the signature `last`, and above it a note if the configuration has an
-/// error. Every mail has this note, because administrators may not read the log.
+/// Returns the end of every mail, with the signature `last`. It mentions an error in the
+/// configuration, because administrators may not read the log.
 fn footer(sender: &SenderSettings, last: String) -> impl Iterator<Item = Block> {
     let error = tr!(sender.catalog, "configuration-error");
     let error = sender.is_misconfigured.then_some(Block::Lines(vec![error]));
-    error.into_iter().chain([Block::Footer(last)])
+    let standby = sender.standby_for.as_deref().map(|primary| {
+        Block::Lines(vec![tr!(
+            sender.catalog,
+            "sent-by-standby",
+            node = sanitize_name(&sender.node),
+            primary
+        )])
+    });
+    [
+        standby,
+        error,
+        sender.link.clone().map(Block::Link),
+        Some(Block::Footer(last)),
+    ]
+    .into_iter()
+    .flatten()
 }
 
 /// Returns lines that explain why the mail is late, or is about a cluster that is gone.

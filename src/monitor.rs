@@ -12,8 +12,8 @@
 //!    runs.
 //! 2. The rules: `checks` find problems, `rating` says how bad they are, and `foresight` what one
 //!    more failure would do.
-//! 3. What is known: `situation` answers questions about the `cluster`, which has its parts in
-//!    `assessment`, `memory`, `diagnosis` and `problems`.
+//! 3. What is known: `standby` and `situation` answer questions about the `cluster`, which has its
+//!    parts in `assessment`, `memory`, `diagnosis` and `problems`.
 //! 4. What Ceph's reports mean: `codes`, `effect`, `harm`.
 //! 5. How long things take: `timing`.
 
@@ -32,6 +32,7 @@ pub mod problems;
 pub(crate) mod rating;
 pub(crate) mod settling;
 pub(crate) mod situation;
+pub(crate) mod standby;
 pub(crate) mod timing;
 
 use std::fmt;

@@ -6,6 +6,7 @@
 //! - [`extent`] measures whether the outage has grown.
 //! - [`news`] names each difference, and since when it has been so.
 //! - [`on_call`] adds whether somebody has answered what is urgent.
+//! - [`wake_today`] adds what calls a recipient with `wake = "today"`.
 //! - [`pages`] follows which alerts of a pager are answered or over.
 //! - [`deadlines`] is the table that gives each a deadline.
 //! - [`decide`] sends a mail at the earliest one.
@@ -27,3 +28,4 @@ pub mod outcome;
 pub(crate) mod pages;
 pub mod plan;
 pub mod queue;
+pub(crate) mod wake_today;

@@ -392,6 +392,7 @@ impl State {
             promises_repair: assessment.promises_repair(),
             // A page does not acknowledge the earlier ones, although its text names who has.
             taker: Call::of(&self.cluster, mail.topic())
+                .for_reader(&self.cluster, mail.topic(), &mail.subscription)
                 .taker()
                 .filter(|_| is_takeover || !mail.is_to_pager()),
         }
@@ -753,6 +754,7 @@ mod tests {
             };
             state.cluster.evaluate(observed, rules, now);
             let of_mails = MailRules {
+                stands_by: false,
                 notify: &notify,
                 recipients: &recipients,
                 is_complete: true,

@@ -24,6 +24,7 @@ use serde_json::Value;
 use ureq::http::Method;
 
 use self::custom::Template;
+use self::markup::Limit;
 
 pub(crate) use self::answer::{Acceptance, Answer};
 pub(crate) use self::remedy::Remedy;
@@ -230,6 +231,9 @@ pub(crate) struct Alert<'a> {
     pub kind: &'a str,
     pub is_critical: bool,
     pub priority: Priority,
+    /// Set if the priority is `Now` only because the recipient has `wake = "today"`.
+    pub rings_for_today: bool,
+    pub link: Option<&'a str>,
     /// The keys of the alerts that the message opens or closes in a pager.
     pub pages: &'a [String],
     /// The message in petanotify's own JSON format.
@@ -262,6 +266,17 @@ impl Alert<'_> {
         } else {
             "warning"
         }
+    }
+
+    /// Returns the link with a line break in front of it, or nothing.
+    fn link_line(&self) -> String {
+        self.link.map(|it| format!("\n{it}")).unwrap_or_default()
+    }
+
+    /// Cuts a text so that the link fits behind it.
+    fn fit_with_link(&self, text: &str, limit: Limit) -> String {
+        let link = self.link_line();
+        limit.cut_beside(&link, text) + &link
     }
 
     fn mood(&self) -> Mood {

@@ -14,7 +14,7 @@
 Name: petanotify
 Version: %{release_version}
 Release: 1
-Summary: E-mail alerts for PetaSAN and Ceph clusters: storage full, nodes or disks down
+Summary: Alerts for PetaSAN and Ceph clusters by mail, chat or pager
 License: MIT OR Apache-2.0
 AutoReqProv: no
 Requires: /usr/sbin/useradd, ca-certificates, glibc >= 2.17

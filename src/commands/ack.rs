@@ -12,7 +12,8 @@ use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::finding::Fullness;
 use crate::monitor::problems::incident::{Ack, Incident};
 use crate::monitor::{Category, Topic};
-use crate::notify::diff::ProblemRef;
+use crate::notify::diff::{ProblemRef, Subscription};
+use crate::notify::wake_today;
 use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::runtime::locked_state::{self, LockedState};
@@ -96,6 +97,7 @@ pub(crate) fn ack(context: &Context, options: &cli::Ack) -> Result<Completion, C
     let completion = print_result(context, options, &state.cluster, &selected, is_changed)?;
     if !selected.is_empty() {
         warn_of_other_nodes(context, &state);
+        super::remind_of_primary(context);
     }
     if !options.undo {
         warn_of_open_harm(context, &state.cluster);
@@ -134,9 +136,14 @@ fn warn_of_other_nodes(context: &Context, state: &State) {
 }
 
 fn warn_of_open_harm(context: &Context, cluster: &Cluster) {
+    let calls_today = |topic| {
+        context.settings.recipients.iter().any(|to| {
+            wake_today::called_since(cluster, topic, &Subscription::for_recipient(to)).is_some()
+        })
+    };
     let urgent = Topic::ALL
         .into_iter()
-        .filter(|it| cluster.assessment().wakes_for(*it));
+        .filter(|it| cluster.assessment().wakes_for(*it) || calls_today(*it));
     for incident in urgent.filter_map(|it| cluster.topic(it)?.incident.as_ref()) {
         context.log.notice(format!("something urgent is not acknowledged, so repeats and escalation go on; to acknowledge it: petanotify ack {}", sanitize_name(&incident.id)));
     }
@@ -178,10 +185,17 @@ fn select(state: &State, names: &[String]) -> Vec<Selection> {
     selections.collect()
 }
 
-/// The name of a node also stands for its OSDs.
+/// The name of a node also stands for its OSDs, and that of an OSD for its disk.
 fn is_called((entity, problem): ProblemRef<'_>, name: &str) -> bool {
     let machine = entity.node().or(problem.machine.as_ref());
+    let mut users = problem
+        .detail
+        .finding()
+        .and_then(|it| it.disk_osds.as_ref())
+        .into_iter()
+        .flatten();
     entity.to_string().eq_ignore_ascii_case(name)
+        || users.any(|it| Entity::Osd(*it).to_string().eq_ignore_ascii_case(name))
         || (entity.is_node_or_osd() && machine.is_some_and(|it| is_same_machine(&it.0, name)))
 }
 
@@ -222,7 +236,10 @@ fn ack_action(
             .why
             .clone()
             .or(earlier.and_then(|it| it.why.clone())),
-        by: context.environment.user_name(),
+        by: options
+            .by
+            .clone()
+            .or_else(|| context.environment.user_name()),
     };
     let mut meant =
         reported(cluster, *category).filter(|(it, _)| only.is_empty() || only.contains(it));

@@ -82,7 +82,10 @@ fn dry_run(context: &Context, format: cli::OutputFormat) -> Result<Completion, C
     for mail in state.queue.due(context.now) {
         let to = recipient_name(mail.address());
         let subject = mail_subject(context, &state, mail);
-        lines.push(format!("would mail {to}: {subject}"));
+        lines.push(format!(
+            "would mail {}: {subject}",
+            context.settings.label(&to)
+        ));
         mails.push(json!({"to": to, "subject": subject, "reason": mail.row.map(Row::name)}));
         reasons.extend(mail.row);
     }
@@ -90,7 +93,10 @@ fn dry_run(context: &Context, format: cli::OutputFormat) -> Result<Completion, C
     for (recipient, news) in pass::damage::due(context, &state, &evaluation.routing) {
         let to = recipient_name(Some(&recipient.address));
         let subject = damage::subject(&context.catalog, context.mail_source(&state).name, &news);
-        lines.push(format!("would mail {to}: {subject}"));
+        lines.push(format!(
+            "would mail {}: {subject}",
+            context.settings.label(&to)
+        ));
         mails.push(json!({"to": to, "subject": subject, "reason": null}));
     }
     lines.extend(
@@ -116,7 +122,12 @@ fn dry_run(context: &Context, format: cli::OutputFormat) -> Result<Completion, C
             ));
         }
         let waits = &evaluation.plan.waits;
-        lines.extend(waits::describe_waits(waits, context.now, &context.zone));
+        lines.extend(waits::describe_waits(
+            waits,
+            &context.settings,
+            context.now,
+            &context.zone,
+        ));
         if lines.is_empty() {
             lines.push("nothing to mail".to_owned());
         }

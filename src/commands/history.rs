@@ -37,6 +37,7 @@ pub(crate) fn history(
     }
     let timeline = Timeline {
         catalog: &context.english,
+        settings: &context.settings,
         style: context.style,
         zone: &context.zone,
         now,

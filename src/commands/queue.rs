@@ -29,7 +29,7 @@ use crate::text::{count, format_duration, format_time, one_line, truncate, wrap}
 
 /// The width of the columns `ID`, `RAISED`, `TRIES` and `NEXT TRY` together. The last column can
 /// take several lines, and each line after the first is indented by this width.
-const INDENT: usize = 43;
+const INDENT: usize = 50;
 
 pub(crate) fn list(context: &Context, format: OutputFormat) -> Result<Completion, CommandError> {
     let state = locked_state::read_state(context)?;
@@ -54,6 +54,7 @@ fn mail_to_json(context: &Context, state: &State, mail: &QueuedMail) -> Value {
         "kind": mail.kind,
         "raised": mail.since,
         "to": mail.to,
+        "name": mail.address().map(|it| context.settings.label(it.as_ref())),
         "subject": mail_subject(context, state, mail),
         "attempts": mail.attempts,
         "last_attempt": mail.last_attempt,
@@ -70,9 +71,9 @@ fn mail_to_json(context: &Context, state: &State, mail: &QueuedMail) -> Value {
 
 /// Returns a line with the result for one mail:
 /// `sent       8292be0cf85c  ops@example.org  SUBJECT`.
-fn format_line(what: &str, mail: &QueuedMail, subject: &str) -> String {
+fn format_line(context: &Context, what: &str, mail: &QueuedMail, subject: &str) -> String {
     let id = &mail.id;
-    let to = recipient_name(mail.address());
+    let to = context.settings.label(&recipient_name(mail.address()));
     let line = one_line(&format!("{to}  {subject}"));
     format!("{what:<9}  {id}  {line}\n")
 }
@@ -80,7 +81,7 @@ fn format_line(what: &str, mail: &QueuedMail, subject: &str) -> String {
 fn format_table(context: &Context, state: &State) -> String {
     let style = &context.style;
     let mut text = style.bold(&format!(
-        "{:<12}  {:<9}  {:>5}  {:<9}  {}\n",
+        "{:<12}  {:<11}  {:>5}  {:<14}  {}\n",
         "ID", "RAISED", "TRIES", "NEXT TRY", "TO, SUBJECT, LAST ERROR"
     ));
     // In a pipe or a file, nothing is cut or wrapped, so that `grep` finds it.
@@ -100,8 +101,11 @@ fn format_table(context: &Context, state: &State) -> String {
         let id = &mail.id;
         let attempts = mail.attempts;
         let raised = format_duration(age(mail.since, context.now));
-        let to = truncate(&recipient_name(mail.address()), room);
-        text += &format!("{id:<12}  {raised:<9}  {attempts:>5}  {next:<9}  {to}\n");
+        let to = truncate(
+            &context.settings.label(&recipient_name(mail.address())),
+            room,
+        );
+        text += &format!("{id:<12}  {raised:<11}  {attempts:>5}  {next:<14}  {to}\n");
         let held = mail
             .held_until
             .map(|until| format_time(until, &context.zone));
@@ -230,7 +234,7 @@ pub(crate) fn flush(context: &Context, format: OutputFormat) -> Result<Completio
             // user dropped or silenced the mail meanwhile.
             None | Some(_) => "not tried",
         };
-        lines += &format_line(outcome, mail, subject);
+        lines += &format_line(context, outcome, mail, subject);
         messages.push(json!({
             "id": mail.id.to_string(),
             "to": mail.to,
@@ -322,7 +326,14 @@ pub(crate) fn remove(context: &Context, options: &cli::Drop) -> Result<Completio
     let documents = json!({"version": 1, "dropped": documents.collect::<Value>()});
     let mut lines: String = chosen
         .iter()
-        .map(|mail| format_line("dropped", mail, &mail_subject(context, state, mail)))
+        .map(|mail| {
+            format_line(
+                context,
+                "dropped",
+                mail,
+                &mail_subject(context, state, mail),
+            )
+        })
         .collect();
     let mails: Vec<MailId> = chosen.iter().map(|mail| mail.id.clone()).collect();
     if state.queue.is_empty() {

@@ -93,6 +93,7 @@ pub(crate) fn add(
         context.log.warning(message);
     }
     warn_of_unknown_osds(context, &silence.scope, &cluster);
+    super::remind_of_primary(context);
     if options.format.json {
         context.print_json(&json!({"version": 1, "silence": silence_to_json(&silence)}))?;
     } else {

@@ -8,6 +8,7 @@ use crate::commands::config::check::service::is_timer_off;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::problem::Problem;
+use crate::monitor::standby::Primary;
 use crate::monitor::{Category, age};
 use crate::pass::routing::Routing;
 use crate::report::screen::{self, STALE_AFTER, ScreenView};
@@ -41,12 +42,13 @@ pub(crate) fn status(context: &Context, format: OutputFormat) -> Result<Completi
         is_timer_off: is_late && is_timer_off(&context.log),
         ignores_flapping: !context.settings.notify.flapping,
         unshared: context.reason_for_not_sharing(&state),
+        standby: describe_standby(context, &state),
         planned: silence::planned::describe(context, &state),
         shows_risks: context.settings.reports_risks,
         first_step: screen::first_step(&state.cluster, watcher, &context.english),
     };
     let plan = Routing::from_cache(context).plan_mails(context, &mut state.clone());
-    let waits = waits::describe_waits(&plan.waits, context.now, &context.zone);
+    let waits = waits::describe_waits(&plan.waits, &context.settings, context.now, &context.zone);
     context.print(&screen::render_status(
         &state,
         &view,
@@ -54,6 +56,18 @@ pub(crate) fn status(context: &Context, format: OutputFormat) -> Result<Completi
         &context.english,
     ))?;
     Ok(Completion::Complete)
+}
+
+fn describe_standby(context: &Context, state: &State) -> Option<String> {
+    let duty = match context.primary(state)? {
+        Primary::Up => "which is up and sends the mail",
+        Primary::Down => "which is down, so this node sends the mail",
+        Primary::Unknown => "of which Ceph shows nothing, so this node sends the mail",
+    };
+    Some(format!(
+        "this node is the standby for {}, {duty}",
+        context.standby_for()?
+    ))
 }
 
 /// Returns the JSON document that `petanotify status --json` prints. Other programs read it, so add
@@ -101,6 +115,8 @@ fn to_json(context: &Context, state: &State) -> Value {
         "speaks": state.leader.as_ref().map(|leader| &leader.node),
         // Why this node does not share the state although it should, or null.
         "unshared": context.reason_for_not_sharing(state),
+        // The node that this one stands by for, or null. `reboot-in-turn` reads it.
+        "standby_for": context.standby_for(),
         "checks": checks.collect::<Value>(),
         "capacity": storage,
         "growth": growth.map(|growth| json!({"bytes_per_day": growth.bytes_per_day})),

@@ -4,14 +4,15 @@
 //! The messages are sent at once and not queued. So the command does not lock or change the state.
 
 use std::collections::HashSet;
-use std::time::Instant;
+use std::thread;
+use std::time::{Duration, Instant};
 
 use lettre::Address;
 use serde_json::{Value, json};
 
 use crate::cli;
-use crate::config::Destination;
-use crate::config::{Recipient, TrustPolicy};
+use crate::config::{Destination, Recipient};
+use crate::mail::render::webhook_message::WebhookMessage;
 use crate::mail::test_mail::TestMail;
 use crate::notify::log::recipient_key;
 use crate::notify::outcome::DeliveryOutcome;
@@ -19,12 +20,16 @@ use crate::pass::channel::Channel;
 use crate::pass::import::CacheUse;
 use crate::pass::routing::{Routing, certificate_history, mail_sender};
 use crate::pass::time_budget::MAX_MAIL_TIME;
+use crate::report::on_call::describe_duty;
 use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::state::DEFAULT_CLUSTER_NAME;
 use crate::state::certificates::CertificateHistory;
 use crate::text::one_line;
-use crate::transport::Message;
+use crate::transport::{Message, Transport};
+
+/// A page that is resolved at once may not ring. One that stays open is escalated.
+const RINGING_TIME: Duration = Duration::from_secs(20);
 
 pub(crate) fn test_mail(
     context: &Context,
@@ -72,6 +77,7 @@ pub(crate) fn test_mail(
             checks: &context.settings.checks,
             recipients: &routing.recipients,
             made: context.now,
+            is_urgent: options.urgent,
         };
         let mails = send_all(
             context,
@@ -96,6 +102,11 @@ pub(crate) fn test_mail(
     }
     if options.format.json {
         context.print_json(&to_json(reports))?;
+    } else if options.urgent {
+        context.print("\nThe test has ignored after and quiet_hours. In a real alert:\n")?;
+        for to in &routing.recipients {
+            context.print(&format!("{}: {}\n", to.label(), describe_duty(to)))?;
+        }
     }
     Ok(Completion::complete_if(is_complete))
 }
@@ -117,12 +128,6 @@ fn send_all(
     test: &TestMail<'_>,
     addresses: &[Address],
 ) -> Result<Vec<Value>, CommandError> {
-    // If the server may show any certificate, only the first mail tells whether it is valid.
-    let is_undecided =
-        matches!(channel, Channel::Server(relay) if relay.trust == TrustPolicy::Opportunistic);
-    if !options.format.json && !is_undecided {
-        context.print(&format!("through {}\n", channel.describe()))?;
-    }
     let mut transport = channel.open(context, history, &context.log);
     let mut mails = Vec::new();
     for to in addresses
@@ -144,20 +149,27 @@ fn send_all(
         };
         let outcome = transport.send(message, until);
         channel.record_certificate(transport.as_ref(), history);
-        if !options.format.json && is_undecided && mails.is_empty() {
+        // Only the first attempt shows whether the certificate is valid.
+        if !options.format.json && mails.is_empty() {
             context.print(&format!(
                 "through {}\n",
-                channel.describe_after(transport.as_ref())
+                channel.describe_after(transport.as_ref(), &outcome)
             ))?;
         }
-        let word = outcome.as_str();
+        let (word, label) = (outcome.as_str(), context.settings.label(to.as_ref()));
         let answer = one_line(&outcome.message());
         if !matches!(outcome, DeliveryOutcome::Sent(_)) {
             context
                 .log
-                .error(format!("test mail to {to} {word}: {answer}"));
+                .error(format!("test mail to {label} {word}: {answer}"));
         } else if !options.format.json {
-            context.print(&format!("{word}  {to}  {answer}\n"))?;
+            context.print(&format!("{word}  {label}  {answer}\n"))?;
+        }
+        if options.urgent
+            && outcome.cause().is_none()
+            && destination(test.recipients, to).is_pager()
+        {
+            resolve_page(context, transport.as_mut(), &theirs, to);
         }
         mails.push(json!({"to": to, "outcome": word.replace(' ', "_"), "answer": answer, "checks": test.checks_for(to)}));
     }
@@ -168,6 +180,37 @@ fn send_all(
         )?;
     }
     Ok(mails)
+}
+
+fn resolve_page(
+    context: &Context,
+    transport: &mut dyn Transport,
+    test: &TestMail<'_>,
+    to: &Address,
+) {
+    context.log.notice(format!(
+        "the test page will be resolved in {} s",
+        RINGING_TIME.as_secs()
+    ));
+    if context.simulation.is_none() {
+        thread::sleep(RINGING_TIME);
+    }
+    let until = Instant::now() + MAX_MAIL_TIME;
+    let message = Message {
+        to,
+        mail: &mut || test.compose(to),
+        webhook_message: &|| WebhookMessage {
+            ends_pages: true,
+            ..test.webhook_message(to)
+        },
+        attempts: 0,
+        answer_by: until,
+    };
+    if let Some(cause) = transport.send(message, until).cause() {
+        context.log.warning(format!(
+            "the test page is still open, so resolve it in PagerDuty: {cause}"
+        ));
+    }
 }
 
 fn channel_to_json(channel: Channel<'_>, test: &TestMail<'_>, mails: Vec<Value>) -> Value {

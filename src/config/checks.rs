@@ -83,6 +83,35 @@ pub struct Limits {
     pub clear_margin_percent: f64,
 }
 
+/// Ceph computes the usage of a pool from its fullest OSD. So a pool can be full although most of
+/// its disks have room.
+#[derive(Debug, Clone, PartialEq, Deserialize)]
+pub struct PoolRules {
+    /// The default is the threshold of PetaSAN's own service.
+    pub pool_percent: f64,
+    #[serde(rename = "pools")]
+    pub percent_by_pool: BTreeMap<String, f64>,
+    pub growth: GrowthAlert,
+}
+
+impl PoolRules {
+    pub(crate) fn threshold(&self, pool: &str) -> f64 {
+        self.percent_by_pool
+            .get(pool)
+            .copied()
+            .unwrap_or(self.pool_percent)
+    }
+}
+
+/// The highest urgency of the alert about a pool that grows fast.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum GrowthAlert {
+    Now,
+    Today,
+    Off,
+}
+
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct HealthScope {
     pub level: HealthSeverity,
@@ -94,6 +123,8 @@ pub struct HealthScope {
 pub struct Checks {
     #[serde(skip)]
     pub capacity: Option<Limits>,
+    #[serde(skip)]
+    pub pools: PoolRules,
     #[serde(skip)]
     pub nodes: Option<Hold>,
     #[serde(skip)]

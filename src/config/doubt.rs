@@ -24,7 +24,7 @@ const LONG_DURATIONS: [&str; 3] = [
 pub(super) fn likely_mistake(key: &Key, given: &RawValue, value: &Json) -> Option<String> {
     let written = match given {
         RawValue::One(text) => text.trim(),
-        RawValue::Many(texts) => texts.first()?.trim(),
+        RawValue::Many(texts) => texts.last()?.trim(),
         RawValue::Nothing => return None,
     };
     match key.name {
@@ -39,6 +39,9 @@ pub(super) fn likely_mistake(key: &Key, given: &RawValue, value: &Json) -> Optio
                  [\"POOL_APP_NOT_ENABLED\", \"OSDMAP_FLAGS\"]",
                 quote(invalid)
             ))
+        }
+        "checks.capacity.pools" => {
+            likely_mistake_in_limit(written, value.as_object()?.values().next()?.as_f64()?)
         }
         "metrics.textfile" => {
             let path = PathBuf::from(value.as_str()?);

@@ -11,15 +11,10 @@ use std::path::Path;
 
 use self::document::{Document, Section, Setting, dotted_name};
 use self::misspelt::{has_main_key, stand_in};
-use super::Origin;
-use super::keys::{REPEATED, find_key, is_section, keys_of};
+use super::keys::{REPEATED, find_key, is_section, keys_of, table_of};
 use super::raw::RawSettings;
 use super::value::{RawValue, ValueKind};
-use super::{KeyName, key};
-
-/// The prefix of keys that contain a host name, such as `checks.osds.hosts.Ceph-A`. The host name
-/// keeps its case, while all other keys are changed to lower case.
-const HOSTS: &str = "checks.osds.hosts.";
+use super::{KeyName, Origin, key};
 
 /// The end of the key for the headers of a webhook. People write them as a list or as a table.
 const HEADERS: &str = ".headers";
@@ -109,7 +104,7 @@ fn begin_section(raw: &mut RawSettings, written: &str, section: &Section) -> Opt
         }
         return Some(raw.begin_repeated(repeated, line));
     }
-    let is_known = name.is_empty() || name.starts_with(HOSTS) || is_section(&name);
+    let is_known = name.is_empty() || table_of(&name).is_some() || is_section(&name);
     is_known.then(|| without_brackets(written))
 }
 
@@ -196,16 +191,13 @@ fn read_settings<'a>(
     for setting in settings {
         let written = dotted_name(name, &without_brackets(&setting.name));
         let key = written.to_ascii_lowercase().replace('-', "_");
-        if key.starts_with(HOSTS)
-            && let RawValue::One(node) = &setting.given
+        if let Some(table) = table_of(&key)
+            && let RawValue::One(entry) = &setting.given
         {
             if !setting.given.is_blank() {
-                let pair = vec![written[HOSTS.len()..].to_owned(), node.clone()];
-                raw.read_setting(
-                    HOSTS.trim_end_matches('.'),
-                    &RawValue::Many(pair),
-                    setting.line,
-                );
+                // Unlike a key, the name of a host or a pool keeps its case and its hyphens.
+                let pair = vec![written[table.len() + 1..].to_owned(), entry.clone()];
+                raw.read_setting(table, &RawValue::Many(pair), setting.line);
             }
         } else if let Some((list, headers)) = as_headers(&written, &setting.given) {
             let indexed = with_index(raw, list, setting);

@@ -63,7 +63,7 @@ pub const SECTIONS: &[(&str, &str)] = &[
     (
         "checks.capacity",
         "This check reports storage that fills up. The percentages refer to the raw capacity. If the cluster has several device classes, \
-        such as ssd and hdd, each class is checked. A pool is reported when it is 85 % full.",
+        such as ssd and hdd, each class is checked.",
     ),
     (
         "checks.nodes",
@@ -94,7 +94,7 @@ pub const SECTIONS: &[(&str, &str)] = &[
     ),
     (
         "smtp.oauth2",
-        "Login with OAuth 2 instead of a password. Use it where Microsoft 365 or Google refuses passwords. See OAUTH 2 in petanotify.toml(5).",
+        "Login with OAuth 2 instead of a password. Use it where Microsoft 365 or Google refuses passwords. See mail-and-chat.md in the guide.",
     ),
     (
         "smtp.relay",
@@ -172,6 +172,9 @@ pub const KEYS: &[Key] = keys! {
     "ha.mode" = "auto", Word(&["auto petasan", "consul", "off false no none"]),
         "With \"auto\", one node sends the mails for all nodes if petanotify uses Consul. With \"consul\", one node always does. With \
         \"off\", each node sends its own mails. Use the same value on all nodes.";
+    "ha.standby_for" e.g. "node1", Parsed(value::parse_node, "the name of one node, such as \"node1\""),
+        "Makes this node the standby for the named one, on a cluster without Consul. It keeps its own state, and sends only while \
+         Ceph shows the named node as down, or does not answer.";
 
     "checks.capacity.enabled" = true, Flag,
         "Whether this check runs.";
@@ -180,7 +183,14 @@ pub const KEYS: &[Key] = keys! {
     "checks.capacity.critical_percent" = 85.0, Percent,
         "If more than this is used, the alert is critical.";
     "checks.capacity.clear_margin_percent" = 2.0, Points,
-        "An alert ends when the usage is this many percentage points below the limit.";
+        "An alert ends when the usage is this many percentage points below the threshold.";
+    "checks.capacity.pool_percent" = 85.0, Percent,
+        "A pool is reported when it has used this much of its space or of its quota. At 95 % of its quota, it is always reported.";
+    "checks.capacity.pools" = {} e.g. { vms = 75 }, Table(&Percent, "pools with percentages, such as { vms = 75 }"),
+        "The thresholds of single pools, instead of pool_percent.";
+    "checks.capacity.growth" = "now", Word(&["now", "today", "off false no none"]),
+        "The highest urgency of the alert about a pool that grows so fast that writes will stop within hours. Refused writes are \
+         always urgent.";
 
     "checks.nodes.enabled" = true, Flag,
         "Whether this check runs.";
@@ -200,7 +210,7 @@ pub const KEYS: &[Key] = keys! {
         its mail lists them.";
     "checks.osds.return_grace" = "off", LengthOrOff(DAY),
         "A node that is back has this long to start its OSDs, unless a mail has already reported them.";
-    "checks.osds.hosts" = {} e.g. { "ceph-a-ssd" = "node1" }, Names,
+    "checks.osds.hosts" = {} e.g. { "ceph-a-ssd" = "node1" }, Table(&Text, "names such as { \"ceph-a-ssd\" = \"node1\" }"),
         "The node of each CRUSH host that has another name than its node. Capital letters are ignored, and a domain may be left out.";
     "checks.osds.hold_while_noout" = "off", LengthOrOff(WEEK),
         "After the flag noout was set for the whole cluster, OSDs that are down are not reported for this time. It counts from the \
@@ -230,7 +240,7 @@ pub const KEYS: &[Key] = keys! {
         unless this is more than 5m.";
     "notify.report" = "off", Parsed(value::parse_weekly_time, "a day and a time such as \"mon 08:00\", or \"off\""),
         "When the weekly report is sent: a day and a time in mail.time_zone, such as \"mon 08:00\". If none arrives, petanotify has \
-        stopped or cannot send mail. See WEEKLY REPORT in petanotify-alerts(7).";
+        stopped or cannot send mail. See reports.md in the guide.";
     "notify.risks" = true, Flag,
         "With false, petanotify does not look for what one more failure would do, and no mail, report or status names such risks. \
         See RISKS in petanotify-alerts(7).";
@@ -243,6 +253,8 @@ pub const KEYS: &[Key] = keys! {
     "mail.language" = "en", Parsed(value::parse_language, "one of \"en\", \"de\", \"zh\""),
         "The language of the mails: \"en\" for English, \"de\" for German or \"zh\" for simplified Chinese. A locale such as \
         \"de_AT.UTF-8\" stands for its language.";
+    "mail.link" e.g. "https://wiki.example.org/ceph", Parsed(value::parse_link, "a URL such as \"https://wiki.example.org/ceph\""),
+        "The URL of a runbook or a dashboard, for every mail and chat message.";
     "mail.template_dir" e.g. "/etc/petanotify/templates", File,
         "A folder with your own texts. petanotify config templates prints the texts that you can replace.";
     "mail.time_zone" e.g. "Europe/Berlin", Parsed(value::parse_time_zone, "a time zone such as \"Europe/Berlin\""),
@@ -314,8 +326,8 @@ pub const KEYS: &[Key] = keys! {
         "One or more mail addresses. Each recipient needs an address or a webhook.";
     "recipient.webhook" e.g. "https://hooks.slack.com/services/T000/B000/XXXX", Parsed(value::parse_url, "the address of a web \
             server, such as \"https://hooks.example.org/services/0000\""),
-        "The URL of a chat, a phone or a pager. Anybody who knows it can send messages there, so webhook_file is safer. WEBHOOKS in \
-        petanotify.toml(5) has the URL for each service.";
+        "The URL of a chat, a phone or a pager. Anybody who knows it can send messages there, so webhook_file is safer. For each \
+        service, see mail-and-chat.md in the guide.";
     "recipient.webhook_file" e.g. "/etc/petanotify/webhook-url", File,
         "A file with mode 0600 that contains the URL. systemd passes every file /etc/petanotify/webhook-* to the service. After you \
         have added one, run systemctl daemon-reload.";
@@ -331,10 +343,17 @@ pub const KEYS: &[Key] = keys! {
         "Your own body for the webhook, with placeholders.";
     "recipient.method" e.g. "post", Word(&["post", "put", "get"]),
         "The HTTP method for the format \"custom\". The default is \"post\".";
+    "recipient.name" e.g. "on-call phone", Text,
+        "The name in the queue, the history and the status. Changing it repeats no alert.";
     "recipient.checks" = ["capacity", "nodes", "osds", "health"], List(&Word(&["capacity storage", "nodes node", "osds osd", "health"])),
         "The recipient gets alerts only from these checks.";
     "recipient.severity" = "warning", Word(&["warning warn", "critical crit"]),
         "With \"critical\", the recipient gets a mail only when a problem is critical, and when it is no longer critical.";
+    "recipient.recovery" e.g. false, Flag,
+        "With false, the recipient gets no all-clear, which suits a ticket system. The default is notify.recovery.";
+    "recipient.wake" = "now", Word(&["now", "today"]),
+        "With \"today\", what needs somebody today, such as a dead host, also rings, mentions, repeats and escalates. It is sent \
+         despite quiet_hours and severity.";
     "recipient.quiet_hours" e.g. "mon-fri 22:00-07:00, sat-sun", Parsed(value::parse_quiet_hours, "hours such as \"22:00-07:00\""),
         "For nights and weekends: during these hours, only mails for which the recipient must act now are sent, and the all-clear of a \
         critical outage. All other mails are sent when the quiet hours end, as one mail for each incident. See HOURS in petanotify.toml(5).";
@@ -348,7 +367,7 @@ pub const KEYS: &[Key] = keys! {
         "For a second person: they get only what has been urgent for this long without an acknowledgement, and then its end. They do \
         not wait if the message to those before them cannot be delivered.";
     "recipient.mention" e.g. ["@channel"], List(&Parsed(parse_mention, "a name or an id such as \"@channel\"")),
-        "Whom a chat message mentions if somebody must act now. See WEBHOOKS in petanotify.toml(5).";
+        "Whom a chat message mentions if somebody must act now. See on-call.md in the guide.";
 
     "maintenance.hours" e.g. "sat 02:00-04:00", Parsed(value::parse_hours, "hours such as \"sat 02:00-04:00\""),
         "When the silence applies. See HOURS in petanotify.toml(5).";
@@ -441,13 +460,25 @@ const MIN_SIMILARITY: f64 = 0.6;
 pub(super) fn suggest_key(name: &str) -> String {
     let name = without_index(name);
     let (section, last) = name.rsplit_once('.').unwrap_or(("", &name));
+    // In TOML, a dotted key continues the heading above it.
+    let misplaced = KEYS
+        .iter()
+        .find(|key| name.ends_with(&format!(".{}", key.name)));
+    if let Some((own, _)) = misplaced.and_then(|key| key.name.rsplit_once('.')) {
+        return format!(
+            "it belongs in its own section: write {last} = ... below the heading {}",
+            heading(own)
+        );
+    }
     let similarity = |key: &Key| {
         let own_last = key.name.rsplit('.').next().unwrap_or(key.name);
         let of_last = normalized_damerau_levenshtein(last, own_last);
         f64::midpoint(of_last, normalized_damerau_levenshtein(&name, key.name))
     };
+    // No setting of another section does anything for a single recipient.
     let nearest = KEYS
         .iter()
+        .filter(|key| section != "recipient" || key.name.starts_with("recipient."))
         .map(|key| (similarity(key), key.name))
         .max_by(|(a, _), (b, _)| a.total_cmp(b));
     let allowed: Vec<&str> = keys_of(section).collect();
@@ -463,6 +494,25 @@ pub(super) fn suggest_key(name: &str) -> String {
 pub(super) fn find_key(name: &str) -> Option<&'static Key> {
     let name = normalize_name(name);
     KEYS.iter().find(|key| key.name == name)
+}
+
+/// Returns the key whose table has this entry: `checks.osds.hosts` for `checks.osds.hosts.ceph-a`.
+pub(super) fn table_of(entry: &str) -> Option<&'static str> {
+    let tables = KEYS.iter().filter(|key| matches!(key.kind, Table(..)));
+    tables.map(|key| key.name).find(|it| {
+        entry
+            .strip_prefix(it)
+            .is_some_and(|rest| rest.starts_with('.'))
+    })
+}
+
+/// Returns `[smtp]` or `[[recipient]]`.
+pub fn heading(section: &str) -> String {
+    if REPEATED.contains(&section) {
+        format!("[[{section}]]")
+    } else {
+        format!("[{section}]")
+    }
 }
 
 /// Returns the keys of a section, without the name of the section. For `smtp.relay`, this includes
@@ -489,7 +539,7 @@ pub(super) fn is_section(name: &str) -> bool {
     let name = normalize_name(name);
     let prefix = format!("{name}.");
     let is_within = |key: &Key| {
-        key.name.starts_with(&prefix) || (key.name == name && matches!(key.kind, Names))
+        key.name.starts_with(&prefix) || (key.name == name && matches!(key.kind, Table(..)))
     };
     REPEATED.contains(&name.as_str()) || KEYS.iter().any(is_within)
 }
@@ -531,6 +581,28 @@ impl Key {
     }
 }
 
+/// The beginning of the example file.
+const ESSENTIALS: &str = r#"# petanotify.toml. A PetaSAN node needs no setting. Elsewhere, remove the # from the
+# next three sections and enter your values. Then run: petanotify config check
+
+# [cluster]
+# name = "prod"
+
+# [smtp]
+# host = "mail.example.org"
+# from = "Storage <storage@example.org>"
+# username = "storage"   # the password goes into /etc/petanotify/smtp-password (mode 0600)
+
+# [[recipient]]
+# address = "ops@example.org"
+
+# Without Consul, let a second node report the death of the first. Only on the second:
+# [ha]
+# standby_for = "node1"
+
+
+"#;
+
 pub fn example_file() -> String {
     let comment = |text: &str| {
         wrap(text, 90)
@@ -538,19 +610,14 @@ pub fn example_file() -> String {
             .map(|line| format!("# {line}\n"))
             .collect::<String>()
     };
-    let mut text = comment(
-        "petanotify.toml - configuration of petanotify; petanotify.toml(5) describes it in full. Nothing here is needed on a PetaSAN node. \
-         For Proxmox VE or cephadm, see OTHER CLUSTERS in petanotify-setup(7). \
-         Each line shows the default, or an example where it says so. To change a setting, remove the # in front of it and of the [section] \
-         above it. Durations carry a unit: 20s, 5m, 1h 30m, 7d. Relative paths start at the folder of this file. After a change, run: \
-         petanotify config check",
-    );
+    let mut text = ESSENTIALS.to_owned()
+        + &comment(
+            "ALL SETTINGS. Each line shows the default, or an example where it says so. To change a setting, remove the # in front of it \
+         and of its [section]. If you use that section above, copy the line there instead. Durations have a unit: 20s, 5m, 1h 30m, 7d. \
+         Relative paths start at the folder of this file. The guide is in /usr/share/doc/petanotify/guide.",
+        );
     for (name, says) in SECTIONS {
-        let head = if REPEATED.contains(name) {
-            format!("[[{name}]]")
-        } else {
-            format!("[{name}]")
-        };
+        let head = heading(name);
         text += &format!("\n\n{}#{head}\n", comment(says));
         let is_its = |key: &&Key| key.name.rsplit_once('.').is_some_and(|(of, _)| of == *name);
         for key in KEYS.iter().filter(is_its) {

@@ -91,7 +91,7 @@ pub(super) fn read_login(
         Credential::OAuth2(read_oauth2(raw, server).map_err(|missing| {
             format!(
                 "{section} needs token_url, client_id, and a file with a client secret or a \
-                 refresh token, but lacks {missing}; petanotify.toml(5) says where they come from"
+                 refresh token, but lacks {missing}; the guide's mail-and-chat.md says where they come from"
             )
         })?)
     } else {

@@ -65,7 +65,7 @@ impl RawSettings {
             return self.read_unknown(name, given, line);
         };
         let is_known = self.values.contains_key(name);
-        if is_known && !matches!(key.kind, ValueKind::List(_) | ValueKind::Names) {
+        if is_known && !matches!(key.kind, ValueKind::List(_) | ValueKind::Table(..)) {
             let message = "this key is there twice; the first one counts";
             self.report_mistake(key, name, &origin, message);
         } else {

@@ -10,18 +10,18 @@ use lettre::Address;
 use serde_json::json;
 
 use super::hours::Hours;
-use super::key;
 use super::raw::RawSettings;
 use super::value::split_scheme;
 use super::{
     Checks, Consul, Heartbeat, KeyName, Labels, Mail, MaintenanceWindow, Metrics, Notify, Origin,
-    Recipient, Settings, duration, lint, webhook, zone,
+    Recipient, Settings, duration, key, lint, webhook, zone,
 };
 
 pub(super) fn build_settings(mut raw: RawSettings) -> Settings {
     strip_host_schemes(&mut raw);
     reject_unordered_limits(&mut raw);
     reject_plaintext_logins(&mut raw);
+    reject_standby_with_shared_state(&mut raw);
     let recipients = build_recipients(&mut raw);
     let maintenance = build_maintenance(&mut raw);
     if !raw.obsolete_keys.is_empty() {
@@ -80,6 +80,7 @@ pub(super) fn build_checks(raw: &RawSettings) -> Checks {
     let is_on = |key| raw.value::<bool>(key);
     Checks {
         capacity: is_on(key!("checks.capacity.enabled")).then(|| raw.section("checks.capacity")),
+        pools: raw.section("checks.capacity"),
         nodes: is_on(key!("checks.nodes.enabled")).then(|| raw.section("checks.nodes")),
         osds: is_on(key!("checks.osds.enabled")).then(|| raw.section("checks.osds")),
         health: is_on(key!("checks.health.enabled")).then(|| raw.section("checks.health")),
@@ -145,6 +146,14 @@ fn reject_unordered_limits(raw: &mut RawSettings) {
     }
 }
 
+fn reject_standby_with_shared_state(raw: &mut RawSettings) {
+    if raw.is_set(key!("ha.standby_for")) && raw.text(key!("ha.mode")).as_deref() == Some("consul")
+    {
+        let message = "ignored, because with ha.mode = \"consul\" the nodes elect a sender; remove one of the two";
+        raw.reject(key!("ha.standby_for"), message);
+    }
+}
+
 fn reject_plaintext_logins(raw: &mut RawSettings) {
     for (server, _) in raw.servers() {
         let security = key!("smtp.security").of(&server);
@@ -202,6 +211,9 @@ fn build_recipients(raw: &mut RawSettings) -> Vec<Recipient> {
             time_zone: read_zone(raw, &key!("recipient.time_zone").of(&section)),
             language: raw.value(&key!("recipient.language").of(&section)),
             repeat: read_length(raw, &key!("recipient.repeat").of(&section)),
+            wake: raw.value(&key!("recipient.wake").of(&section)),
+            recovery: raw.value(&key!("recipient.recovery").of(&section)),
+            name: raw.text(&key!("recipient.name").of(&section)),
             after: read_length(raw, &key!("recipient.after").of(&section)),
         };
         let mails = addresses.into_iter().map(|to| recipient(to, None));
@@ -210,6 +222,13 @@ fn build_recipients(raw: &mut RawSettings) -> Vec<Recipient> {
         if listed.iter().any(|to| to.is_pager() && to.repeat.is_some()) {
             let message = "has no effect with PagerDuty, which repeats an alert by its own rules";
             raw.warn(&key!("recipient.repeat").of(&section), message);
+        }
+        if listed
+            .iter()
+            .any(|to| to.is_pager() && to.recovery == Some(false))
+        {
+            let message = "has no effect with PagerDuty, whose alerts would stay open";
+            raw.warn(&key!("recipient.recovery").of(&section), message);
         }
         for to in listed {
             match places.entry(to.address.to_string().to_lowercase()) {

@@ -70,8 +70,8 @@ pub enum ValueKind {
     /// messages.
     Parsed(Read, &'static str),
     List(&'static ValueKind),
-    /// A table that maps names to other names, such as `{ "ceph-a-ssd" = "node1" }`.
-    Names,
+    /// A table from names to values of this kind. The second field describes it in error messages.
+    Table(&'static ValueKind, &'static str),
 }
 
 impl ValueKind {
@@ -96,11 +96,10 @@ impl ValueKind {
                     .collect();
                 format!("one of {}", words.join(", "))
             }
-            ValueKind::Parsed(_, what) => (*what).to_owned(),
+            ValueKind::Parsed(_, what) | ValueKind::Table(_, what) => (*what).to_owned(),
             ValueKind::List(each) => {
                 format!("a list, with {} in each place", each.describe_allowed())
             }
-            ValueKind::Names => "names such as { \"ceph-a-ssd\" = \"node1\" }".to_owned(),
         }
     }
 
@@ -112,12 +111,15 @@ impl ValueKind {
     pub(super) fn read(&self, given: &RawValue) -> Result<Json, (String, Json)> {
         let wrong = |what: &str| Err((what.to_owned(), Json::Null));
         let (kind, texts) = match (self, given) {
-            (ValueKind::Names, RawValue::Many(pair)) if pair.len() == 2 => {
-                return Ok(json!({ &pair[0]: pair[1] }));
+            (ValueKind::Table(kind, _), RawValue::Many(pair)) if pair.len() == 2 => {
+                return match kind.read_one(&pair[1]) {
+                    Ok(value) => Ok(json!({ &pair[0]: value })),
+                    Err(what) => wrong(&format!("for {}, {what}", quote(&pair[0]))),
+                };
             }
             (_, RawValue::Nothing) => return wrong("the value is missing"),
             (ValueKind::Template, RawValue::One(text)) => return Ok(json!(text)),
-            (ValueKind::Names, _) => return wrong("this cannot be used"),
+            (ValueKind::Table(..), _) => return wrong("this cannot be used"),
             (ValueKind::List(ValueKind::Text), RawValue::One(text))
                 if text.contains(['"', '\'', '\\']) =>
             {
@@ -231,7 +233,7 @@ impl ValueKind {
             | ValueKind::Template
             | ValueKind::File
             | ValueKind::List(_)
-            | ValueKind::Names => Some(json!(text)),
+            | ValueKind::Table(..) => Some(json!(text)),
         };
         value.ok_or_else(|| unusable_message(text))
     }
@@ -554,6 +556,21 @@ fn parse_http_uri(text: &str) -> Option<Uri> {
 pub(super) fn parse_url(text: &str) -> Result<String, String> {
     parse_http_uri(text).ok_or("what stands there cannot be used")?;
     Ok(text.to_owned())
+}
+
+/// Checks a URL that messages show as it is, in every kind of markup.
+pub(super) fn parse_link(text: &str) -> Result<String, String> {
+    // The limit of Pushover's field `url`.
+    const MAX_BYTES: usize = 512;
+    if text.len() > MAX_BYTES {
+        return Err(format!("it is longer than {MAX_BYTES} bytes"));
+    }
+    let is_plain = !text.contains(|c: char| c.is_whitespace() || "<>\"`".contains(c));
+    accept_if(is_plain && parse_http_uri(text).is_some(), text)
+}
+
+pub(super) fn parse_node(text: &str) -> Result<String, String> {
+    accept_if(is_host(text), text)
 }
 
 /// Checks the URL of the server that issues access tokens. petanotify sends secrets to this URL, so

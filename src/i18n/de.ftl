@@ -470,7 +470,7 @@ cause-no-monitor = zu viele Monitore sind ausgefallen, oder { $node } erreicht s
 cause-beyond-title = { $kind ->
     [very] { $names } liegt { $since } über Cephs Grenze für das Verschieben von Daten. Ceph kann dort keine Kopien wiederherstellen
     [nearly] { $names } liegt { $since } über Cephs Warngrenze
-    [pool] Pool { $names } hat { $since } wenig freien Platz
+    [pool] Pool { $names } liegt { $since } über seiner Warnschwelle
    *[forgotten] PetaSAN hat seine Liste der laufenden Disks verloren. Aus { $since }: { $names }
 }
 cause-quota = dem Pool { $names } fehlt { $since } Platz: { $line }
@@ -495,6 +495,10 @@ cause-common-suspect = { $sign ->
 }
 cause-scattered = unbekannt: Die Symptome weisen auf kein einzelnes OSD und keinen einzelnen Host
 full-soon = { $storage } ist in wenigen Stunden voll
+machines-down = kein Lebenszeichen von { $number ->
+    [one] Host
+   *[other] den Hosts
+} { $names }
 storage-outlook = ist der Speicher voll, kann niemand mehr schreiben
 tone = { $tone ->
     [Now] Sofort
@@ -1178,6 +1182,7 @@ held-by-quiet-hours = Ihre Ruhezeit hat diese Mail bis { $until } zurückgehalte
 late = Diese Mail kommt { $length } zu spät, weil sie vorher nicht zugestellt werden konnte. Sie beschreibt den Cluster um { $now }.
 cluster-replaced = Ceph hat eine neue fsid, ein neuer Cluster hat also den alten ersetzt. Die Probleme des alten werden nicht mehr überwacht.
 configuration-error = Die Konfiguration von petanotify ist fehlerhaft. Den Fehler zeigt: petanotify config check
+sent-by-standby = Diese Nachricht kommt von { $node }, dem Standby für { $primary }. Er alarmiert, solange Ceph { $primary } nicht als laufend zeigt, und meldet danach das Ende. Bestätigen oder unterdrücken Sie diese Meldungen auf { $node }.
 mail-of-incident = Vorfall { $incident }, Mail { $number }, gesendet von { $node }
 
 ## Was jede Prüfung gefunden hat, in der Ausgabe von petanotify status.
@@ -1276,6 +1281,7 @@ past-data-damaged = Daten waren beschädigt
 ## Testmails.
 
 test-title = Testmail von petanotify
+test-urgent-title = TEST einer dringenden Meldung, nichts zu tun
 test-one-of-ways-title = Testmail von petanotify, Weg { $number } von { $transports }
 test-sentence = Dies ist ein Test. Jemand hat am { $time } auf { $node } „petanotify test-mail“ aufgerufen. { $way ->
     [webhook] Der Webhook funktioniert.

@@ -483,7 +483,7 @@ cause-no-monitor = too many monitors are down, or host { $node } cannot reach th
 cause-beyond-title = { $kind ->
     [very] { $names } has been over Ceph's backfill limit { $since }. It needs more free space
     [nearly] { $names } has been over Ceph's warning limit { $since }
-    [pool] pool { $names } has had little free space { $since }
+    [pool] pool { $names } has been over its threshold { $since }
    *[forgotten] PetaSAN has lost its list of running disks. Off { $since }: { $names }
 }
 # $line is quota-line.
@@ -509,6 +509,10 @@ cause-common-suspect = { $sign ->
 }
 cause-scattered = not known: the symptoms point to no single OSD or host
 full-soon = the { $storage } will be full within hours
+machines-down = no sign of life from { $number ->
+    [one] host
+   *[other] hosts
+} { $names }
 storage-outlook = writes stop when the storage is full
 tone = { $tone ->
     [Now] Now
@@ -1265,6 +1269,7 @@ held-by-quiet-hours = Your quiet hours held this mail back until { $until }. It 
 late = This mail is { $length } late: it could not be delivered before. It describes the cluster at { $now }.
 cluster-replaced = Ceph has a new fsid, so a new cluster has replaced the old one. The problems of the old one are no longer watched.
 configuration-error = petanotify's configuration has an error. See: petanotify config check
+sent-by-standby = This comes from { $node }, the standby for { $primary }. It sends alerts while Ceph does not show { $primary } as up, and then reports their end. Acknowledge or silence them on { $node }.
 mail-of-incident = incident { $incident }, mail { $number }, sent by { $node }
 
 ## What each check has found, for the screen of petanotify status.
@@ -1363,6 +1368,7 @@ past-data-damaged = data was damaged
 ## Test mails.
 
 test-title = test mail from petanotify
+test-urgent-title = TEST of an urgent alert, no action needed
 test-one-of-ways-title = test mail from petanotify, way { $number } of { $transports }
 test-sentence = This is a test. Somebody ran "petanotify test-mail" on { $node } at { $time }. { $way ->
     [webhook] The webhook works.

@@ -427,7 +427,7 @@ cause-no-monitor = 离线的 Monitor 过多，或主机 { $node } 无法连接�
 cause-beyond-title = { $kind ->
     [very] { $since } { $names } 超过 Ceph 的数据迁移上限。Ceph 无法在其上恢复副本
     [nearly] { $since } { $names } 超过 Ceph 的警告阈值
-    [pool] { $since } Pool { $names } 的剩余空间不足
+    [pool] { $since } Pool { $names } 的用量超过阈值
    *[forgotten] PetaSAN 丢失了运行中磁盘的列表。{ $since }处于停止状态：{ $names }
 }
 cause-quota = { $since } Pool { $names } 空间不足：{ $line }
@@ -452,6 +452,7 @@ cause-common-suspect = { $sign ->
 }
 cause-scattered = 未知：各症状没有指向同一个 OSD 或主机
 full-soon = { $storage }将在数小时内写满
+machines-down = { $number } 台主机没有响应：{ $names }
 storage-outlook = 存储写满后将无法写入
 tone = { $tone ->
     [Now] 立即处理
@@ -1090,6 +1091,7 @@ held-by-quiet-hours = 由于您设置的免打扰时段，本邮件推迟到 { $
 late = 本邮件延迟了 { $length }，因为此前无法送达。内容为 { $now } 的情况。
 cluster-replaced = Ceph 的 fsid 已变更，新集群已取代旧集群。旧集群的问题不再受监控。
 configuration-error = petanotify 的配置有错误，请运行：petanotify config check
+sent-by-standby = 本消息来自 { $primary } 的备用节点 { $node }。Ceph 未显示 { $primary } 在线时，由它发送告警，之后再报告恢复。请在 { $node } 上确认或静默这些告警。
 mail-of-incident = 事件 { $incident }，第 { $number } 封邮件，由 { $node } 发送
 
 ## 每项检查的结果，显示在 petanotify status 中。
@@ -1178,6 +1180,7 @@ past-data-damaged = 数据曾损坏
 ## 测试邮件。
 
 test-title = petanotify 测试邮件
+test-urgent-title = 紧急告警测试，无需处理
 test-one-of-ways-title = petanotify 测试邮件，第 { $number } 条途径（共 { $transports } 条）
 test-sentence = 这是一封测试邮件。有人于 { $time } 在 { $node } 上运行了“petanotify test-mail”。{ $way ->
     [webhook] Webhook 工作正常。

@@ -435,6 +435,8 @@ impl WebhookMessage {
             flowing_text,
             id: notification.message_id(),
             urgency: notification.urgency(),
+            rings_for_today: notification.rings_for_today(),
+            link: sender.link.clone(),
             is_alarm: matches!(
                 notification.queued.kind,
                 MailKind::Raised | MailKind::Updated
@@ -442,7 +444,11 @@ impl WebhookMessage {
             is_report: false,
             is_takeover: notification.takeover().is_some(),
             ends_pages: notification.ends_pages(),
-            ends_ringing: notification.was_woken && !notification.cluster.assessment().wakes(),
+            ends_ringing: notification.was_woken
+                && !notification.cluster.assessment().wakes()
+                && !Topic::ALL
+                    .into_iter()
+                    .any(|it| notification.is_unanswered(it)),
             pages: notification.pager_keys(),
             events: notification.check_events(),
         }

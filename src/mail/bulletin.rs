@@ -73,6 +73,8 @@ impl Bulletin<'_> {
             flowing_text,
             id: self.ids[0].clone(),
             urgency: Urgency::No,
+            rings_for_today: false,
+            link: self.sender.link.clone(),
             is_alarm: false,
             is_report: true,
             is_takeover: false,

@@ -33,6 +33,8 @@ pub(crate) struct TestMail<'a> {
     pub checks: &'a Checks,
     pub recipients: &'a [Recipient],
     pub made: Timestamp,
+    /// Set if it rings and mentions like an urgent alert.
+    pub is_urgent: bool,
 }
 
 impl TestMail<'_> {
@@ -40,6 +42,7 @@ impl TestMail<'_> {
         let catalog = &self.sender.catalog;
         let number = self.number;
         let title = match self.transports {
+            _ if self.is_urgent => tr!(catalog, "test-urgent-title"),
             1 => tr!(catalog, "test-title"),
             transports => tr!(catalog, "test-one-of-ways-title", number, transports),
         };
@@ -49,17 +52,24 @@ impl TestMail<'_> {
 
     pub(crate) fn webhook_message(&self, to: &Address) -> WebhookMessage {
         let [text, flowing_text] = to_plain_texts(self.content(to), &self.sender.catalog);
+        let (severity, urgency) = if self.is_urgent {
+            (Severity::Critical, Urgency::Now)
+        } else {
+            (Severity::Warning, Urgency::No)
+        };
         WebhookMessage {
             cluster: sanitize_name(self.cluster),
             check: None,
             incident: self.id(),
             kind: None,
-            severity: Severity::Warning,
+            severity,
             subject: self.subject(),
             text,
             flowing_text,
             id: self.id(),
-            urgency: Urgency::No,
+            urgency,
+            rings_for_today: false,
+            link: self.sender.link.clone(),
             is_alarm: true,
             is_report: false,
             is_takeover: false,
@@ -91,7 +101,7 @@ impl TestMail<'_> {
             thread: &id("thread"),
             first: None,
             delay: None,
-            is_urgent: false,
+            is_urgent: self.is_urgent,
         };
         headers.format_message(&self.body(to))
     }

@@ -63,6 +63,12 @@ pub(crate) struct Sources {
     pub failures: BTreeSet<Entity>,
 }
 
+impl Sources {
+    pub(crate) fn all(&self) -> impl Iterator<Item = &Entity> {
+        self.reports.iter().chain(&self.failures)
+    }
+}
+
 impl Reason {
     pub(crate) fn is_urgent(&self) -> bool {
         self.statement.urgency() == Urgency::Now

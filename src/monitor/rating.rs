@@ -100,6 +100,25 @@ impl Cluster {
         };
         self.harm_hold.update(harm, now);
         self.rate_severities(now);
+        self.record_pressing(now);
+    }
+
+    fn record_pressing(&mut self, now: Timestamp) {
+        // A reason that can wait has no sources.
+        for entity in self
+            .assessment
+            .reasons
+            .iter()
+            .flat_map(|it| it.sources.all())
+        {
+            let problem = self
+                .topics
+                .get_mut(&entity.topic())
+                .and_then(|it| it.problems.get_mut(entity));
+            if let Some(reported) = problem.filter(|it| it.is_reported()) {
+                reported.pressing_since.get_or_insert(now);
+            }
+        }
     }
 
     /// Makes the assessment again, after the state has been loaded or changed outside of a pass.
@@ -143,7 +162,9 @@ impl Cluster {
                 (Topic::Capacity, None)
             }
             Statement::Clients(Clients::Fine { again_since }) => (Topic::Outage, *again_since),
-            Statement::Clients(_) | Statement::Data(_) | Statement::Other(Other::LastMonitor) => {
+            Statement::Clients(_)
+            | Statement::Data(_)
+            | Statement::Other(Other::LastMonitor | Other::MachinesDown(_)) => {
                 (Topic::Outage, None)
             }
         };

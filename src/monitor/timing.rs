@@ -1,6 +1,6 @@
 //! Every duration of monitoring and of alerts, each with its reason. One that depends on another
 //! is derived from it. Only the delays of single health codes are in the table of
-//! [`codes`](super::codes). A test compares petanotify-alerts(7) with this module.
+//! [`codes`](super::codes). A test compares the documentation with this module.
 
 use std::time::Duration;
 

@@ -2,7 +2,7 @@
 //! mail leaves at the earliest one, and carries all the news. Nothing else can move a deadline, so a
 //! further rule against noise is a further row.
 //!
-//! The table keeps the five promises of the README. petanotify-alerts(7) describes each row, and a
+//! The table keeps the five promises of the guide. petanotify-alerts(7) describes each row, and a
 //! test compares the two.
 
 use std::time::Duration;
@@ -110,6 +110,19 @@ impl Row {
     /// Returns whether a second person who was woken gets it even though nothing is unanswered.
     pub(super) fn is_release(self) -> bool {
         self.is_relief() || matches!(self, Row::AllClear | Row::FailureOver | Row::TakenOver)
+    }
+
+    /// Returns whether it wakes again although no problem is new.
+    pub(super) fn renews_call(self) -> bool {
+        matches!(
+            self,
+            Row::SecondPerson | Row::Repeat | Row::Harm | Row::NotRestored | Row::StaysDown
+        )
+    }
+
+    /// Returns whether it completes what earlier mails, or a queued one, have begun.
+    pub(super) fn finishes_thread(self) -> bool {
+        self.is_release() || matches!(self, Row::PartSolved | Row::Undelivered)
     }
 
     /// Returns news of this row, whose wait begins at `time`.

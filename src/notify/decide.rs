@@ -4,9 +4,9 @@
 use jiff::Timestamp;
 
 use super::deadlines::{News, Row, later};
-use super::diff::ProblemRef;
+use super::diff::{ProblemRef, Subscription};
 use super::news::{Comparison, carries};
-use super::on_call::Duty;
+use super::on_call::{Duty, is_awake};
 use super::pages;
 use super::queue::MailKind;
 use crate::config::{Notify, Recipient};
@@ -46,8 +46,14 @@ pub enum WaitReason {
     Unsettled,
     /// The recipient has `after`, and nothing has been urgent and unacknowledged for that long.
     SecondPerson,
-    /// Everything is well again, but `notify.recovery` is off.
+    /// Everything is well again, but the recipient wants no all-clear.
     NoRecovery,
+    /// The recipient wants only critical alerts, and this problem is a warning.
+    NotCritical(Entity),
+    /// The check that has found this problem is not among the recipient's.
+    OtherCheck(Entity),
+    /// This node is a standby, and its primary is up.
+    Standby,
 }
 
 pub(crate) struct DecisionInput<'a> {
@@ -78,7 +84,9 @@ impl<'a> DecisionInput<'a> {
             let call = self.duty.second_person(known, after, now);
             news.extend(call.filter(|_| self.wanted().next().is_some()));
         }
-        news.retain(|it| self.is_for_recipient(it.row));
+        news.retain(|it| {
+            self.is_for_recipient(it.row) && (!self.duty.stands_by || it.row.finishes_thread())
+        });
         let due = news
             .iter()
             .filter(|it| it.deadline <= now)
@@ -101,13 +109,20 @@ impl<'a> DecisionInput<'a> {
 
     /// Returns whether the recipient is called, which passes quiet hours even if another row names the
     /// mail.
-    pub(crate) fn is_called(&self) -> bool {
+    pub(crate) fn is_called(&self, row: Row) -> bool {
         let Comparison { known, now, .. } = self.comparison;
         let is_open = self.duty.call.open_since().is_some() || self.duty.is_awake_elsewhere;
         let repeat = self
             .repeat()
             .filter(|it| it.deadline <= now && self.is_for_recipient(it.row));
-        (self.recipient.after.is_some() && is_open) || (known.has_open_alert() && repeat.is_some())
+        (self.recipient.after.is_some() && is_open)
+            || (known.has_open_alert() && repeat.is_some())
+            || self.comparison.rings_for_today(&self.subscription(), row)
+            || self.comparison.ends_call_for_today(self.recipient.wake)
+    }
+
+    fn subscription(&self) -> Subscription {
+        Subscription::for_recipient(self.recipient)
     }
 
     pub(crate) fn has_takeover(&self) -> bool {
@@ -175,6 +190,7 @@ impl<'a> DecisionInput<'a> {
             found
                 .broken_promise()
                 .filter(|_| self.wanted().next().is_some()),
+            found.became_pressing(&self.subscription()),
             relief,
             found.partial_end(self.ended()),
             self.undelivered(),
@@ -207,9 +223,10 @@ impl<'a> DecisionInput<'a> {
 
     /// Nothing else closes the alert of a pager, or ends an emergency on a phone.
     fn wants_all_clear(&self) -> bool {
-        self.notify.recovery
+        let Comparison { cluster, known, .. } = self.comparison;
+        self.recipient.recovery.unwrap_or(self.notify.recovery)
             || self.recipient.is_pager()
-            || (self.recipient.has_emergencies() && self.comparison.known.is_awake())
+            || (self.recipient.has_emergencies() && is_awake(cluster, known, self.recipient.wake))
     }
 
     fn has_ended(&self) -> bool {
@@ -349,6 +366,9 @@ impl<'a> DecisionInput<'a> {
                 WaitReason::NoRecovery
             };
         }
+        if self.duty.stands_by && self.reportable().next().is_some() {
+            return WaitReason::Standby;
+        }
         if self.recipient.after.is_some() && !known.has_open_alert() && !diff.is_all_clear() {
             return WaitReason::SecondPerson;
         }
@@ -369,7 +389,23 @@ impl<'a> DecisionInput<'a> {
             .last()
             .filter(|_| known.has_open_alert() && !diff.is_all_clear());
         (early.or(suppressed))
-            .unwrap_or(last.map_or(WaitReason::AllWell, |it| WaitReason::Notified(*it)))
+            .or(last.map(|it| WaitReason::Notified(*it)))
+            .or_else(|| self.unwanted())
+            .unwrap_or(WaitReason::AllWell)
+    }
+
+    /// Returns which setting keeps a reported problem from the recipient.
+    fn unwanted(&self) -> Option<WaitReason> {
+        let Comparison { cluster, topic, .. } = self.comparison;
+        let subscription = self.subscription();
+        let (entity, _) = cluster.topic(topic)?.active().find(|(entity, it)| {
+            it.is_reported() && !entity.is_contact() && !subscription.wants(entity, it)
+        })?;
+        Some(if subscription.checks.contains(&entity.check()) {
+            WaitReason::NotCritical(entity.clone())
+        } else {
+            WaitReason::OtherCheck(entity.clone())
+        })
     }
 }
 

@@ -11,13 +11,14 @@ use serde::{Deserialize, Serialize};
 use super::deadlines::Row;
 use super::extent::Extent;
 use super::log::{LastNotified, ProblemList, recipient_key};
-use crate::config::{CheckName, Recipient, Severity};
+use crate::config::{CheckName, Recipient, Severity, Wake};
 use crate::monitor::memory::topology::Topology;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::problem::{Problem, ProblemState};
 use crate::monitor::timing::SAME_FAILURE_WINDOW;
 use crate::monitor::{Category, Topic, age};
+use crate::stored::is_default;
 use crate::text::fnv1a;
 
 pub type ProblemRef<'a> = (&'a Entity, &'a Problem);
@@ -26,6 +27,8 @@ pub type ProblemRef<'a> = (&'a Entity, &'a Problem);
 pub struct Subscription {
     pub checks: BTreeSet<CheckName>,
     pub severity: Severity,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub wake: Wake,
     /// The recipient's own address. If servers refuse mails to it, only the other recipients get a
     /// mail about that.
     #[serde(skip)]
@@ -37,6 +40,7 @@ impl Default for Subscription {
         Subscription {
             checks: CheckName::ALL.into(),
             severity: Severity::Warning,
+            wake: Wake::Now,
             reader: Name::default(),
         }
     }
@@ -47,12 +51,15 @@ impl Subscription {
         Subscription {
             checks: recipient.checks.iter().copied().collect(),
             severity: recipient.severity,
+            wake: recipient.wake,
             reader: recipient_key(&recipient.address).into(),
         }
     }
 
-    pub(crate) fn wants_all(&self) -> bool {
-        self.severity == Severity::Warning && self.checks.len() == CheckName::ALL.len()
+    pub(crate) fn is_default(&self) -> bool {
+        self.wake == Wake::Now
+            && self.severity == Severity::Warning
+            && self.checks.len() == CheckName::ALL.len()
     }
 
     pub(crate) fn wants(&self, entity: &Entity, problem: &Problem) -> bool {
@@ -61,7 +68,8 @@ impl Subscription {
         } else {
             self.checks.len() == CheckName::ALL.len() || self.checks.contains(&entity.check())
         };
-        problem.severity >= self.severity && is_theirs
+        let wakes = self.wake == Wake::Today && problem.pressing_since.is_some();
+        (problem.severity >= self.severity || wakes) && is_theirs
     }
 
     pub(crate) fn wanted_problems(&self, topic_state: &TopicState) -> ProblemList {

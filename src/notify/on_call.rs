@@ -5,9 +5,11 @@ use std::time::Duration;
 use jiff::Timestamp;
 
 use super::deadlines::{News, Row, later};
+use super::diff::Subscription;
 use super::log::LastNotified;
 use super::news::{Comparison, carries};
-use crate::config::Recipient;
+use super::wake_today;
+use crate::config::{Recipient, Wake};
 use crate::monitor::Topic;
 use crate::monitor::assessment::Reason;
 use crate::monitor::cluster::Cluster;
@@ -53,6 +55,28 @@ impl<'a> Call<'a> {
         }
     }
 
+    /// Adds what calls only a recipient with `wake = "today"`.
+    pub(crate) fn for_reader(
+        self,
+        cluster: &'a Cluster,
+        topic: Topic,
+        subscription: &Subscription,
+    ) -> Self {
+        if let Some(since) = wake_today::called_since(cluster, topic, subscription) {
+            return Call::Open(self.open_since().map_or(since, |it| it.min(since)));
+        }
+        let state = cluster.topic(topic).filter(|it| {
+            subscription.wake == Wake::Today
+                && self.open_since().is_none()
+                && it.active().any(|(_, problem)| {
+                    problem.pressing_since.is_some() && problem.is_acknowledged()
+                })
+        });
+        state
+            .and_then(|it| it.incident.as_ref()?.last_ack())
+            .map_or(self, Call::Answered)
+    }
+
     pub(super) fn open_since(self) -> Option<Timestamp> {
         match self {
             Call::Open(since) => Some(since),
@@ -78,6 +102,9 @@ impl<'a> Call<'a> {
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Duty<'a> {
     pub call: Call<'a>,
+    pub wake: Wake,
+    /// Set on a standby whose primary is up.
+    pub stands_by: bool,
     /// Set if several recipients were told that it is urgent.
     pub are_several_awake: bool,
     /// Set if a message to somebody who comes before this recipient cannot be delivered, nor to any
@@ -115,7 +142,7 @@ impl Duty<'_> {
         let is_awake = known.has_open_alert()
             && !known
                 .answers
-                .is_some_and(|it| it.is_calm || it.taker.is_some());
+                .is_some_and(|it| (it.is_calm && self.wake == Wake::Now) || it.taker.is_some());
         is_awake
             && self
                 .call
@@ -132,7 +159,7 @@ impl Duty<'_> {
             known.alerted.or(known.mails.last().copied()) <= Some(later(ack.at, PASS_JITTER));
         let was_woken = matches!(self.call, Call::Answered(_))
             && (self.are_several_awake || recipient.has_emergencies())
-            && known.is_awake();
+            && is_awake(found.cluster, known, self.wake);
         // A further cause of an acknowledged harm has paged, and is mended.
         let is_answered_again =
             recipient.is_pager() && known.is_awake() && found.is_alarm_answered();
@@ -140,6 +167,11 @@ impl Duty<'_> {
         let is_known = known.answers.and_then(|it| it.taker) == self.call.taker();
         (is_wanted && !is_known).then(|| Row::TakenOver.since(now))
     }
+}
+
+/// Returns whether a message has woken the recipient, and none has let them go back to bed.
+pub(crate) fn is_awake(cluster: &Cluster, known: &LastNotified, wake: Wake) -> bool {
+    known.is_awake() || wake_today::is_awake(cluster, known, wake)
 }
 
 /// Starts the clock of repeats and escalation with the first urgent message. Stops it once nobody

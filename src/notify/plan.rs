@@ -13,7 +13,7 @@ use super::log::{
     Alarm, Answers, DroppedMail, LastNotified, NotificationLog, SentMail, recipient_key,
 };
 use super::news::Comparison;
-use super::on_call::{Call, Duty, update_clock};
+use super::on_call::{Call, Duty, is_awake, update_clock};
 use super::queue::{MailId, MailKind, Queue, QueuedMail};
 use crate::config::{CheckName, Notify, Recipient, Severity};
 use crate::monitor::Topic;
@@ -32,6 +32,8 @@ pub struct MailRules<'a> {
     /// False if some recipients may be missing from the list, for example because PetaSAN's
     /// settings can't be read.
     pub is_complete: bool,
+    /// Set on a standby whose primary is up. It then only finishes the threads that it has begun.
+    pub stands_by: bool,
     /// Returns when the recipient's quiet hours end, or `None` if there are none now.
     pub quiet_until: &'a dyn Fn(&Recipient) -> Option<Timestamp>,
 }
@@ -177,7 +179,7 @@ impl Planner<'_> {
         now: Timestamp,
     ) -> Vec<QueuedMail> {
         let nobody = waiting.remove(&(None, topic));
-        if rules.recipients.is_empty() {
+        if rules.recipients.is_empty() && (nobody.is_some() || !rules.stands_by) {
             return self.mail_without_recipient(topic, cluster, nobody, now);
         }
         let duty_of = self.duties(topic, cluster, waiting, rules, now);
@@ -212,12 +214,16 @@ impl Planner<'_> {
         rules: &MailRules<'_>,
         now: Timestamp,
     ) -> impl Fn(&Recipient) -> Duty<'c> + use<'c> {
-        let duty = Duty {
-            call: Call::of(cluster, topic),
+        let (call, stands_by) = (Call::of(cluster, topic), rules.stands_by);
+        let own_duty = move |to: &Recipient| Duty {
+            call: call.for_reader(cluster, topic, &Subscription::for_recipient(to)),
+            wake: to.wake,
+            stands_by,
             ..Duty::default()
         };
         let (mut awake, mut reachable, mut failed) = (0, Vec::new(), Vec::new());
-        for recipient in rules.recipients.iter().filter(|_| duty.call != Call::Calm) {
+        let duties = rules.recipients.iter().map(|to| (to, own_duty(to)));
+        for (recipient, duty) in duties.filter(|(_, it)| it.call != Call::Calm) {
             let to = recipient_key(&recipient.address);
             let known = self.log.get(&to, topic);
             let mail = waiting.get(&(Some(to), topic));
@@ -233,7 +239,7 @@ impl Planner<'_> {
                     .checks
                     .iter()
                     .any(|it| (*it == CheckName::Capacity) == (topic == Topic::Capacity));
-                awake += usize::from(known.is_some_and(LastNotified::is_awake));
+                awake += usize::from(known.is_some_and(|it| is_awake(cluster, it, recipient.wake)));
                 reachable.extend((is_subscribed && !has_failed).then_some(recipient.after));
             }
         }
@@ -244,7 +250,7 @@ impl Planner<'_> {
                 are_several_awake: awake > 1,
                 is_first_unreached: failed.is_some_and(is_before)
                     && !reachable.is_some_and(is_before),
-                ..duty
+                ..own_duty(recipient)
             }
         }
     }
@@ -422,10 +428,9 @@ impl Planner<'_> {
             calm.skip_relief(cluster.assessment());
             self.log.set(&to, topic, calm);
         }
-        let may_wait = matches!(decision, Decision::Send(..))
-            && recipient.quiet_hours.is_some()
+        let may_wait = recipient.quiet_hours.is_some()
             && !is_urgent
-            && !input.is_called();
+            && matches!(decision, Decision::Send(_, row) if !input.is_called(row));
         let quiet_until = may_wait.then(|| (rules.quiet_until)(recipient)).flatten();
         // A takeover passes quiet hours because it makes no sound, so no louder row may name its mail.
         let (decision, held_until) = match quiet_until {

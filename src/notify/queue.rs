@@ -60,7 +60,7 @@ pub struct QueuedMail {
     /// The check that found the most severe problem in the mail.
     #[serde(rename = "topic")]
     pub category: Category,
-    #[serde(default, skip_serializing_if = "Subscription::wants_all")]
+    #[serde(default, skip_serializing_if = "Subscription::is_default")]
     #[serde(rename = "audience")]
     pub subscription: Subscription,
     /// Each pass updates the kind until the mail is sent, because the situation may change while

@@ -18,8 +18,15 @@ use crate::state::State;
 use crate::transport::Message;
 
 /// Returns the recipients who are people. Whoever wants only critical alerts is a pager, even behind
-/// a mail address, and so is a second person.
-pub(super) fn readers(routing: &Routing) -> Vec<&Recipient> {
+/// a mail address, and so is a second person. A standby has no readers while its primary is up.
+pub(super) fn readers<'a>(
+    context: &Context,
+    state: &State,
+    routing: &'a Routing,
+) -> Vec<&'a Recipient> {
+    if context.stands_by(state) {
+        return Vec::new();
+    }
     let is_reader =
         |to: &&Recipient| to.severity != Severity::Critical && to.after.is_none() && to.is_person();
     routing.recipients.iter().filter(is_reader).collect()

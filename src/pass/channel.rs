@@ -7,9 +7,9 @@ use crate::config::transports::FallbackCommand;
 use crate::config::webhook::Webhook;
 use crate::config::{Destination, Relay, Security, is_loopback};
 use crate::logging::Log;
+use crate::notify::outcome::DeliveryOutcome;
 use crate::runtime::context::Context;
-use crate::state::certificates::CertificateHistory;
-use crate::state::certificates::Verification;
+use crate::state::certificates::{CertificateHistory, Verification};
 use crate::text::one_line;
 use crate::transport::Transport;
 use crate::transport::sendmail::{self, Sendmail};
@@ -87,9 +87,17 @@ impl<'a> Channel<'a> {
         }
     }
 
-    /// Like [`Channel::describe`], but knows which certificate the server has shown to `transport`.
-    pub(crate) fn describe_after(self, transport: &dyn Transport) -> String {
+    /// Like [`Channel::describe`], but says only what an attempt through `transport` has shown.
+    pub(crate) fn describe_after(
+        self,
+        transport: &dyn Transport,
+        outcome: &DeliveryOutcome,
+    ) -> String {
         match (self, transport.verification()) {
+            // The attempt may have ended before TLS began.
+            (Channel::Server(relay), _) if matches!(outcome, DeliveryOutcome::TransportDown(_)) => {
+                relay.host_and_port()
+            }
             (Channel::Server(relay), Some(Verification::Passed)) => {
                 let verified = Relay {
                     verify: true,

@@ -28,6 +28,8 @@ pub(super) struct PassEnd {
     /// A mail server or webhook that is down while another one works changes only the exit status.
     /// The recipients learn of it through the one that works.
     are_all_channels_up: bool,
+    /// A heartbeat from a standby would hide that petanotify has stopped on its primary.
+    stands_by: bool,
 }
 
 pub(super) fn conclude(
@@ -79,6 +81,7 @@ pub(super) fn conclude(
     })?;
     saved?;
     Ok(PassEnd {
+        stands_by: context.stands_by(&locked.state),
         completion: completion(last_pass.complete, &locked)?,
         are_all_channels_up: locked.state.contacts.are_all_channels_up(context.now),
     })
@@ -128,9 +131,14 @@ pub(super) fn send_heartbeat(
     begin: Instant,
 ) -> Result<Completion, CommandError> {
     let are_all_channels_up = ended.as_ref().is_ok_and(|end| end.are_all_channels_up);
+    let stands_by = ended
+        .as_ref()
+        .map_or(context.standby_for().is_some(), |end| end.stands_by);
     let completion = ended.map(|end| end.completion);
     let left = PASS_TIME.saturating_sub(begin.elapsed());
-    self_monitoring::send_heartbeat(context, &completion, left);
+    if !stands_by {
+        self_monitoring::send_heartbeat(context, &completion, left);
+    }
     let is_complete = completion? == Completion::Complete;
     Ok(Completion::complete_if(is_complete && are_all_channels_up))
 }

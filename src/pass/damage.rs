@@ -14,8 +14,12 @@ use crate::runtime::context::Context;
 use crate::runtime::locked_state::LockedState;
 use crate::state::State;
 
-fn subscribers(routing: &Routing) -> impl Iterator<Item = &Recipient> {
-    let all = readers(routing).into_iter();
+fn subscribers<'a>(
+    context: &Context,
+    state: &State,
+    routing: &'a Routing,
+) -> impl Iterator<Item = &'a Recipient> + use<'a> {
+    let all = readers(context, state, routing).into_iter();
     all.filter(|to| to.checks.contains(&CheckName::Health))
 }
 
@@ -41,7 +45,7 @@ pub(crate) fn due<'a>(
     if !is_due {
         return Vec::new();
     }
-    subscribers(routing)
+    subscribers(context, state, routing)
         .filter(|to| is_awake(context, to))
         .map(|to| (to, news_for(context, state, to)))
         .filter(|(_, news)| !news.is_empty())
@@ -72,7 +76,8 @@ pub(super) fn send_if_due(
         until,
     };
     let outcome = round.send(locked, lacking.iter().map(|(to, _)| *to).collect());
-    let everybody = subscribers(routing).map(|to| recipient_key(&to.address));
+    let everybody =
+        subscribers(context, &locked.state, routing).map(|to| recipient_key(&to.address));
     let (everybody, log) = (
         everybody.collect::<Vec<_>>(),
         &mut locked.state.history.damage,

@@ -165,7 +165,12 @@ pub(super) fn log_evaluation(context: &Context, state: &State, evaluation: &Pass
     }
     log_former_recipients(context, &evaluation.plan.to_former);
     if context.log.is_verbose() {
-        let waits = waits::describe_waits(&evaluation.plan.waits, context.now, &context.zone);
+        let waits = waits::describe_waits(
+            &evaluation.plan.waits,
+            &context.settings,
+            context.now,
+            &context.zone,
+        );
         waits.iter().for_each(|line| context.log.info(line));
     }
 }

@@ -78,7 +78,7 @@ pub(super) fn send_if_due(
     if !is_due || !is_calm || may_be_sent_twice(state) || Instant::now() >= until {
         return;
     }
-    let mut lacking = readers(routing);
+    let mut lacking = readers(context, state, routing);
     lacking.retain(|to| !News::of(context, state, to).due.is_empty());
     let round = Round {
         context,

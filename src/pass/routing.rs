@@ -10,12 +10,11 @@ use lettre::message::Mailbox;
 
 use super::channel::Channel;
 use super::import::{self, CacheUse};
-use crate::config::Destination;
 use crate::config::locate::SERVICES_STATE;
 use crate::config::petasan::{self, FreshImport, Import};
 use crate::config::transports::{self, MailTransports};
 use crate::config::webhook::Webhook;
-use crate::config::{Recipient, TrustPolicy, petasan_cache};
+use crate::config::{Destination, Recipient, TrustPolicy, petasan_cache};
 use crate::mail::SenderSettings;
 use crate::notify::contacts::Contacts;
 use crate::notify::log::recipient_key;
@@ -87,6 +86,7 @@ impl Routing {
             notify: &context.settings.notify,
             recipients: &self.recipients,
             is_complete: self.is_complete,
+            stands_by: context.stands_by(state),
             quiet_until: &quiet_until,
         };
         self.follow_renamed_webhooks(state);
@@ -241,6 +241,8 @@ pub(crate) fn mail_sender(context: &Context, from: Mailbox) -> SenderSettings {
         zone: context.zone.clone(),
         node: context.node_name(),
         html: context.settings.mail.html,
+        link: context.settings.mail.link.clone(),
+        standby_for: context.standby_for().map(str::to_owned),
         is_misconfigured: !context.settings.errors.is_empty(),
         is_on_petasan: context.is_on_petasan(),
         catalog: Arc::clone(&context.catalog),

@@ -41,7 +41,7 @@ pub(crate) fn write_report<'a>(
         match channel {
             // The beginning of the URL is the same for all webhooks of a service.
             Channel::Webhook(id, _) => RouteStatus {
-                name: id.to_string(),
+                name: context.settings.label(id.as_ref()),
                 ..status
             },
             Channel::Server(_) | Channel::Fallback(_) => status,
@@ -77,7 +77,7 @@ pub(crate) fn send_if_due(
     if !state.history.report.is_due(now) || Instant::now() >= until {
         return;
     }
-    let mut lacking = readers(routing);
+    let mut lacking = readers(context, state, routing);
     lacking.retain(|to| {
         !state
             .history

@@ -80,6 +80,8 @@ pub struct ScreenView {
     pub ignores_flapping: bool,
     /// Why this node does not share the state with other nodes, although it should.
     pub unshared: Option<String>,
+    /// What this node does as a standby.
+    pub standby: Option<String>,
     /// Set unless `notify.risks` is off.
     pub shows_risks: bool,
     /// A line for each silence that has not begun.
@@ -142,7 +144,9 @@ pub fn render_status(
     }
     screen.write_risks();
     screen.write_last_pass();
-    if let Some(reason) = &view.unshared {
+    if let Some(text) = &view.standby {
+        screen.write_line("sender", unstyled, text);
+    } else if let Some(reason) = &view.unshared {
         let text =
             format!("this node does not share its state, so mails may arrive twice: {reason}");
         screen.write_line("sender", Style::yellow, &text);

@@ -6,6 +6,7 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
 use super::verdict::is_stale;
+use crate::config::Settings;
 use crate::history::History;
 use crate::history::entry::Entry;
 use crate::history::event::{EventKind, MailOutcome};
@@ -17,6 +18,7 @@ use crate::wording::summary::describe_effect;
 
 pub(crate) struct Timeline<'a> {
     pub catalog: &'a Catalog,
+    pub settings: &'a Settings,
     pub style: Style,
     pub zone: &'a TimeZone,
     pub now: Timestamp,
@@ -120,14 +122,15 @@ impl Timeline<'_> {
                 reason,
             } => {
                 let more = (*more > 0).then(|| format!(" and {more} more"));
-                let to = to.join(", ") + &more.unwrap_or_default();
+                let labels: Vec<String> = to.iter().map(|it| self.settings.label(it)).collect();
+                let recipients = labels.join(", ") + &more.unwrap_or_default();
                 let subject = subject.as_ref().map(|it| format!(" \"{it}\""));
                 let subject = subject.unwrap_or_default();
                 let reason = reason
                     .as_ref()
                     .map(|it| format!("; reason: {}", one_line(it)));
                 let (outcome, reason) = (describe_outcome(outcome), reason.unwrap_or_default());
-                format!("mail{subject} to {to}: {outcome}{reason}")
+                format!("mail{subject} to {recipients}: {outcome}{reason}")
             }
             EventKind::Silenced {
                 covers,

@@ -5,6 +5,7 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use lettre::Address;
 
+use crate::config::Settings;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::{Topic, age};
 use crate::notify::deadlines::{News, Row};
@@ -18,6 +19,7 @@ const MAX_NAMED: usize = 3;
 /// `ann@example.org: osd.4 is silenced`. Leaves out recipients who get no mail because all is well.
 pub(crate) fn describe_waits(
     waits: &[(Address, Topic, Wait)],
+    settings: &Settings,
     now: Timestamp,
     zone: &TimeZone,
 ) -> Vec<String> {
@@ -34,7 +36,10 @@ pub(crate) fn describe_waits(
     lines
         .into_iter()
         .map(|(why, to)| {
-            let to = list_first(to.into_iter().map(Address::to_string), MAX_NAMED);
+            let to = list_first(
+                to.into_iter().map(|it| settings.label(it.as_ref())),
+                MAX_NAMED,
+            );
             format!("{to}: {why}")
         })
         .collect()
@@ -47,13 +52,13 @@ fn describe_wait(wait: &Wait, topic: Topic, now: Timestamp, zone: &TimeZone) -> 
     };
     let at = |time: Timestamp| format_clock_time(time, now, zone);
     let length = |since: Timestamp| format_duration(age(since, now));
+    let about = match topic {
+        Topic::Capacity => "the full storage",
+        Topic::Outage => "the outage",
+    };
     let reason = match &wait.reason {
         WaitReason::AllWell => return None,
         WaitReason::Notified(when) => {
-            let about = match topic {
-                Topic::Capacity => "the full storage",
-                Topic::Outage => "the outage",
-            };
             let has_news = wait
                 .next
                 .is_some_and(|it| !matches!(it.row, Row::Reminder | Row::Repeat));
@@ -79,7 +84,19 @@ fn describe_wait(wait: &Wait, topic: Topic, now: Timestamp, zone: &TimeZone) -> 
         WaitReason::SecondPerson => {
             "woken only if it stays urgent, and nobody acknowledges it".to_owned()
         }
-        WaitReason::NoRecovery => "it is over, and notify.recovery is off".to_owned(),
+        WaitReason::NoRecovery => "it is over, and recovery is off".to_owned(),
+        WaitReason::NotCritical(entity) => format!(
+            "gets only critical alerts, and the one about {} is a warning",
+            name(entity)
+        ),
+        WaitReason::OtherCheck(entity) => format!(
+            "gets no alerts of the check {}, which has found {}",
+            entity.check(),
+            name(entity)
+        ),
+        WaitReason::Standby => {
+            format!("no mail about {about} from this standby, because its primary is up")
+        }
     };
     Some(match wait.next {
         Some(News { deadline, row }) => {

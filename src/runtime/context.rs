@@ -22,6 +22,7 @@ use crate::console::Console;
 use crate::i18n::Catalog;
 use crate::logging::Log;
 use crate::mail::MailSource;
+use crate::monitor::standby::{Primary, is_on_node};
 use crate::state::file::{LoadedState, StateStore};
 use crate::state::identity::state_file_beside;
 use crate::state::{Clock, State};
@@ -165,6 +166,26 @@ impl Context {
             Some(simulation) => simulation.node.clone(),
             None => rustix::system::uname().nodename().to_string_lossy().into(),
         }
+    }
+
+    /// Returns `ha.standby_for`, unless it names this node, which would then never send.
+    pub(crate) fn standby_for(&self) -> Option<&str> {
+        let primary = self.settings.ha.standby_for.as_deref();
+        primary.filter(|it| !is_on_node(it, &self.node_name(), &self.settings.checks.hosts))
+    }
+
+    /// Returns `None` unless this node is a standby.
+    pub(crate) fn primary(&self, state: &State) -> Option<Primary> {
+        Some(
+            state
+                .cluster
+                .primary(self.standby_for()?, &self.settings.checks.hosts),
+        )
+    }
+
+    /// Returns whether this node leaves alerts, reports and the heartbeat to its primary.
+    pub(crate) fn stands_by(&self, state: &State) -> bool {
+        self.primary(state) == Some(Primary::Up)
     }
 
     /// Returns a new session. It connects to Ceph only when it is used.

@@ -195,6 +195,7 @@ impl ClockJump {
         }
         for problem in topic_state.problems.values_mut() {
             self.shift_past([&mut problem.since]);
+            self.shift_past(&mut problem.pressing_since);
             self.shift_past(&mut problem.onsets);
             self.shift_past(&mut problem.recoveries);
             self.shift_past(&mut problem.last_seen);

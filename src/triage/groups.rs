@@ -9,7 +9,7 @@ use jiff::Timestamp;
 
 use crate::config::CheckName;
 use crate::facts::{CheckError, Domain, OsdId};
-use crate::monitor::assessment::statement::{Clients, Data, Statement};
+use crate::monitor::assessment::statement::{Clients, Data, Other, Statement};
 use crate::monitor::assessment::{Assessment, Reason};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::{Effect, Restriction};
@@ -340,8 +340,14 @@ impl<'a> CauseGroup<'a> {
     }
 
     pub(crate) fn gives_the_urgency(&self, cluster: &Cluster) -> bool {
-        let urgent = self.assessment(cluster).urgent_problem();
-        self.entities.iter().any(|(it, _)| Some(*it) == urgent)
+        let reason = self.assessment(cluster).hidden_reason();
+        self.entities.iter().any(|(entity, problem)| match reason {
+            Some(Statement::Other(Other::MachinesDown(names))) => problem
+                .machine
+                .as_ref()
+                .is_some_and(|it| names.contains(it)),
+            _ => reason.and_then(Statement::entity) == Some(entity),
+        })
     }
 
     /// Returns whether clients suffer, and this failure is not the reason. The subject, "Cause" and

@@ -121,8 +121,9 @@ fn markdown(
 ) -> String {
     let escaped = |text: &str| escape(&without_markup(text).replace("```", "'''"));
     let subject = escaped(&truncate(alert.subject, SUBJECT_CHARS));
-    let (head, tail) = (format!("{called}{bold}{subject}{bold}\n```\n"), "\n```");
-    let text = Limit::Chars(most).cut_beside(&(head.clone() + tail), &escaped(alert.text));
+    let head = format!("{called}{bold}{subject}{bold}\n```\n");
+    let tail = format!("\n```{}", escape(&alert.link_line()));
+    let text = Limit::Chars(most).cut_beside(&(head.clone() + &tail), &escaped(alert.text));
     format!("{head}{}{tail}", text.trim_end())
 }
 
@@ -172,6 +173,9 @@ fn teams_card(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
             {"type": "TextBlock", "text": text, "fontType": "monospace", "wrap": true},
         ],
     });
+    if let Some(link) = alert.link {
+        card["actions"] = json!([{"type": "Action.OpenUrl", "title": link, "url": link}]);
+    }
     // A webhook can mention people by their addresses, but no channel.
     let (people, _) = mentions::names(alert, target);
     if !people.is_empty() {
@@ -231,11 +235,12 @@ fn telegram_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
     let subject = without_mentions(&truncate(alert.subject, SUBJECT_CHARS)) + "\n";
     // The limit applies to the text without its tags.
     let called = mentions::line(alert, target, mentions::telegram);
-    let text = Limit::Utf16Units(4096).cut_beside(&(called.clone() + &subject), alert.text);
-    let [subject, text] = [subject, text].map(|it| escape_html(it.trim_end()));
+    let link = alert.link_line();
+    let text = Limit::Utf16Units(4096).cut_beside(&(called.clone() + &subject + &link), alert.text);
+    let [subject, text, link] = [subject, text, link].map(|it| escape_html(it.trim_end()));
     let message = json!({
         "chat_id": target.url.parameter("chat_id"),
-        "text": format!("{called}<b>{subject}</b>\n<pre>{text}</pre>"),
+        "text": format!("{called}<b>{subject}</b>\n<pre>{text}</pre>{link}"),
         "parse_mode": "HTML",
         "disable_notification": !alert.priority.rings(),
         "link_preview_options": {"is_disabled": true},
@@ -280,8 +285,9 @@ fn matrix_event(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
     // An event has at most 65,536 bytes. The text is in it twice, once with `&amp;` for `&`.
     let text = Limit::JsonBytes(10_000).cut(&without_markup(alert.text));
     let subject = without_markup(alert.subject);
-    let [title, code] = [&subject, &text].map(|it| escape_html(it));
-    // The default rules of a homeserver announce no notice.
+    let link = alert.link_line();
+    let [title, code, html_link] = [&subject, &text, &link].map(|it| escape_html(it));
+    // Matrix sends no push notification for `m.notice` by default.
     let kind = if alert.priority.rings() {
         "m.text"
     } else {
@@ -294,9 +300,9 @@ fn matrix_event(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
     });
     let event = json!({
         "msgtype": kind,
-        "body": format!("{called}{subject}\n\n{text}"),
+        "body": format!("{called}{subject}\n\n{text}{link}"),
         "format": "org.matrix.custom.html",
-        "formatted_body": format!("<strong>{title}</strong><pre><code>{code}</code></pre>"),
+        "formatted_body": format!("<strong>{title}</strong><pre><code>{code}</code></pre>{html_link}"),
         "m.mentions": mentions::matrix(alert, target),
     });
     let transaction = fnv1a(format!("{} {}", alert.id, target.url).as_bytes());

@@ -17,8 +17,8 @@ const PLACEHOLDERS: [(&str, Lookup); 8] = [
     ("cluster", |alert, _| alert.cluster),
     ("severity", |alert, _| alert.severity()),
     ("urgency", |alert, _| match alert.priority {
-        Priority::Now => "now",
-        Priority::Today => "today",
+        Priority::Now if !alert.rings_for_today => "now",
+        Priority::Now | Priority::Today => "today",
         Priority::CanWait
         | Priority::TakenOver
         | Priority::Solved
@@ -33,7 +33,16 @@ const PLACEHOLDERS: [(&str, Lookup); 8] = [
 pub(crate) const CUSTOM: Service = Service {
     names: "custom",
     is_key_the_secret: true,
-    requests: |alert, target| vec![target.template.request(alert, target)],
+    requests: |alert, target| {
+        let flowing_text = &(alert.flowing_text.to_owned() + &alert.link_line());
+        vec![target.template.request(
+            &Alert {
+                flowing_text,
+                ..alert.clone()
+            },
+            target,
+        )]
+    },
     is_for_people: false,
     ..BASIC
 };
@@ -188,6 +197,8 @@ impl Alert<'_> {
             kind: "raised",
             is_critical: false,
             priority: Priority::CanWait,
+            rings_for_today: false,
+            link: None,
             pages: &[],
             documents: Vec::new(),
             now: Timestamp::UNIX_EPOCH,

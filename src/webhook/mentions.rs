@@ -1,5 +1,5 @@
-//! Writes the setting `mention` in the form of each chat. Only a message for which somebody must act
-//! now mentions anybody.
+//! Writes the setting `mention` in the form of each chat. Only a message that wakes the recipient
+//! mentions anybody.
 
 use std::collections::BTreeSet;
 

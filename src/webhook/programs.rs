@@ -54,9 +54,11 @@ fn pagerduty_event(alert: &Alert<'_>, target: &Target<'_>, page: &str, action: &
     let severity = match alert.mood() {
         Mood::Neutral | Mood::Good => "info",
         Mood::Critical => "critical",
+        // The severity decides whether a page rings.
+        Mood::Warning if alert.rings_for_today => "critical",
         Mood::Warning => "warning",
     };
-    let event = json!({
+    let mut event = json!({
         "routing_key": target.key,
         "event_action": action,
         "dedup_key": page,
@@ -68,5 +70,8 @@ fn pagerduty_event(alert: &Alert<'_>, target: &Target<'_>, page: &str, action: &
             "custom_details": {"text": alert.text},
         },
     });
+    if let Some(link) = alert.link {
+        event["links"] = json!([{"href": link}]);
+    }
     Request::json(target.url, &event)
 }

@@ -44,11 +44,14 @@ fn ntfy_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
         format!("=?UTF-8?B?{}?=", STANDARD.encode(alert.subject))
     };
     // ntfy turns a longer text into an attachment.
-    let request = Request::post(target.url, Limit::Bytes(4095).cut(alert.flowing_text))
-        .with_header("Title", title)
-        // ntfy also reads `Priority`, but some proxies set that with another meaning (RFC 9218).
-        .with_header("X-Priority", priority)
-        .with_header("Tags", tag);
+    let request = Request::post(
+        target.url,
+        alert.fit_with_link(alert.flowing_text, Limit::Bytes(4095)),
+    )
+    .with_header("Title", title)
+    // ntfy also reads `Priority`, but some proxies set that with another meaning (RFC 9218).
+    .with_header("X-Priority", priority)
+    .with_header("Tags", tag);
     vec![request.with_bearer(target.key)]
 }
 
@@ -76,7 +79,7 @@ fn gotify_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
     let message = json!({
         "title": alert.subject,
         // With MySQL, a message has at most 65,535 bytes.
-        "message": Limit::Bytes(60_000).cut(alert.flowing_text),
+        "message": alert.fit_with_link(alert.flowing_text, Limit::Bytes(60_000)),
         // Gotify ignores this. Other receivers with such a URL may read the format of Slack.
         "text": slack_text(alert),
         "priority": priority,
@@ -132,6 +135,9 @@ fn pushover_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
         "message": Limit::Chars(1024).cut(alert.flowing_text),
         "priority": priority,
     });
+    if let Some(link) = alert.link {
+        message["url"] = json!(link);
+    }
     for name in ["user", "device", "sound"] {
         if let Some(value) = url.parameter(name) {
             message[name] = json!(value);

@@ -131,7 +131,10 @@ fn feishu_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
 
 fn plain_text(alert: &Alert<'_>, limit: Limit) -> String {
     let whole = format!("{}\n\n{}", alert.subject, alert.flowing_text);
-    limit.cut(&without_markup(&whole)).trim_end().to_owned()
+    alert
+        .fit_with_link(&without_markup(&whole), limit)
+        .trim_end()
+        .to_owned()
 }
 
 fn text_message(alert: &Alert<'_>, limit: Limit) -> Value {

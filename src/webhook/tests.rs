@@ -605,3 +605,26 @@ fn pushover_has_an_emergency_only_if_it_is_asked_for_and_urgent() {
         );
     }
 }
+
+#[test]
+fn link_survives_when_the_text_is_cut() {
+    let (link, text) = (
+        "https://wiki.example.org/ceph",
+        "osd.1 is down.\n".repeat(5000),
+    );
+    let pages = ["page".to_owned()];
+    let alert = Alert {
+        link: Some(link),
+        pages: &pages,
+        ..with_text(&text)
+    };
+    // The format `json` posts the documents as they are.
+    for service in SERVICES.iter().filter(|it| it.name() != "json") {
+        assert!(
+            request(service.name(), "https://h/", None, &alert)
+                .body
+                .contains(link),
+            "{service:?}"
+        );
+    }
+}

@@ -8,8 +8,8 @@ use super::findings::{
     describe_finding, describe_gateways, describe_last_monitors, list_zones, name_file_systems,
 };
 use super::phrases::{
-    format_duration, format_estimate, format_osd_ranges, list, list_iscsi_disks, quote_word,
-    storage_name,
+    count_and_list, format_duration, format_estimate, format_osd_ranges, list, list_iscsi_disks,
+    quote_word, storage_name,
 };
 use super::selector::Selector as _;
 use super::titles::cause_titles;
@@ -31,6 +31,8 @@ use crate::triage::groups::CauseGroup;
 
 /// The line "Clients" names at most this many pools.
 const MAX_POOLS: usize = 4;
+
+const MAX_MACHINES: usize = 3;
 
 const MAX_ISCSI_DISKS: usize = 10;
 
@@ -135,6 +137,10 @@ impl AnswerWriter<'_> {
                 },
             ) => describe_last_monitors(catalog, self.cluster),
             Statement::Other(Other::Problem { entity, .. }) => self.describe_problem(entity),
+            Statement::Other(Other::MachinesDown(machines)) => {
+                let (number, names) = count_and_list(catalog, machines, MAX_MACHINES);
+                tr!(catalog, "machines-down", number, names)
+            }
             Statement::Other(Other::FullSoon(class)) => {
                 tr!(
                     catalog,

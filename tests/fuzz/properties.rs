@@ -51,7 +51,7 @@ pub fn sender(from: Mailbox) -> SenderSettings {
         zone: TimeZone::UTC,
         node: "node1".to_owned(),
         html: true,
-        is_misconfigured: false,
+        link: None, standby_for: None, is_misconfigured: false,
         is_on_petasan: true,
         catalog: Arc::clone(&WORDS),
     }

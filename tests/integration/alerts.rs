@@ -2,6 +2,7 @@
 
 mod answers;
 mod causes;
+mod choices;
 mod clock_jumps;
 mod coinciding_events;
 mod disks;
@@ -17,4 +18,6 @@ mod promises;
 mod recipients;
 mod root_cause;
 mod silences;
+mod site;
+mod standby;
 mod stories;

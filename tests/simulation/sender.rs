@@ -12,6 +12,8 @@ pub(crate) static SENDER: LazyLock<SenderSettings> = LazyLock::new(|| SenderSett
     zone: TimeZone::UTC,
     node: "node1".to_owned(),
     html: false,
+    link: None,
+    standby_for: None,
     is_misconfigured: false,
     is_on_petasan: true,
     catalog: Arc::new(Catalog::builtin(Language::English)),

@@ -12,6 +12,7 @@ mod ignored;
 mod mail;
 mod schedules;
 pub(crate) mod service;
+mod standby;
 
 use std::io::{self, ErrorKind};
 use std::thread;

@@ -211,6 +211,14 @@ fn write_block(out: &mut Markup, block: &Block, has_pictures: bool) {
             open_section(out, &chart.title);
             chart::write_chart(out, chart);
         }
+        Block::Link(url) => {
+            open_row(out, "16px 32px 0");
+            out.raw("<a style=\"color: inherit\" href=\"")
+                .text(url)
+                .raw("\">")
+                .text(url)
+                .raw("</a>");
+        }
         Block::Footer(signature) => {
             out.raw("<tr><td class=\"pad mu\" style=\"padding: 16px 32px 18px; font-size: 12px; line-height: 18px; color: #5d6b7e\">")
                 .text(signature);

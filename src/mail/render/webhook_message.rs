@@ -31,11 +31,17 @@ pub struct WebhookMessage {
     pub text: String,
     #[serde(skip)]
     pub flowing_text: String,
+    /// `mail.link`. It is not in the texts, because services cut those at their end.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub link: Option<String>,
     /// The same in each attempt to send this message.
     #[serde(skip)]
     pub id: String,
     #[serde(skip)]
     pub urgency: Urgency,
+    /// Set if it rings only because the recipient has `wake = "today"`.
+    #[serde(skip)]
+    pub rings_for_today: bool,
     /// Set if the message reports new problems, and not only recoveries.
     #[serde(skip)]
     pub is_alarm: bool,
@@ -64,9 +70,11 @@ impl WebhookMessage {
             _ if self.is_report => Priority::Report,
             _ if self.is_takeover => Priority::TakenOver,
             _ if self.ends_pages => Priority::Solved,
-            (None, _) => Priority::Test,
+
             (Some(MailKind::Cleared), _) => Priority::Solved,
             (_, Urgency::Now) => Priority::Now,
+            (None, _) => Priority::Test,
+            _ if self.rings_for_today => Priority::Now,
             (_, Urgency::Today) => Priority::Today,
             (_, Urgency::No) => Priority::CanWait,
         };
@@ -84,6 +92,8 @@ impl WebhookMessage {
             },
             is_critical: self.severity == Severity::Critical,
             priority,
+            rings_for_today: self.rings_for_today,
+            link: self.link.as_deref(),
             pages: &self.pages,
             documents: self.documents(),
             now,
@@ -108,8 +118,8 @@ impl WebhookMessage {
     }
 }
 
-/// Returns the text without its signature: wrapped, and flowing.
+/// Returns the text without its link and signature: wrapped, and flowing.
 pub(crate) fn to_plain_texts(mut content: Content, catalog: &Catalog) -> [String; 2] {
-    content.retain(|block| !matches!(block, Block::Footer(_)));
+    content.retain(|block| !matches!(block, Block::Link(_) | Block::Footer(_)));
     [text::render_text, text::render_flowing_text].map(|render| render(&content, catalog))
 }

@@ -28,6 +28,8 @@ fn checks() -> Checks {
 fn with_test<T>(cluster: &str, ask: impl Fn(TestMail<'_>) -> T) -> T {
     let made: Timestamp = "2026-11-23T05:20:45.123Z".parse().unwrap();
     let sender = SenderSettings {
+        link: None,
+        standby_for: None,
         is_misconfigured: false,
         is_on_petasan: true,
         from: "PetaSAN <storage@example.org>".parse().unwrap(),
@@ -41,6 +43,7 @@ fn with_test<T>(cluster: &str, ask: impl Fn(TestMail<'_>) -> T) -> T {
         ..Recipient::with_all_checks("Ops@example.org".parse().unwrap())
     }];
     ask(TestMail {
+        is_urgent: false,
         cluster,
         number: 1,
         transports: 1,

@@ -678,6 +678,8 @@ pub(crate) fn sender(language: Language) -> SenderSettings {
         LazyLock::new(|| Language::ALL.map(|it| Arc::new(Catalog::builtin(it))));
     let catalog = CATALOGS.iter().find(|it| it.language() == language);
     SenderSettings {
+        link: None,
+        standby_for: None,
         is_misconfigured: false,
         is_on_petasan: true,
         from: "PetaSAN <storage@example.org>".parse().unwrap(),

@@ -1,6 +1,7 @@
 //! What can be said about the cluster, and how urgent each of it is. Each statement becomes one
 //! clause in [`answers`](crate::wording::answers).
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use jiff::Timestamp;
@@ -150,6 +151,8 @@ pub(crate) enum Other {
     LastMonitor,
     /// This device class, or else the whole storage, will be full within half a day.
     FullSoon(Option<Name>),
+    /// Ceph may cope without these machines, but virtual machines or other services may have run there.
+    MachinesDown(BTreeSet<Name>),
 }
 
 /// A row of the table that rates statements. The name is part of `status --json`, so it must not
@@ -184,6 +187,7 @@ impl Statement {
             Statement::Data(data) => data.kind(),
             Statement::Other(Other::LastMonitor) => Some(HarmKind::LastMonitor),
             Statement::Other(Other::FullSoon(_)) => Some(HarmKind::Space),
+            Statement::Other(Other::MachinesDown(_)) => None,
             Statement::Other(Other::Problem {
                 entity,
                 urgency,
@@ -232,6 +236,9 @@ impl Statement {
                 Rating("last_monitor", Urgency::Today, Harm::LastMonitor)
             }
             Statement::Other(Other::FullSoon(_)) => Rating("full_soon", Urgency::Now, Harm::None),
+            Statement::Other(Other::MachinesDown(_)) => {
+                Rating("machines_down", Urgency::Today, Harm::None)
+            }
         }
     }
 }

@@ -17,9 +17,7 @@ use crate::monitor::problems::filling::Limit;
 use crate::monitor::problems::finding::Fullness;
 use crate::monitor::problems::incident::CategoryObservation;
 use crate::monitor::problems::problem::ProblemDetail;
-use crate::monitor::problems::usage::{
-    FULL_POOL_PERCENT, UsageLevel, UsageReading, check_plausible,
-};
+use crate::monitor::problems::usage::{UsageLevel, UsageReading, check_plausible};
 use crate::monitor::timing::SHRINK_WAIT;
 use crate::monitor::{Category, age, codes};
 
@@ -278,7 +276,7 @@ impl Evaluation<'_> {
                 ceph_messages: vec![format!("{entity} {} % full", percent.floor())],
                 ..Fullness::default()
             };
-            self.has_reached(*percent, FULL_POOL_PERCENT, was_full)
+            self.has_reached(*percent, self.rules.checks.pools.threshold(pool), was_full)
                 .then_some((entity, ProblemDetail::Full(fullness)))
         })
     }
@@ -305,7 +303,13 @@ impl Evaluation<'_> {
                 fullest_osd: None,
                 is_pressing: self.has_reached(percent, PRESSING_QUOTA_PERCENT, was_pressing),
             };
-            self.has_reached(percent, FULL_POOL_PERCENT, before.is_some())
+            let threshold = self
+                .rules
+                .checks
+                .pools
+                .threshold(pool)
+                .min(PRESSING_QUOTA_PERCENT);
+            self.has_reached(percent, threshold, before.is_some())
                 .then_some((entity, ProblemDetail::Full(fullness)))
         })
     }

@@ -252,6 +252,10 @@ pub struct Problem {
     /// only if clients suffer.
     #[serde(default, skip_serializing_if = "Severity::is_warning")]
     pub severity: Severity,
+    /// When it was first reported while it needed somebody today or now. It keeps this time to its
+    /// end, so that whoever was woken hears of that end.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pressing_since: Option<Timestamp>,
     /// The number of the pass in which the problem was last announced, got worse or ended
     /// ([`Cluster::revision`](crate::monitor::cluster::Cluster::revision)). 0 if that has not
     /// happened in this incident.
@@ -340,6 +344,7 @@ impl Problem {
             recoveries: Vec::new(),
             is_confirmed: false,
             severity: detail.severity(),
+            pressing_since: None,
             changed: 0,
             eased: 0,
             renewed: 0,
@@ -378,6 +383,11 @@ impl Problem {
     /// Returns whether "Clients" and "Data" count the problem: it is no passing state, and not muted.
     pub(crate) fn has_lasted(&self) -> bool {
         (self.is_confirmed || self.is_announced()) && !self.is_muted
+    }
+
+    /// Returns whether it lasts, and neither a hold nor a silence keeps it out of mails.
+    pub(crate) fn is_reported(&self) -> bool {
+        self.is_active() && self.is_announced() && !self.is_silenced()
     }
 
     pub(crate) fn is_resolved(&self) -> bool {
@@ -489,6 +499,7 @@ impl Problem {
     /// these times.
     pub(super) fn clamp_times(&mut self, now: Timestamp) {
         self.since = self.since.min(now);
+        self.pressing_since = self.pressing_since.min(Some(now));
         if let ProblemState::Recovering(well) = &mut self.state {
             *well = now.min(*well);
         }
@@ -520,6 +531,7 @@ impl Problem {
             ProblemState::Resolved(_) | ProblemState::Removed(_) => {
                 (self.since, self.passes, self.renewed, self.stayed) = (now, 0, 0, 0);
                 (self.scope, self.is_known_cause) = (AnnouncedScope::default(), false);
+                self.pressing_since = None;
                 if std::mem::take(&mut self.is_abandoned) {
                     (self.acknowledged, self.machine) = (None, None);
                 }

@@ -10,8 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::entity::Name;
 use crate::config::Limits;
-use crate::facts::OsdId;
-use crate::facts::{CheckError, CheckErrorKind, NO_MANAGER, NO_SIZE, Usage};
+use crate::facts::{CheckError, CheckErrorKind, NO_MANAGER, NO_SIZE, OsdId, Usage};
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -60,12 +59,6 @@ impl UsageReading {
         }
     }
 }
-
-/// Pools that are at least this full are reported. PetaSAN's own service uses the same limit.
-///
-/// Ceph computes the percentage from the fullest OSD of a pool. So a pool can be full although most
-/// of its disks have room.
-pub(crate) const FULL_POOL_PERCENT: f64 = 85.0;
 
 const BILLION: f64 = 1e9;
 

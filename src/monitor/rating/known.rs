@@ -56,6 +56,18 @@ impl Cluster {
         }
     }
 
+    /// An acknowledgement of a node also answers for its OSDs.
+    fn is_answered(&self, problem: &Problem) -> bool {
+        let node = problem
+            .machine
+            .clone()
+            .and_then(|it| self.problem(&Entity::Node(it)))
+            .filter(|it| it.is_active());
+        problem.is_known_cause
+            || problem.is_acknowledged_by_name()
+            || node.is_some_and(Problem::is_acknowledged_by_name)
+    }
+
     fn is_known(&self, reason: &Reason, acknowledged: &Harms) -> bool {
         let failures = || self.problems_of(&reason.sources.failures);
         let reports = || self.problems_of(&reason.sources.reports);
@@ -98,7 +110,7 @@ impl Cluster {
                     .peekable();
                 kinds.peek().is_some() && kinds.all(|it| acknowledged.get(it).is_some())
             }
-            None => is_each_report(Problem::is_acknowledged_by_name),
+            None => reports().next().is_some() && reports().all(|it| self.is_answered(it)),
         }
     }
 

@@ -1,15 +1,18 @@
 //! Finds what is urgent although neither "Clients" nor "Data" may show it.
 
+use std::collections::{BTreeSet, HashSet};
+
 use crate::config::{CheckName, Severity};
-use crate::monitor::Topic;
 use crate::monitor::assessment::statement::Other;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::{Effect, spare_monitors};
 use crate::monitor::harm::{Harm, Urgency};
-use crate::monitor::problems::entity::Entity;
+use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::problem::{Problem, ProblemDetail};
 use crate::monitor::problems::usage::UsageLevel;
+use crate::monitor::situation::HostCondition;
+use crate::monitor::{Category, Topic};
 
 /// Storage that will be full within this many days cannot wait for the next working day.
 const FULL_SOON_DAYS: f64 = 0.5;
@@ -44,7 +47,32 @@ pub(super) fn statements(cluster: &Cluster) -> Vec<Other> {
         )
     });
     found.extend((is_last_monitor && !is_said).then_some(Other::LastMonitor));
+    found.extend(machines_down(cluster));
     found
+}
+
+/// Leaves out the machines that a silence or a hold keeps out of mails.
+fn machines_down(cluster: &Cluster) -> Option<Other> {
+    let situation = cluster.situation();
+    let hosts = situation.hosts_of(situation.startable_osds()).into_iter();
+    let lost = hosts
+        .filter(|it| it.condition == HostCondition::Lost)
+        .filter_map(|it| it.name);
+    let down: HashSet<&Name> = lost.chain(situation.dead_machines()).collect();
+    let withheld: HashSet<&Name> = cluster
+        .active(Category::Nodes)
+        .filter(|(_, it)| !it.is_reported())
+        .filter_map(|(it, _)| it.node())
+        .collect();
+    let reported = situation
+        .nodes_and_osds_down()
+        .filter(|(_, it)| it.is_reported())
+        .filter_map(|(_, it)| it.machine.as_ref());
+    let names: BTreeSet<Name> = reported
+        .filter(|it| down.contains(it) && !withheld.contains(it))
+        .cloned()
+        .collect();
+    (!names.is_empty()).then_some(Other::MachinesDown(names))
 }
 
 /// While the check `health` cannot run, nobody knows what a failure does to clients. One failed

@@ -97,6 +97,13 @@ fn shows(statement: &Statement, entity: &Entity, problem: &Problem) -> bool {
         Statement::Data(Data::Stranded(_) | Data::Unfound(_)) => restricts(Restriction::Pools),
         Statement::Data(_) => means(Effect::Copies),
         Statement::Other(Other::Problem { entity: own, .. }) => own == entity,
+        Statement::Other(Other::MachinesDown(names)) => {
+            problem.is_reported()
+                && problem
+                    .machine
+                    .as_ref()
+                    .is_some_and(|it| names.contains(it))
+        }
         Statement::Other(Other::LastMonitor) => detail.is_of_missing_monitors(),
         Statement::Other(Other::FullSoon(class)) => {
             *entity == class.clone().map_or(Entity::Storage, Entity::Class)

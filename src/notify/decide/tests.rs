@@ -1,4 +1,4 @@
-//! The promises are those of the README.
+//! The promises are those of the guide.
 
 #![allow(clippy::unwrap_used)]
 
@@ -186,6 +186,8 @@ fn in_short(wait: &WaitReason) -> &'static str {
         WaitReason::Early(..) => "early",
         WaitReason::Recovering(..) => "calm",
         WaitReason::Unsettled => "unsettled",
+        WaitReason::NotCritical(_) | WaitReason::OtherCheck(_) => "not subscribed",
+        WaitReason::Standby => "standby",
         WaitReason::NoRecovery => "no recovery",
     }
 }

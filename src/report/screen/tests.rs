@@ -19,6 +19,7 @@ const GIB: u64 = 1 << 30;
 fn view(width: usize, unicode: bool, color: bool) -> ScreenView {
     ScreenView {
         unshared: None,
+        standby: None,
         planned: Vec::new(),
         first_step: None,
         shows_risks: true,

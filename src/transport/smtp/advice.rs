@@ -79,7 +79,7 @@ const REFUSALS: &[(&[Condition], &str)] = &[
             Says("5.7.139 |5.7.30 |basic authentication"),
             SaysNone("credentials were incorrect"),
         ],
-        "log in with smtp.oauth2 in place of a password, as petanotify.toml(5) says, or ask the \
+        "log in with smtp.oauth2 in place of a password, as the guide's mail-and-chat.md says, or ask the \
          administrator of the Microsoft 365 tenant",
     ),
     (

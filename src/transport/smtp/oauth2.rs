@@ -119,7 +119,7 @@ fn refusal_error(status: StatusCode, answer: &Value, source: &OAuth2) -> SmtpErr
         "invalid_grant" if source.refresh_token.is_some() => {
             "the refresh token is not valid any more: have a new one handed out (smtp.oauth2.refresh_token_file)"
         }
-        _ => "compare smtp.oauth2 with the steps in petanotify.toml(5)",
+        _ => "compare smtp.oauth2 with the steps in the guide's mail-and-chat.md",
     })
 }
 

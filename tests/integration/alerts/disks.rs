@@ -157,3 +157,14 @@ fn dry_run_asks_the_disks_that_are_next() {
         assert_eq!(subjects_after(&cluster, report), [subject]);
     }
 }
+
+#[test]
+fn failing_disk_is_acknowledged_by_the_name_of_its_osd() {
+    let cluster = cluster_with(sata(0));
+    assert_eq!(subjects_after(&cluster, failing(0)), [FAILS]);
+    cluster.run(&["ack", "osd.2"]).exits(1);
+    assert_says(
+        &cluster.run(&["ack", "osd.1"]).exits(0).stdout,
+        &["acknowledged: disk SAMSUNG"],
+    );
+}

@@ -1,4 +1,4 @@
-//! The five promises of the README, while faults overlap.
+//! The five promises of the guide, while faults overlap.
 
 use jiff::SignedDuration;
 use serde_json::{Value, json};

@@ -1,6 +1,6 @@
 //! Everything by which an answer or a time may differ from the truth, and for how long. Each
 //! exception cites its row of the table of deadlines in petanotify-alerts(7), or a promise of the
-//! README.
+//! guide.
 
 use super::ledger::{Ledger, Spell};
 use super::reader::Untruth;

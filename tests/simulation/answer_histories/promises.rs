@@ -1,4 +1,4 @@
-//! Judges one recipient's mails by the five promises of the README.
+//! Judges one recipient's mails by the five promises of the guide.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -232,6 +232,7 @@ pub(super) fn render_screen(state: &State, now: Timestamp) -> Text {
         is_timer_off: false,
         ignores_flapping: false,
         unshared: None,
+        standby: None,
         planned: Vec::new(),
         shows_risks: true,
     };

@@ -33,10 +33,10 @@ const FAIR_WARNING: Minute = 3 * HOUR + 30;
 /// The time that it may take to tell a writer from a burst.
 const TIME_TO_NOTICE: Minute = 20;
 
-/// Before this, a stop can wait until the day (petanotify-alerts(7)).
+/// Before this, a stop can wait until the day (`man/alerts.md`).
 const EARLIEST_WARNING: Minute = 12 * HOUR;
 
-/// With less time left, "now" must not be taken back (petanotify-alerts(7)).
+/// With less time left, "now" must not be taken back (`man/alerts.md`).
 const LEAST_RELIEF: Minute = 6 * HOUR;
 
 const VMS: usize = 0;

@@ -85,6 +85,11 @@ pub(super) struct Site {
 impl Site {
     /// Returns a healthy cluster that petanotify has seen for some time.
     pub(super) fn new() -> Site {
+        Site::with_keys("")
+    }
+
+    /// Each recipient also gets the `common` keys.
+    pub(super) fn with_keys(common: &str) -> Site {
         let (ceph, inbox) = (
             Arc::new(Ceph::default()),
             Arc::new(Mutex::new(Some(Vec::new()))),
@@ -106,7 +111,7 @@ impl Site {
             inbox,
         };
         for (path, format, keys) in RECIPIENTS {
-            site.add_recipient(path, format, keys);
+            site.add_recipient(path, format, &format!("{keys}\n{common}"));
         }
         assert!(site.passes([0, 1, 30]).is_empty());
         site

@@ -19,7 +19,7 @@ from .world import (
     osds_of,
 )
 
-# In minutes, on both sides of the delays in petanotify-alerts(7).
+# In minutes, on both sides of the delays in man/alerts.md.
 SHORT = (1, 2, 4, 8)
 MEDIUM = (8, 20, 70)
 LONG = (70, 400)

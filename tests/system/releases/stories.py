@@ -28,7 +28,7 @@ WITH_ONE_NODE = [place for place in DAYS if place not in WITH_THREE_NODES]
 # after it has ended, in which checks run.
 AFTER_BEGIN = (0, 1, 2)
 AFTER_END = (0, 4)
-# Just after each delay in petanotify-alerts(7). A check runs at the last of these that a fault reaches, and
+# Just after each delay in man/alerts.md. A check runs at the last of these that a fault reaches, and
 # at some of the others.
 AFTER_DELAYS = (6, 16, 31, 61, 361, 1441)
 # What came and went is over after an hour.

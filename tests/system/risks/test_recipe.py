@@ -67,7 +67,17 @@ class RebootInTurn(unittest.TestCase):
                 f"node2 petanotify ok-to-stop {following} --wait 3600s",
                 f"node2 petanotify silence end --node {node}",
             ]
-        self.assertEqual([it for it in self.recipe.commands() if "boot_id" not in it], expected)
+        self.assertEqual([it for it in self.recipe.commands() if "boot_id" not in it and "status" not in it], expected)
+
+    def test_standby(self):
+        """with a standby, both watchers get each silence, and lose it even if the other never returns"""
+        nodes = {"node2 petanotify status *": """echo '{"standby_for": "node1"}'""", "node3 petanotify *": "exit 127"}
+        self.start(nodes)
+        self.expect(0, reboots=NODES)
+        for action in ("silence add", "silence end"):
+            self.assertEqual([it.split()[0] for it in self.recipe.commands() if action in it], ["node1", "node2"] * 3)
+        self.start(nodes | {"node1 reboot": GO_DOWN}, "-b", "1")
+        self.expect(1, "run on node1: petanotify silence end", reboots=["node1"])
 
     def test_asked_node_reboots(self):
         """the asked node cuts the connection, is away, and drops the first connection after its boot"""

@@ -1,6 +1,7 @@
 """Whether `ok-to-stop` is right about monitors, managers, metadata servers, gateways and Consul. Real clients judge.
 
-Also covers the alert about a dead metadata server, because no other test has a real one, and runs advice.py.
+Also covers the alert about a dead metadata server, because no other test has a real one.
+Includes advice.py and standby.py.
 Runs all tests, or those whose name contains an argument. Needs root and the release build.
 """
 
@@ -14,6 +15,7 @@ from tests.system.parts.petanotify import MailedToFiles, binary
 from tests.system.parts.processes import PartFailed, end_orderly_on_signals, private_folder, wait_until
 from tests.system.three_nodes.advice import HiddenOutages
 from tests.system.three_nodes.nodes import DAEMONS, GATEWAY, HOMES, Nodes
+from tests.system.three_nodes.standby import Standby
 from tests.system.truth.watcher import NOISE
 
 # A standby takes over within 20 s, and a busy machine needs more.
@@ -151,7 +153,8 @@ def main(names):
         nodes.create()
         Predictions.folder, Predictions.nodes = folder, nodes
         HiddenOutages.folder, HiddenOutages.ceph = folder, nodes
-        return run_cases([HiddenOutages, Predictions], names)
+        Standby.folder, Standby.nodes = folder, nodes
+        return run_cases([HiddenOutages, Standby, Predictions], names)
 
 
 if __name__ == "__main__":

@@ -68,6 +68,9 @@ def judge_answers(said, passes):
 def shows(line, reason):
     """Beside the copies that a pool has left, "Data" says the same about the recovery, but gives no percentage."""
     line, text = line.lower(), reason["text"].lower()
+    if reason["statement"] == "machines_down":
+        # The subject or the cause names the hosts in its own words.
+        return all(host in line for host in re.findall(r"node\d+", text))
     _, is_of_copies, recovery = text.partition(" copies are missing")
     if is_of_copies and re.search(r"has \d+ of \d+ \w+ left", line):
         return recovery in line or recovery.removeprefix("; ").replace("them", "the missing copies") in line

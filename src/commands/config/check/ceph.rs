@@ -2,14 +2,15 @@ use std::path::Path;
 use std::time::Duration;
 
 use super::diagnostic::{Diagnostic, Grade, Subject, split_advice};
-use super::hosts;
+use super::{hosts, standby};
 use crate::clients::ceph::{self, Answers, Session, Wanted, disks};
+use crate::config::PoolRules;
 use crate::error::from_anyhow;
 use crate::logging::Log;
 use crate::monitor::memory::smart::SmartCursor;
 use crate::monitor::problems::usage::check_plausible;
 use crate::runtime::context::Context;
-use crate::text::{count, format_bytes};
+use crate::text::{count, format_bytes, sanitize_name};
 
 const CLUSTER: Subject = Subject("ceph", "cluster");
 
@@ -41,6 +42,8 @@ pub(super) fn diagnose(context: &Context, log: &Log) -> Vec<Diagnostic> {
     };
     let unknown =
         hosts::check_known_names("ceph", checks.hosts.0.keys(), &known, str::to_lowercase);
+    let standby = standby::diagnose(context, &answers);
+    let pools = check_pool_names(&checks.pools, &answers);
     let mut cluster = summarize_answers(answers, checks.capacity.is_some());
     if cluster.outcome == Grade::Failed {
         let is_cephadm = settings.command[0].ends_with("cephadm") && !context.environment.is_root;
@@ -58,7 +61,31 @@ pub(super) fn diagnose(context: &Context, log: &Log) -> Vec<Diagnostic> {
     let disks = is_asked
         .then(|| check_smart(&session, settings.timeout, log))
         .flatten();
-    [cluster].into_iter().chain(disks).chain(unknown).collect()
+    [cluster]
+        .into_iter()
+        .chain(disks)
+        .chain(unknown)
+        .chain(pools)
+        .chain(standby)
+        .collect()
+}
+
+fn check_pool_names(rules: &PoolRules, answers: &Answers) -> Vec<Diagnostic> {
+    let Some(Ok(space)) = &answers.space else {
+        return Vec::new();
+    };
+    let unknown = rules
+        .percent_by_pool
+        .keys()
+        .filter(|it| !space.pools.contains_key(*it));
+    let warn = |name: &String| {
+        let message = format!(
+            "checks.capacity.pools: no pool is called {}",
+            sanitize_name(name)
+        );
+        Subject("ceph", "pools").warning(message, "List the pools:\n  ceph osd pool ls")
+    };
+    unknown.map(warn).collect()
 }
 
 /// Warns if no disk reports its health (SMART), because petanotify then can't warn before a disk

@@ -13,7 +13,7 @@ const KIND: Subject = Subject("setup", "cluster");
 const MAIL: Subject = Subject("mail", "server");
 
 const RECIPE: &str =
-    "Then run config check again. All steps: OTHER CLUSTERS in man petanotify-setup";
+    "Then run config check again. All steps: /usr/share/doc/petanotify/guide/setup-ceph.md";
 
 /// What Ceph answers if it finds no key that this user may read.
 const NO_KEY: [&str; 3] = ["[errno 13]", "[errno 2]", "keyring"];

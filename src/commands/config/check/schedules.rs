@@ -3,10 +3,11 @@
 use jiff::tz::TimeZone;
 
 use super::diagnostic::{Diagnostic, Subject};
-use crate::config::Recipient;
 use crate::config::hours::Hours;
+use crate::config::{Recipient, Wake};
+use crate::report::on_call::describe_duty;
 use crate::runtime::context::Context;
-use crate::text::{format_duration, format_time, list_first, sanitize_name};
+use crate::text::{format_time, list_first, sanitize_name};
 
 const QUIET_HOURS: Subject = Subject("config", "quiet hours");
 const MAINTENANCE: Subject = Subject("config", "maintenance");
@@ -25,7 +26,12 @@ pub(super) fn diagnose(context: &Context) -> Vec<Diagnostic> {
         ))
     };
     let mut found = for_each_alike(QUIET_HOURS, recipients, quiet);
-    found.extend(for_each_alike(ON_CALL, recipients, describe_duty));
+    let is_on_call = |to: &Recipient| {
+        to.after.is_some() || (to.repeat.is_some() && !to.is_pager()) || to.wake == Wake::Today
+    };
+    found.extend(for_each_alike(ON_CALL, recipients, |to| {
+        is_on_call(to).then(|| describe_duty(to))
+    }));
     if !recipients.is_empty() && recipients.iter().all(|it| it.after.is_some()) {
         found.push(ON_CALL.warning(
             "every recipient has after, so urgent alerts are late, and nobody gets the others",
@@ -52,7 +58,7 @@ fn for_each_alike(
     let mut groups: Vec<(String, Vec<String>)> = Vec::new();
     for (text, to) in recipients
         .iter()
-        .filter_map(|to| Some((describe(to)?, to.address.to_string())))
+        .filter_map(|to| Some((describe(to)?, to.label())))
     {
         match groups.iter_mut().find(|(known, _)| *known == text) {
             Some((_, addresses)) => addresses.push(to),
@@ -82,19 +88,4 @@ fn describe_hours(context: &Context, hours: &Hours, own_zone: Option<&TimeZone>)
         .map(|it| format!("next from {}", at(it.start)));
     let times: Vec<String> = current.into_iter().chain(next).collect();
     format!("{} ({})", hours.in_words(), times.join("; "))
-}
-
-fn describe_duty(to: &Recipient) -> Option<String> {
-    let after = to
-        .after
-        .map(|it| format!("woken after {}", format_duration(it)));
-    let repeat = to.repeat.filter(|_| !to.is_pager());
-    let repeat = repeat.map(|it| format!("alerted again every {}", format_duration(it)));
-    let parts: Vec<String> = after.into_iter().chain(repeat).collect();
-    (!parts.is_empty()).then(|| {
-        format!(
-            "{}, while it is urgent and nobody has acknowledged it",
-            parts.join(", ")
-        )
-    })
 }

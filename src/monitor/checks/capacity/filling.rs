@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::Evaluation;
+use crate::config::GrowthAlert;
 use crate::facts::{Health, SpaceUsage};
 use crate::monitor::diagnosis::pg_states;
 use crate::monitor::harm::Urgency;
@@ -41,6 +42,11 @@ impl Evaluation<'_> {
         let now = self.now;
         (self.cluster.rises).observe(space, activity, least, now);
 
+        let highest = match self.rules.checks.pools.growth {
+            GrowthAlert::Now => Urgency::Now,
+            GrowthAlert::Today => Urgency::Today,
+            GrowthAlert::Off => return Vec::new(),
+        };
         // A mail about a limit must not say "can wait" while a writer heads for the next one.
         let is_limit_passed = others.keys().any(|it| !self.cluster.is_active(it));
         let mut found = self.cluster.rises.fillings.clone();
@@ -71,6 +77,9 @@ impl Evaluation<'_> {
                 found.insert(pool, last);
             }
         }
+        found
+            .values_mut()
+            .for_each(|it| it.urgency = it.urgency.min(highest));
         let problems = found.into_iter();
         problems
             .map(|(pool, it)| (Entity::Filling(pool), ProblemDetail::Filling(it)))

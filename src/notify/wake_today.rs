@@ -1,0 +1,101 @@
+//! What calls a recipient with `wake = "today"`, in addition to what calls everybody.
+//!
+//! Such a need often lasts for days. So a message rings only if it has news of that need, and not
+//! because it is sent beside it.
+
+use jiff::Timestamp;
+
+use super::deadlines::{News, Row};
+use super::diff::{ProblemRef, Subscription};
+use super::log::LastNotified;
+use super::news::Comparison;
+use crate::config::Wake;
+use crate::monitor::Topic;
+use crate::monitor::assessment::Reason;
+use crate::monitor::cluster::Cluster;
+use crate::monitor::problems::problem::Problem;
+
+fn is_unanswered(problem: &Problem) -> bool {
+    problem.is_active() && problem.awaits_answer() && !problem.is_acknowledged()
+}
+
+/// Returns since when the topic has needed this recipient today, without an acknowledgement.
+pub(crate) fn called_since(
+    cluster: &Cluster,
+    topic: Topic,
+    subscription: &Subscription,
+) -> Option<Timestamp> {
+    let since = |reason: &Reason| {
+        let reported = reason.sources.all().filter_map(|entity| {
+            let problem = cluster.problem(entity)?;
+            let counts = problem.is_reported() && subscription.wants(entity, problem);
+            // An acknowledged problem may cause a harm that is not acknowledged.
+            let is_open = is_unanswered(problem) || reason.statement.kind().is_some();
+            (counts && is_open).then_some((!is_unanswered(problem), problem.pressing_since?))
+        });
+        let (_, first) = reported.min()?;
+        reason.since.max(Some(first))
+    };
+    if subscription.wake == Wake::Now {
+        return None;
+    }
+    let reasons = cluster.assessment().unacknowledged().reasons().into_iter();
+    reasons
+        .filter(|it| it.topic == topic)
+        .filter_map(since)
+        .min()
+}
+
+fn was_woken_by(known: &LastNotified, (entity, problem): ProblemRef<'_>) -> bool {
+    known.listed.contains(entity)
+        && problem
+            .pressing_since
+            .is_some_and(|it| Some(&it) <= known.mails.last())
+}
+
+/// Returns whether the recipient was woken for today's need, and has not heard of a takeover.
+pub(crate) fn is_awake(cluster: &Cluster, known: &LastNotified, wake: Wake) -> bool {
+    let mut listed = known
+        .listed
+        .iter()
+        .filter_map(|(it, _)| Some((it, cluster.problem(it)?)));
+    wake == Wake::Today
+        && known.answers.is_none_or(|it| it.taker.is_none())
+        && listed.any(|it| was_woken_by(known, it))
+}
+
+impl Comparison<'_> {
+    fn is_called_today(self, subscription: &Subscription) -> bool {
+        called_since(self.cluster, self.topic, subscription).is_some()
+    }
+
+    /// Returns news if a problem needs somebody today, but could wait at the last mail. For example,
+    /// Consul may miss a node a minute after Ceph has missed its OSDs.
+    pub(super) fn became_pressing(self, subscription: &Subscription) -> Option<News> {
+        let is_news = |it: &ProblemRef<'_>| {
+            is_unanswered(it.1) && it.1.pressing_since.is_some() && !was_woken_by(self.known, *it)
+        };
+        (self.is_called_today(subscription) && self.diff.unchanged.iter().any(is_news))
+            .then(|| Row::Worse.since(self.now))
+    }
+
+    /// Returns whether a message of this row rings, although nobody has to act now.
+    pub(crate) fn rings_for_today(self, subscription: &Subscription, row: Row) -> bool {
+        let is_pressing =
+            |(_, it): &ProblemRef<'_>| is_unanswered(it) && it.pressing_since.is_some();
+        let has_news = || {
+            self.diff.new.iter().any(is_pressing) || self.became_pressing(subscription).is_some()
+        };
+        self.is_called_today(subscription) && !row.is_release() && (row.renews_call() || has_news())
+    }
+
+    /// Returns whether a mail would report the end of a problem that has woken the recipient.
+    pub(super) fn ends_call_for_today(self, wake: Wake) -> bool {
+        wake == Wake::Today
+            && self
+                .diff
+                .resolved
+                .iter()
+                .any(|it| was_woken_by(self.known, *it))
+    }
+}

@@ -1,0 +1,109 @@
+//! A simulated cluster without Consul, whose answers a story can edit.
+
+use std::process::{ExitStatus, Output};
+use std::sync::{Arc, Mutex};
+
+use jiff::{SignedDuration, Timestamp};
+use petanotify::clients::ceph::SimulatedCeph;
+use petanotify::simulator::{Machine, Pool, SimulatedCluster};
+use serde_json::{Value, json};
+
+use crate::support::cluster::Cluster;
+
+/// Changes the answer to a question. It is null if the simulator has none.
+pub(super) type Edit = fn(&str, &mut Value);
+
+#[derive(Debug)]
+pub(super) struct World {
+    pub cluster: SimulatedCluster,
+    /// The OSDs whose counters stand still.
+    pub dead: Vec<i64>,
+    pub edit: Edit,
+    pub counters_read: usize,
+}
+
+#[derive(Debug)]
+pub(super) struct Ceph(pub Mutex<World>);
+
+impl SimulatedCeph for Ceph {
+    fn run(&self, question: &str) -> Output {
+        let mut world = self.0.lock().unwrap();
+        let mut answer = world.cluster.ask_ceph(question).unwrap_or_default();
+        if let Some(id) = question.strip_prefix("osd last-stat-seq ") {
+            world.counters_read += 1;
+            let is_dead = world.dead.contains(&id.parse().unwrap());
+            answer = json!(if is_dead {
+                1
+            } else {
+                world.cluster.now.as_second()
+            });
+        }
+        (world.edit)(question, &mut answer);
+        if answer.is_null() {
+            return world.cluster.run("an unknown command");
+        }
+        Output {
+            status: ExitStatus::default(),
+            stdout: answer.to_string().into_bytes(),
+            stderr: Vec::new(),
+        }
+    }
+}
+
+/// Four hosts with two OSDs each, and the pool vms.
+pub(super) struct Site {
+    pub cluster: Cluster,
+    pub ceph: Arc<Ceph>,
+}
+
+impl Site {
+    pub(super) fn new() -> Site {
+        let machines = (1..=4).map(|it| Machine {
+            is_server: it <= 3,
+            ..Machine::named(&format!("node{it}"))
+        });
+        let mut simulated = SimulatedCluster::new(machines.collect(), 2, Timestamp::UNIX_EPOCH);
+        simulated.pools.push(Pool::with_three_copies("vms", 32));
+        let ceph = Arc::new(Ceph(Mutex::new(World {
+            cluster: simulated,
+            dead: Vec::new(),
+            edit: |_, _| {},
+            counters_read: 0,
+        })));
+        let mut cluster = Cluster::with_simulated_ceph(ceph.clone());
+        cluster.set("ha.mode", "\"off\"");
+        cluster.set("notify.risks", "false");
+        cluster.set("checks.nodes.enabled", "false");
+        let site = Site { cluster, ceph };
+        assert_eq!(site.play(2, |_| {}), "");
+        site
+    }
+
+    /// Makes a change, and returns the mails of the next passes in one line.
+    pub(super) fn play(&self, passes: usize, change: impl FnOnce(&mut World)) -> String {
+        let known = self.cluster.relay.mails().len();
+        change(&mut self.ceph.0.lock().unwrap());
+        for _ in 0..passes {
+            self.cluster.advance_time(SignedDuration::from_mins(1));
+            self.ceph.0.lock().unwrap().cluster.now = self.cluster.now();
+            self.cluster.check();
+        }
+        let mails = &self.cluster.relay.mails()[known..];
+        let texts: Vec<String> = mails
+            .iter()
+            .map(|it| format!("{} {}", it.subject(), it.text()))
+            .collect();
+        texts
+            .iter()
+            .flat_map(|it| it.split_whitespace())
+            .collect::<Vec<_>>()
+            .join(" ")
+    }
+}
+
+#[track_caller]
+pub(super) fn assert_says(mails: &str, wanted: &[&str], unwanted: &[&str]) {
+    let is_right =
+        wanted.iter().all(|it| mails.contains(it)) && !unwanted.iter().any(|it| mails.contains(it));
+    assert!(is_right, "{mails}");
+}
