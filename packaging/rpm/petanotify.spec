@@ -20,10 +20,10 @@ AutoReqProv: no
 Requires: /usr/sbin/useradd, ca-certificates, glibc >= 2.17
 
 %description
-A timer starts petanotify every minute. It asks Ceph and Consul, compares with
-the minute before and mails what is new. A mail that cannot be delivered waits
-on disk and is tried again until it leaves, and a cluster that cannot be seen is
-reported, never taken for a healthy one.
+A timer starts petanotify every minute. It asks Ceph and Consul, and reports
+storage that fills up, nodes that go down and disks that fail: by mail, in a
+chat such as Slack, Teams or Matrix, or to a phone or pager. Undelivered alerts
+are queued on disk. A cluster that does not answer is reported too.
 
 %install
 cp --recursive --preserve=mode,timestamps "%{staged}/." %{buildroot}

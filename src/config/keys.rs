@@ -364,7 +364,7 @@ pub const KEYS: &[Key] = keys! {
     "recipient.repeat" = "off" e.g. "15m", LengthOrOff(DAY),
         "While somebody must act now and nobody has acknowledged that, the alert is repeated at this interval, also in quiet hours.";
     "recipient.after" = "off" e.g. "20m", LengthOrOff(DAY),
-        "For a second person: they get only what has been urgent for this long without an acknowledgement, and then its end. They do \
+        "For escalation to a second person. They get only what has been urgent for this long without an acknowledgement, and then its end. They do \
         not wait if the message to those before them cannot be delivered.";
     "recipient.mention" e.g. ["@channel"], List(&Parsed(parse_mention, "a name or an id such as \"@channel\"")),
         "Whom a chat message mentions if somebody must act now. See on-call.md in the guide.";

@@ -1,20 +1,15 @@
 //! The manuals describe every command, option and configuration key.
 
+mod guide;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-use clap::Parser as _;
-use mailparse::MailHeaderMap as _;
-use petanotify::cli::Cli;
 use petanotify::config::keys::{self, KEYS, SECTIONS};
 
-use crate::commands::demo;
-use crate::commands::risks::sound_cluster;
-use crate::support::cli_definition::{CommandDefinition, commands, mentions, shell_words};
+use crate::support::cli_definition::{CommandDefinition, commands, mentions};
 use crate::support::cluster::Cluster;
-use crate::support::pauses::skip_pauses;
-use crate::support::relay::{Fault, Stage};
 
 fn page(name: &str) -> String {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(name);
@@ -222,10 +217,7 @@ fn declared_keys() -> String {
     };
     let mut mdoc = String::new();
     for (section, says) in SECTIONS {
-        let head = match *section {
-            "recipient" | "smtp.relay" | "maintenance" => format!("[[{section}]]"),
-            _ => format!("[{section}]"),
-        };
+        let head = keys::heading(section);
         mdoc += &format!(".Ss {head}\\&\n{}", text(says));
         let items: String = KEYS
             .iter()
@@ -260,10 +252,30 @@ fn the_manual_describes_the_keys_as_they_are_declared() {
     let (before, rest) = mdoc.split_once(head).unwrap();
     let (_, after) = rest.split_once(end).unwrap();
     let expected = format!("{before}{head}{}{end}{after}", declared_keys());
+    assert_generated(name, &expected);
+}
+
+#[test]
+fn the_manual_describes_the_keys_in_markdown_too() {
+    let mut expected = "<!-- Generated from src/config/keys.rs. -->\n# Settings\n\n\
+        The keys of `/etc/petanotify/petanotify.toml`, each with its default or an example. Durations\n\
+        have a unit, as in `\"20s\"`, `\"1h 30m\"` or `\"7d\"`.\n".to_owned();
+    let text = |text: &str| text.replace('*', "\\*").replace('<', "\\<");
+    for (section, says) in SECTIONS {
+        expected += &format!("\n## `{}`\n\n{}\n", keys::heading(section), text(says));
+        for key in KEYS.iter().filter(|key| key.name.rsplit_once('.').unwrap().0 == *section) {
+            let mark = key.example.map_or("", |_| " (example)");
+            expected += &format!("\n- `{}`{mark}\\\n  {}\n", key.example_line(), text(&key.description()));
+        }
+    }
+    assert_generated("man/settings.md", &expected);
+}
+
+fn assert_generated(name: &str, expected: &str) {
     if std::env::var_os("PETANOTIFY_WRITE_MANUAL").is_some() {
-        fs::write(Path::new(env!("CARGO_MANIFEST_DIR")).join(name), &expected).unwrap();
+        fs::write(Path::new(env!("CARGO_MANIFEST_DIR")).join(name), expected).unwrap();
     } else {
-        similar_asserts::assert_eq!(mdoc, expected);
+        similar_asserts::assert_eq!(page(name), expected);
     }
 }
 
@@ -322,227 +334,6 @@ fn example_config_loads_commented_or_not_and_shows_the_defaults() {
     }
 }
 
-/// Returns the fenced blocks of README.md in this language, without indentation.
-fn readme_blocks(language: &str) -> Vec<String> {
-    let readme = page("README.md");
-    let mut blocks = Vec::new();
-    let mut lines = readme.lines().map(str::trim_start);
-    while lines.any(|line| line == format!("```{language}")) {
-        let block = lines.by_ref().take_while(|line| *line != "```");
-        blocks.push(block.map(|line| format!("{line}\n")).collect());
-    }
-    assert!(!blocks.is_empty(), "README.md has no {language}");
-    blocks
-}
-
-/// Returns the lines of the README's shell blocks, without comments.
-fn readme_commands() -> Vec<String> {
-    readme_blocks("sh")
-        .concat()
-        .lines()
-        .map(|line| {
-            let end = line.find("  #").or_else(|| line.find(" # "));
-            line[..end.unwrap_or(line.len())].trim().to_owned()
-        })
-        .filter(|command| !command.is_empty())
-        .collect()
-}
-fn one_mail_waits() -> Cluster {
-    let mut cluster = Cluster::new();
-    cluster.ceph.situation("18.2.7", "one-osd-down");
-    cluster.set("smtp.max_attempts", "10");
-    cluster.relay.fault(Stage::Greeting, Fault::Drop);
-    cluster.check().exits(1);
-    cluster.relay.heal();
-    cluster
-}
-
-#[test]
-fn every_command_of_the_readme_works() {
-    let units = ["petanotify.service", "petanotify.timer"];
-    for command in readme_commands() {
-        let words = shell_words(&command);
-        match words[0] {
-            "petanotify" if ["risks", "ok-to-stop"].contains(&words[1]) => {
-                let mut cluster = sound_cluster();
-                skip_pauses(&mut cluster);
-                assert_ne!(cluster.run(&words[1..]).exits(0).stdout, "", "{command}");
-            }
-            "petanotify" if words[1..] == ["demo"] => assert_ne!(*demo::OUTPUT, ""),
-            "petanotify" => {
-                let cluster = one_mail_waits();
-                let id = cluster.queue()[0]["id"].as_str().unwrap().to_owned();
-                let to_file = words.iter().position(|word| word.starts_with('>'));
-                let arguments = &words[1..to_file.unwrap_or(words.len())];
-                let arguments: Vec<&str> = arguments
-                    .iter()
-                    .map(|word| if *word == "ID" { id.as_str() } else { word })
-                    .collect();
-                if arguments == ["config", "init"] {
-                    fs::remove_file(cluster.config_file()).unwrap();
-                }
-                let run = cluster.run(&arguments);
-                // A plugin warns of the problem about which the mail waits.
-                let code = i32::from(arguments.contains(&"--nagios"));
-                assert_eq!(run.code, Some(code), "{command}: {}", run.stderr);
-                assert!(!run.stdout.is_empty(), "{command}");
-            }
-            "systemctl" | "journalctl" => {
-                let names = words[1..].iter().filter(|word| word.contains("petanotify"));
-                for name in names.filter(|name| !name.contains("petasan")) {
-                    let unit = units.iter().any(|unit| unit.starts_with(name));
-                    assert!(unit, "{command}: there is no {name}");
-                }
-            }
-            // tests/system/cluster runs them on a real cluster.
-            "ceph" | "consul" => {
-                let test = page("tests/system/cluster/test_cluster.py");
-                let lines = format!("readme_commands(\"{}\")", words[0]);
-                assert!(test.contains(&lines), "{command}: is it tried anywhere?");
-            }
-            // tests/system/packages runs the blocks that need an installed package.
-            "apt" => {
-                let test = page("tests/system/packages/test_packages.py");
-                let is_typed = test
-                    .split("readme_block(\"")
-                    .skip(1)
-                    .filter_map(|rest| rest.split('"').next())
-                    .any(|text| {
-                        readme_blocks("sh")
-                            .into_iter()
-                            .any(|block| block.contains(text) && block.contains(&command))
-                    });
-                assert!(is_typed, "{command}: is it tried anywhere?");
-            }
-            "cargo" => match words[1..] {
-                ["run", "--", "demo"] => assert_ne!(*demo::OUTPUT, ""),
-                ["test"] | ["install", "--locked", "--path", "."] => {}
-                _ => panic!("{command}: is it tried anywhere?"),
-            },
-            "umask" | "(umask" => {}
-            program => {
-                let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(program);
-                assert!(path.is_file(), "{command}: what is that?");
-            }
-        }
-    }
-}
-
-#[test]
-fn every_configuration_of_the_readme_is_allowed() {
-    let cluster = Cluster::new();
-    let secret = cluster.file("secret", "https://hc-ping.com/secret\n", 0o600);
-    for block in readme_blocks("toml") {
-        let secret = secret.to_str().unwrap();
-        let config = block
-            .replace("/etc/petanotify/smtp-password", secret)
-            .replace("/etc/petanotify/heartbeat-url", secret);
-        cluster.write_config(&config);
-        let run = cluster.run(&["config", "show"]);
-        assert_eq!(run.code, Some(0), "{}\n{config}", run.stderr);
-    }
-}
-
-/// Returns the subject of a mail in `tests/golden`.
-fn golden_subject(name: &str) -> String {
-    let raw = page(&format!("tests/golden/{name}"));
-    let mail = mailparse::parse_mail(raw.as_bytes()).unwrap();
-    mail.headers.get_first_value("Subject").unwrap()
-}
-
-#[test]
-fn mail_in_the_readme_is_the_first_of_the_demo() {
-    let output = demo::OUTPUT.replace("  | ", "").replace("  |", "");
-    let mail = &output[output.find("Subject:").unwrap()..output.find("\n-- ").unwrap()];
-    let block = format!("```text\n{mail}```\n");
-    assert!(
-        page("README.md").contains(&block),
-        "README.md lacks\n{block}"
-    );
-}
-
-#[test]
-fn cron_line_of_the_readme_runs_a_check() {
-    let [line] = &readme_blocks("cron")[..] else {
-        panic!("README.md must have one line for cron");
-    };
-    let command = line
-        .strip_prefix("* * * * * root timeout --kill-after=35 270 /usr/local/bin/")
-        .unwrap();
-    let words = command_line(&command.replace(" 2>&1", ""));
-    let arguments: Vec<&str> = words[1..].iter().map(String::as_str).collect();
-    let cluster = Cluster::new();
-    cluster.ceph.situation("18.2.7", "one-osd-down");
-    cluster.run(&arguments).exits(0);
-    assert_eq!(cluster.relay.take_mails().len(), 1);
-}
-
-#[test]
-fn subjects_of_the_readme_are_those_of_mails() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden");
-    let subjects: BTreeSet<String> = fs::read_dir(folder)
-        .unwrap()
-        .map(|entry| entry.unwrap().file_name().into_string().unwrap())
-        .filter(|name| name.ends_with(".eml"))
-        .map(|name| golden_subject(&name))
-        .collect();
-    let readme = page("README.md");
-    let told: Vec<&str> = readme
-        .lines()
-        .filter(|line| line.starts_with("[prod] "))
-        .collect();
-    assert!(told.len() > 5, "{told:?}");
-    for subject in told {
-        assert!(subjects.contains(subject), "no mail is called {subject}");
-    }
-}
-
-/// Returns the words of the command at the start of `text`, without a pipe or a remark. `ID`
-/// becomes an id.
-fn command_line(text: &str) -> Vec<String> {
-    let line = text.lines().next().unwrap_or_default();
-    let end = ["  ", " |", " >", " &&", " #", " \\"]
-        .iter()
-        .filter_map(|end| line.find(end))
-        .min();
-    let words = shell_words(&line[..end.unwrap_or(line.len())]).into_iter();
-    let id = |word| if word == "ID" { "8292be0cf85c" } else { word };
-    words.map(|word| id(word).to_owned()).collect()
-}
-
-#[test]
-fn every_command_line_of_manual_and_readme_can_be_typed() {
-    let mdoc = page("man/petanotify.1");
-    let examples = read_mdoc(mdoc.split_once("\n.Sh EXAMPLES\n").unwrap().1);
-    let typed = [
-        "\nDl # ", "\nDl $ ", "\n# ", "\n$ ", "&& ", "color ", "    ",
-    ]
-    .map(|prompt| {
-        let prompt = format!("{prompt}petanotify ");
-        let found = examples.match_indices(&prompt);
-        found
-            .map(|(at, _)| command_line(examples[at..].trim_start_matches(|c| c != 'p')))
-            .collect::<Vec<_>>()
-    });
-    let readme = page("README.md");
-    let inline = readme
-        .split('`')
-        .filter(|part| part.starts_with("petanotify "));
-    let lines: Vec<Vec<String>> = typed
-        .into_iter()
-        .flatten()
-        .chain(inline.map(command_line))
-        .collect();
-    assert!(lines.len() > 8, "{lines:?}");
-    for words in lines {
-        if words[1] != "help"
-            && let Err(error) = Cli::try_parse_from(&words)
-        {
-            panic!("{words:?}: {error}");
-        }
-    }
-}
-
 #[test]
 fn manuals_have_the_usual_sections() {
     for (name, heads) in [
@@ -552,7 +343,7 @@ fn manuals_have_the_usual_sections() {
         ),
         (
             "man/petanotify.toml.5",
-            &["ENVIRONMENT", "FILES", "EXAMPLES", "SEE ALSO"],
+            &["ENVIRONMENT", "FILES", "SEE ALSO"],
         ),
         (
             "man/petanotify-alerts.7",
@@ -560,7 +351,7 @@ fn manuals_have_the_usual_sections() {
         ),
         (
             "man/petanotify-setup.7",
-            &["UNDER SYSTEMD", "UPGRADES", "REMOVAL", "SEE ALSO"],
+            &["UNDER SYSTEMD", "SEE ALSO"],
         ),
         (
             "man/petanotify-ha.7",

@@ -6,7 +6,11 @@
 //! Only the English text is judged: when it is written ([`answers`], [`times`]), and for as long as
 //! a recipient believes it ([`reader`]). [`exceptions`] has all that may differ from the truth.
 //! [`promises`], [`knowledge`] and [`news`] judge whether each mail comes that must come, and no
-//! other.
+//! other. [`known_faults`] lists the stories that break a rule today; a fix deletes its entries.
+//!
+//! It plays a fiftieth of `HISTORIES` seeds, beginning with `FIRST`, and prints a shortened story
+//! for each kind of fault, unless `NO_SHORTENING` is set. As a judge, the world shares no code with
+//! the program's simulator.
 
 mod account;
 mod answers;

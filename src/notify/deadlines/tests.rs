@@ -1,9 +1,15 @@
-//! Ties petanotify-alerts(7) to the table, and to [`timing`].
+//! Ties the documentation to the table, and to [`timing`].
 
 use super::*;
 use crate::monitor::timing;
 
 const MANUAL: &str = include_str!("../../../man/petanotify-alerts.7");
+const GUIDE: [&str; 4] = [
+include_str!("../../../man/alerts.md"),
+include_str!("../../../man/monitoring.md"),
+include_str!("../../../man/reports.md"),
+include_str!("../../../man/troubleshooting.md"),
+];
 
 const ROWS: [Row; Row::Reminder as usize + 1] = [
     Row::SecondPerson,
@@ -63,25 +69,25 @@ fn manual_has_each_row_with_its_wait_and_no_other() {
 
 #[test]
 fn manual_has_the_durations_of_the_code() {
-    let manual = MANUAL.replace('\n', " ");
+    let manual = (GUIDE.concat() + MANUAL).replace('\n', " ");
     for (sentence, time) in [
         ("iSCSI disks have {} to start", timing::STARTUP_GRACE),
         ("A new OSD has {} to start", timing::STARTUP_GRACE),
         (
-            "With iSCSI disks, {} are enough",
+            "PetaSAN runs iSCSI disks | {} |",
             timing::LEADER_ELECTION_HOLD,
         ),
         (
-            "For {}, an iSCSI disk has had too few",
+            "or all on one node | {} |",
             timing::FEW_PATHS_HOLD,
         ),
-        ("Fencing has been off for {}", timing::FENCING_OFF_HOLD),
+        ("fencing is off | {} |", timing::FENCING_OFF_HOLD),
         ("has kept returning for {}", timing::RETURNING_FOR),
         ("if it returns within {}", timing::WARNING_PAUSE),
-        ("a mirror daemon is missing, after {}", timing::REBOOT),
-        ("the fallback command has failed for {}", timing::REBOOT),
+        ("a mirror daemon, is missing | {} |", timing::REBOOT),
+        ("fallback command fails | {} |", timing::REBOOT),
         (
-            "has been refused for {}",
+            "address is refused | {} |",
             timing::UNREACHABLE_RECIPIENT_HOLD,
         ),
         ("has accepted nothing for {}", timing::PROBE_INTERVAL),
@@ -107,20 +113,13 @@ fn manual_has_the_durations_of_the_code() {
         ),
         ("It waits up to {} while", timing::LONG_REST),
         ("copies that stay missing for {}", timing::RECOVERY_GRACE),
-        ("the login is tried again after {}", timing::LOGIN_PAUSE),
+        ("SMTP login | after {} |", timing::LOGIN_PAUSE),
         ("After {} without a repair", timing::OUT_OVERDUE),
         ("After {} of repair", timing::MIN_OBSERVATION),
-        (
-            "at growing intervals, up to {}",
-            timing::MAX_QUESTION_INTERVAL,
-        ),
         ("ended during more than {} without a run", timing::LONG_GAP),
         ("only for the first {}", timing::REPORT_LAG),
-        ("That, and {} more at its speed", timing::LAST_WARNING),
-        ("Writes stop within {}.", timing::STOP_SOON),
-        ("so fast that writes stop within {}.", timing::STOP_SOON),
-        ("writes will stop within {}", timing::STOP_TODAY),
-        ("and writes stop within {}.", timing::STOP_FAR),
+        ("stop writes within {} | varies | now", timing::STOP_SOON),
+        ("stop writes within {} | [varies]", timing::STOP_TODAY),
         ("was seen in the last {}", timing::RISE_MEMORY),
     ] {
         let expected = sentence.replace("{}", &in_words(time));

@@ -47,7 +47,7 @@ pub(super) const CHECK_STATE: Metric = gauge(
 );
 pub(super) const URGENCY: Metric = gauge(
     "petanotify_urgency",
-    "1 for the current answer to whether somebody must act, else 0; silences do not change it.",
+    "1 for the current answer to whether somebody must act, else 0; a silence hides no harm.",
 );
 pub(super) const PROBLEMS: Metric = gauge(
     "petanotify_problems",

@@ -446,7 +446,8 @@ fn one_check_that_fails_does_not_stop_the_others() {
     assert_eq!(
         subjects,
         [
-            "[prod] node down: node5", "[prod] storage 61 % full (warning threshold 60 %); also node down: node5"
+            "[prod] node down: node5",
+            "[prod] storage 61 % full (warning threshold 60 %); also node down: node5"
         ]
     );
     cluster

@@ -21,10 +21,10 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from tests.system.cluster.common import ANOTHER, END, FIRST, MINUTE, PlainResult
-from tests.system.parts import REPOSITORY
 from tests.system.parts.cluster import LOGIN, Cluster
 from tests.system.parts.consul import Consul
 from tests.system.parts.consul import binary as consul_binary
+from tests.system.parts.docs import shell_blocks
 from tests.system.parts.petanotify import Petanotify, binary
 from tests.system.parts.petasan import Petasan
 from tests.system.parts.processes import (
@@ -956,12 +956,11 @@ class ImportScenarios(Scenario):
 
 
 def readme_commands(program):
-    """What README.md tells people to type that begins with this program."""
-    readme = (REPOSITORY / "README.md").read_text()
-    lines = [line.strip() for line in readme.splitlines()]
+    """The commands of README.md and the setup guide that begin with this program."""
+    lines = "".join(shell_blocks("README.md") + shell_blocks("man/setup-ceph.md")).splitlines()
     lines = [line for line in lines if line.startswith(program + " ")]
     if not lines:
-        raise PartFailed(f"README.md has no command that begins with {program}")
+        raise PartFailed(f"the documentation has no command that begins with {program}")
     return lines
 
 

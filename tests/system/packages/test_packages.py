@@ -35,6 +35,7 @@ from pathlib import Path
 from tests.system.parts import REPOSITORY, last_release
 from tests.system.parts.ceph_standin import CephStandIn, command_script, recorded_answers
 from tests.system.parts.cluster import Cluster
+from tests.system.parts.docs import shell_blocks
 from tests.system.parts.machines import BUILD, UBUNTU, Machine, into_private_network, make_root
 from tests.system.parts.petanotify import COMMAND_TIMEOUT, to_toml
 from tests.system.parts.processes import (
@@ -66,7 +67,8 @@ EXPOSURE_LIMIT = 15
 
 UNITS_LEFT = "ls /run/systemd/system /run/credentials; systemctl list-units --all"
 
-PAGES = [f"/usr/share/man/man{page.suffix[1:]}/{page.name}.gz" for page in (REPOSITORY / "man").iterdir()]
+PAGES = [f"/usr/share/man/man{page.suffix[1:]}/{page.name}.gz" for page in REPOSITORY.glob("man/*.[1-8]")]
+GUIDE = [f"/usr/share/doc/petanotify/guide/{page.name}" for page in REPOSITORY.glob("man/*.md")]
 PROGRAMS = [
     "/usr/bin/petanotify",
     "/usr/lib/systemd/system-generators/petanotify-generator",
@@ -76,12 +78,14 @@ PROGRAMS = [
 ]
 FILES = [
     *PAGES,
+    *GUIDE,
     *PROGRAMS,
     "/etc/petanotify/petanotify.toml",
     "/usr/lib/systemd/system/petanotify.service",
     "/usr/lib/systemd/system/petanotify.timer",
     "/usr/share/bash-completion/completions/petanotify",
     "/usr/share/doc/petanotify/changelog.gz",
+    "/usr/share/doc/petanotify/examples/ansible.yml",
     "/usr/share/doc/petanotify/examples/cron",
     "/usr/share/doc/petanotify/examples/own-key-only.conf",
     "/usr/share/doc/petanotify/examples/petanotify.rules.yml",
@@ -164,16 +168,14 @@ def deb_of_last_release():
 
 def readme_block(text):
     """The commands of the block in README.md that has a line with that text."""
-    blocks = re.findall(r"(?ms)^ *```sh\n(.*?)^ *```$", (REPOSITORY / "README.md").read_text())
-    (block,) = [block for block in blocks if text in block]
+    (block,) = [block for block in shell_blocks("README.md") if text in block]
     return [line.split(" # ")[0].strip() for line in block.splitlines()]
 
 
-def manual_script(text):
-    """The block of petanotify-setup(7) that contains this text, as a script that stops at the first error."""
-    blocks = re.findall(r"(?ms)^\.Bd -literal[^\n]*\n(.*?)^\.Ed$", (REPOSITORY / "man/petanotify-setup.7").read_text())
-    (block,) = [block for block in blocks if text in block]
-    return "set -e\n" + block.replace("\\e", "\\")
+def guide_script(text):
+    """The block of the guide for PetaSAN that contains this text, as a script that stops at the first error."""
+    (block,) = [block for block in shell_blocks("man/setup-petasan.md") if text in block]
+    return "set -e\n" + block
 
 
 def commands_of(example):
@@ -357,7 +359,7 @@ class OnMachine(unittest.TestCase):
         self.machine.run("systemctl", "start", PETASAN)
 
     def replace_petasan(self):
-        self.machine.shell(manual_script("systemctl stop petasan-notification"))
+        self.machine.shell(guide_script("systemctl stop petasan-notification"))
 
     def senders(self):
         """Who would send an alert now."""
@@ -689,6 +691,33 @@ class Service(OnMachine):
         self.ceph.kill_osd(2)
         self.assertIn(": 250", self.expect_mail("osd.2"))
 
+    def test_ansible(self):
+        """the example playbook sets a node up, changes nothing the second time, and refuses a bad configuration"""
+
+        def play(variables=""):
+            self.machine.write("/srv/play/hosts", f"[petanotify]\nlocalhost ansible_connection=local {variables}\n")
+            command = "cd /srv/play; HOME=/root LC_ALL=C.UTF-8 ansible-playbook --inventory hosts ansible.yml"
+            return self.machine.shell(command, check=False).stdout
+
+        self.put_keyring(ADMIN_KEYRING, self.ceph.admin_keyring)
+        # Ansible must not take a webhook's placeholder for its own.
+        config = to_toml(self.settings()) + "# {{subject}}\n"
+        self.machine.write("/srv/play/petanotify.toml", config)
+        self.machine.write("/srv/play/secrets/smtp-password", cluster().password)
+        self.machine.run("cp", "/usr/share/doc/petanotify/examples/ansible.yml", "/srv/play")
+        self.machine.run("cp", deb(), "/srv/play/petanotify.deb")
+        # Otherwise, man-db would index all pages of the copied machine.
+        self.machine.shell("rm -f /var/lib/man-db/auto-update; dpkg --purge petanotify")
+        self.machine.write("/etc/petanotify/ca.pem", self.mail.ca_file.read_text())
+        self.assertRegex(play("standby_for=node3"), r"changed=[56] .* failed=0")
+        self.assertRegex(play("standby_for=node3"), r"changed=0 .* failed=0")
+        self.assertEqual(self.timer(), ("active", "enabled"))
+        self.start()
+        self.machine.run("petanotify", "test-mail")
+        self.machine.write("/srv/play/petanotify.toml", config + "[nonsense]\nkey = 1\n")
+        self.assertIn("failed to validate", play())
+        self.assertEqual(self.machine.run("cat", CONFIG).stdout, 'ha.standby_for = "node3"\n' + config)
+
     def test_verdict(self):
         """a user without rights gets the verdict and nothing else, and the plugins' own parser reads it"""
 
@@ -876,7 +905,7 @@ class Service(OnMachine):
         self.machine.shell(timer["advice"].splitlines()[-1])
         self.machine.run("systemctl", "is-active", "petanotify.timer")
         self.expect_well()
-        self.assertIn("OTHER CLUSTERS", self.machine.shell("zcat /usr/share/man/man7/petanotify-setup.7.gz").stdout)
+        self.assertIn("Proxmox VE", self.machine.run("cat", "/usr/share/doc/petanotify/guide/setup-ceph.md").stdout)
 
     def test_cephadm(self):
         """cephadm wants root: its failure is told with what makes do without it"""
@@ -1051,7 +1080,7 @@ class Service(OnMachine):
         self.assertEqual(self.senders(), [])
         self.machine.run("systemctl", "start", PETASAN)
         self.assertEqual(self.senders(), [])
-        self.machine.shell(manual_script("systemctl start petasan-notification"))
+        self.machine.shell(guide_script("systemctl start petasan-notification"))
         self.assertEqual(self.senders(), ["PetaSAN"])
 
 

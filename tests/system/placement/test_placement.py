@@ -1,6 +1,22 @@
 """Whether `risks` is right about space for recovery, as judged by `crushtool` on random maps and rules.
 
 Each map counts as one test. Needs the release build, but no root.
+
+It makes random CRUSH maps: plain, with rooms or racks, two takes, hybrid, and
+erasure coded, with even or uneven hosts and one or two pools. `crushtool` places the groups with all
+OSDs, without each host, and without three single OSDs. `risks` sees each map at four fills near the
+limit. Room is lacking if the OSDs of one class in a host receive copies, and then pass 90 % together.
+
+- `wrong "fits"`: OSDs would pass 93 %, and it named no root or class that has them.
+- `wrong "will not fit"`: It named a root or class in which all stay below 87 %.
+- `wrong root or class`: The same, while other OSDs lack room.
+- `not judged`: It gave no answer.
+
+Each host has about 2000 copies or more, so the margin of 3 points is three standard deviations. A
+real cluster has fewer groups, and single OSDs that are fuller than their host.
+
+`--seed N` and `--maps N` choose other maps, and `--verbose` prints the right answers too.
+`tests/soak` tests `PETANOTIFY_MAPS`, by default 330.
 """
 
 import argparse

@@ -1,6 +1,15 @@
 """Judges the messages of one program by the five promises in man/alerts.md, and by the truth of the story.
 
 A comparison cannot find what both releases get wrong. No line of this judge can be intended.
+
+- `promise 1`: It did not name a kind of harm as urgent by the third pass. Or it said that no monitor answers,
+  although a node reaches one.
+- `promise 2`: It did not name something that stayed down for 15 minutes, or the first failure at once.
+- `promise 3`: It gave comfort while clients suffered, counted too few OSDs, or did not say what was
+  acknowledged.
+- `promise 4`: It sent no calmer mail within 10 minutes after the harm, or left a page open. The limit is an
+  hour after an acknowledgement, or if harm has come back.
+- `promise 5`: It split a failure into threads, repeated itself, or sent more than 12 mails in an hour.
 """
 
 import functools

@@ -4,6 +4,33 @@ Whoever the old program notified of a fault, the new one must notify too, no lat
 urgently. compare.py has all rules, and intended.py the exceptions. Where faults overlap, the new
 program must also keep the promises in promises.py. tampering.py then tests these two judges.
 Needs the repository's history, libfaketime, cc, and root or user namespaces.
+
+The last release is built once, from the commit LAST_RELEASE in parts/last_release.py.
+
+A round has 36 stories. The first 24 have every health code, kind of fault and service. In the other
+12, the nights of `nights.py`, faults overlap:
+
+- One kind of harm to clients follows another, or all monitors are lost.
+- A disk dies after three mails, or an OSD crashes again and again and then stays down.
+- An outage is muted in Ceph, or grows after an acknowledgement or a day of silence.
+- One of three nodes reaches no monitor, and may be PetaSAN's `ClusterLeader`.
+- Meanwhile Ceph warns, the storage fills, other things fail, or an OSD is up and out.
+
+The test compares meaning, not words:
+
+- `untold`, `late`, `calmer`: A recipient hears of a fault not at all, later, or less urgently.
+- `false all-clear`, `no all-clear`: An alert ends while its fault lasts, or never.
+- `flood`: A recipient gets repeats, or many more messages.
+- `missing`: The last release sent a message, and the new program sends none like it.
+- `extra`: A recipient gets a message, and the last release sent none of that kind within about an hour of it.
+- `exit`, `heartbeat`: An exit status or a heartbeat differs.
+- `silences`: A silence is lost.
+- `field`: A JSON field, a metric or a field of a webhook is missing, or has another type.
+
+The figures of the stand-in for Ceph never lag, so all stories set `ceph.settle_timeout = "off"`.
+
+A story that fails prints the command that replays it with all messages. `--old` and `--new` take a
+commit or a path, and `--seed` and `--stories` choose other stories.
 """
 
 import argparse

@@ -2,6 +2,18 @@
 
 Each layout counts as one test. With PETANOTIFY_SHOW_MAILS=1 it prints the outputs and the mails. Needs root and the
 release build.
+
+It gives the cluster of truth/ random layouts: pools with any size and `min_size`, spread by
+host or by OSD, on one device class, or erasure coded. It asks `ok-to-stop` about each host, kills
+that host, and measures with the same client. A yes must block no client, a no must block one, and
+`risks` must name exactly the pools that some host has blocked.
+
+Other tests ask while the cluster heals or has no manager, let an OSD die in a cluster that is 51 %
+full, and reboot two nodes with `packaging/examples/reboot-in-turn` while a client writes.
+
+`--seed N` and `--layouts N` test only layouts. `tests/soak` tests `PETANOTIFY_LAYOUTS`, by default
+25, on each of Ceph 16 and 18. `--suite trixie` uses Ceph 18. Only OSDs are
+stopped here. `system/three_nodes/` stops the other daemons. No test has real iSCSI paths.
 """
 
 import argparse

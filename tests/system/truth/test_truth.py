@@ -4,6 +4,35 @@ It judges the mails, `status`, `status --json` and `status --nagios` of every pa
 PETANOTIFY_SHOW_MAILS=1 it prints the truth of each round, the mails and the screens. Needs root and the release build.
 
 The event `follow` runs the commands of the last mail, which must bring the clients back.
+
+It plays stories on a Ceph with four hosts and eight OSDs. A story is a series of
+events, such as `pools rep3; kill node1; set noout; wait; heal`. After each event, the test waits
+until Ceph is at rest. A librados client then reads and writes in every placement group, and each
+primary OSD tells which copies are complete. Then petanotify makes five passes, a faked minute
+apart. The mails, `status`, `status --json` and `status --nagios` must be true from the first pass.
+
+The findings about petanotify:
+- `false comfort`, `false alarm`: It said that things are better, or worse, than they are.
+- `wrong`: It gave a wrong time or cause, or two of its outputs disagree.
+- `missing`: It sent no urgent mail within two passes after clients were blocked, no relief within five after
+  they worked again, or no all-clear. Or a reason of the assessment is not shown.
+- `not understood`: It said something that no judge knows. Add the sentence to `claims.py`.
+
+To say that something is unknown is never untrue, but blocked clients must always be urgent. Before
+a claim counts as untrue, the test measures again with longer limits. If the cluster has changed
+meanwhile, the story is played again on a new cluster, at most three times in all.
+
+- No option: Plays the stories in `stories.py`, and six random events.
+- `--seed N`, `--rounds N`: Plays only random stories, with so many events. `tests/soak` plays
+  `PETANOTIFY_ROUNDS`, by default 200, on each of Ceph 16 and 18.
+- `--play STORY`: Plays this story. The events are the methods `on_…` in `cluster.py`.
+- `--suite trixie`: Uses Ceph 18, in a Debian root that is made once.
+
+Ceph places data by the number of a pool, so a story may hit other placement groups when it is played alone.
+
+The cluster has one monitor, and no file system, gateway or Consul. No OSD hangs, and no request is
+reported as slow. Since Ceph is at rest during the passes, claims about a recovery in progress are
+not tested.
 """
 
 import argparse

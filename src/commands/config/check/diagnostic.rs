@@ -62,7 +62,7 @@ pub(super) struct Diagnostic {
     pub(super) name: Cow<'static, str>,
     pub(super) outcome: Grade,
     pub(super) detail: String,
-    /// What the user can do. Lines that begin with two blanks are
+    /// What the user can do. `None` if there is no problem. Lines that begin with two blanks are
     /// commands or settings to copy.
     pub(super) advice: Option<String>,
 }

@@ -91,7 +91,7 @@ struct Rise {
     /// The end of its last step.
     until: Timestamp,
     total: Change,
-    /// The most room that one step has taken, for an hour.
+    /// Peak loss of room in one step, per hour.
     top_speed: i64,
     /// After this long, it has gone on.
     longest_pause: Duration,
