@@ -167,6 +167,8 @@ pub struct Health {
     /// The laggy metadata servers, by the code of the check in `checks` that stands for them.
     pub laggy_servers: BTreeMap<String, Vec<String>>,
     pub quorum: BTreeSet<String>,
+    /// The number of monitors in the monitor map, or 0 if Ceph does not give it.
+    pub monitor_count: u64,
     /// The time since the monitors' last election.
     pub quorum_age: Option<Duration>,
     /// The number of placement groups in each state, such as `active+undersized`

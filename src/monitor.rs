@@ -32,7 +32,7 @@ pub mod problems;
 pub(crate) mod rating;
 pub(crate) mod settling;
 pub(crate) mod situation;
-pub(crate) mod standby;
+pub mod standby;
 pub(crate) mod timing;
 
 use std::fmt;

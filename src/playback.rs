@@ -123,7 +123,7 @@ impl PlayedPass<'_> {
             notify: self.notify,
             recipients: self.recipients,
             is_complete: self.is_complete,
-            stands_by: false,
+            primary: None,
             quiet_until: &|to| (self.quiet_until)(to, self.now),
         };
         state.plan_mails(&rules, self.now);

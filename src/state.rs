@@ -754,7 +754,7 @@ mod tests {
             };
             state.cluster.evaluate(observed, rules, now);
             let of_mails = MailRules {
-                stands_by: false,
+                primary: None,
                 notify: &notify,
                 recipients: &recipients,
                 is_complete: true,

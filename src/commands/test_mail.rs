@@ -107,6 +107,11 @@ pub(crate) fn test_mail(
         for to in &routing.recipients {
             context.print(&format!("{}: {}\n", to.label(), describe_duty(to)))?;
         }
+        if let Some(primary) = context.standby_for() {
+            context.print(&format!(
+                "This node is a standby, and sends no alerts while {primary} is up.\n"
+            ))?;
+        }
     }
     Ok(Completion::complete_if(is_complete))
 }

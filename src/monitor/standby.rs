@@ -2,12 +2,12 @@
 
 use crate::config::{CheckName, Hosts};
 use crate::monitor::cluster::Cluster;
-use crate::monitor::problems::entity::Name;
+use crate::monitor::problems::entity::{Entity, Name};
 use crate::text::{is_same_machine, without_device_class};
 
 /// What Ceph shows of the node that a standby stands in for. The standby sends unless it is `Up`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Primary {
+pub enum Primary {
     Up,
     /// Its monitor is out of the quorum, or all its OSDs are down.
     Down,
@@ -33,8 +33,15 @@ impl Cluster {
                     .host()
                     .is_some_and(|host| is_on_node(host, node, hosts))
             });
-        let is_seen = (self.is_current(CheckName::Osds) && topology.host_names.iter().any(is_its))
-            || (self.is_current(CheckName::Health) && monitors.members.iter().any(is_its));
+        // One timeout is no takeover: the last answer holds until the failed check is itself an alert.
+        let is_blind = [CheckName::Osds, CheckName::Health]
+            .into_iter()
+            .filter_map(|it| self.problem(&Entity::Check(it)))
+            .any(|it| it.is_active() && it.has_lasted());
+        let holds =
+            |check| self.is_current(check) || (!is_blind && self.checks.contains_key(&check));
+        let is_seen = (holds(CheckName::Osds) && topology.host_names.iter().any(is_its))
+            || (holds(CheckName::Health) && monitors.members.iter().any(is_its));
         if has_lost_osds || monitors.missing.iter().any(is_its) {
             Primary::Down
         } else if is_seen {

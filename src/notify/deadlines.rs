@@ -51,7 +51,7 @@ struct Entry(&'static str, Duration, Audience);
 enum Audience {
     All,
     NoPager,
-    /// Nobody if `notify.recovery` is off, and a pager only if that ends one of its pages.
+    /// Those who want all-clears, and a pager only if that ends one of its pages.
     GoodNews,
 }
 

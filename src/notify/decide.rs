@@ -85,7 +85,7 @@ impl<'a> DecisionInput<'a> {
             news.extend(call.filter(|_| self.wanted().next().is_some()));
         }
         news.retain(|it| {
-            self.is_for_recipient(it.row) && (!self.duty.stands_by || it.row.finishes_thread())
+            self.is_for_recipient(it.row) && (!self.duty.stands_by() || it.row.finishes_thread())
         });
         let due = news
             .iter()
@@ -141,11 +141,12 @@ impl<'a> DecisionInput<'a> {
         // A pager must not be left without a page while the next one waits.
         let ends_page = || {
             !pages::ended(self.comparison).is_empty()
-                && self
-                    .comparison
-                    .of_new_problems(self.reportable(), self.notify.flapping)
-                    .next()
-                    .is_none()
+                && (self.duty.stands_by()
+                    || self
+                        .comparison
+                        .of_new_problems(self.reportable(), self.notify.flapping)
+                        .next()
+                        .is_none())
         };
         row.is_for(
             is_pager,
@@ -191,6 +192,7 @@ impl<'a> DecisionInput<'a> {
                 .broken_promise()
                 .filter(|_| self.wanted().next().is_some()),
             found.became_pressing(&self.subscription()),
+            found.no_longer_pressing(&self.subscription()),
             relief,
             found.partial_end(self.ended()),
             self.undelivered(),
@@ -341,10 +343,12 @@ impl<'a> DecisionInput<'a> {
         let is_dropped = known
             .recent_drop(now)
             .is_some_and(|it| problem.changed <= it.revision);
+        // The recipients of a standby have had their alerts from its primary.
+        let was_alerted = known.has_open_alert() || self.duty.primary.is_some();
         match problem.suppressed {
             Some(Suppression::Silenced) => Some(WaitReason::Silenced(entity())),
             Some(Suppression::Early) => Some(WaitReason::Early(entity(), problem.since)),
-            None if known.has_open_alert() && problem.is_acknowledged() => {
+            None if was_alerted && problem.is_acknowledged() => {
                 Some(WaitReason::Acknowledged(entity()))
             }
             None => is_dropped.then(|| WaitReason::Dropped(entity())),
@@ -366,7 +370,7 @@ impl<'a> DecisionInput<'a> {
                 WaitReason::NoRecovery
             };
         }
-        if self.duty.stands_by && self.reportable().next().is_some() {
+        if self.duty.stands_by() && self.reportable().next().is_some() {
             return WaitReason::Standby;
         }
         if self.recipient.after.is_some() && !known.has_open_alert() && !diff.is_all_clear() {

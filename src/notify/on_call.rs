@@ -14,6 +14,7 @@ use crate::monitor::Topic;
 use crate::monitor::assessment::Reason;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::problems::incident::{Ack, TopicState};
+use crate::monitor::standby::Primary;
 use crate::monitor::timing::PASS_JITTER;
 use crate::text::short_hash;
 
@@ -103,8 +104,8 @@ impl<'a> Call<'a> {
 pub(crate) struct Duty<'a> {
     pub call: Call<'a>,
     pub wake: Wake,
-    /// Set on a standby whose primary is up.
-    pub stands_by: bool,
+    /// Set on a standby.
+    pub primary: Option<Primary>,
     /// Set if several recipients were told that it is urgent.
     pub are_several_awake: bool,
     /// Set if a message to somebody who comes before this recipient cannot be delivered, nor to any
@@ -115,6 +116,10 @@ pub(crate) struct Duty<'a> {
 }
 
 impl Duty<'_> {
+    pub(super) fn stands_by(self) -> bool {
+        self.primary == Some(Primary::Up)
+    }
+
     pub(super) fn repeat(self, known: &LastNotified, every: Duration) -> Option<News> {
         let last = self.call.open_since()?.max(*known.mails.last()?);
         Some(Row::Repeat.since(later(last, every.saturating_sub(PASS_JITTER))))
@@ -176,7 +181,13 @@ pub(crate) fn is_awake(cluster: &Cluster, known: &LastNotified, wake: Wake) -> b
 
 /// Starts the clock of repeats and escalation with the first urgent message. Stops it once nobody
 /// `is_waiting` for that harm to end or to be acknowledged, so a short break does not.
-pub(super) fn update_clock(cluster: &mut Cluster, topic: Topic, is_waiting: bool, now: Timestamp) {
+pub(super) fn update_clock(
+    cluster: &mut Cluster,
+    topic: Topic,
+    is_waiting: bool,
+    primary: Option<Primary>,
+    now: Timestamp,
+) {
     let assessment = cluster.assessment();
     let is_reported = |harm: &Reason| {
         let mut problems = cluster
@@ -187,8 +198,9 @@ pub(super) fn update_clock(cluster: &mut Cluster, topic: Topic, is_waiting: bool
             it.1.is_announced() && it.1.suppressed.is_none() && carries(cluster, it, harm)
         })
     };
-    let starts = (assessment.unacknowledged().harms())
-        .any(|(_, it)| it.topic == topic && it.is_urgent() && is_reported(it));
+    let starts = primary != Some(Primary::Up)
+        && (assessment.unacknowledged().harms())
+            .any(|(_, it)| it.topic == topic && it.is_urgent() && is_reported(it));
     let runs = is_waiting || assessment.wakes_for(topic);
     if let Some(incident) = cluster
         .topics

@@ -2,12 +2,14 @@
 //! with the last problem of the incident.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use super::deadlines::Row;
 use super::diff::ProblemRef;
 use super::log::ProblemList;
 use super::news::Comparison;
 use crate::monitor::problems::entity::Name;
+use crate::monitor::timing::LONG_STANDING;
 
 /// Limits the size of the state. A page about more problems stays open until the all-clear.
 const MAX_PROBLEMS: usize = 200;
@@ -66,6 +68,13 @@ pub(crate) fn is_silent(row: Option<Row>) -> bool {
     row.is_some_and(|it| it.is_good_news() || matches!(it, Row::TakenOver | Row::AllClear))
 }
 
+/// A standby that takes over also lists old problems. They must not keep a new failure's page open.
+fn is_backlog(found: Comparison<'_>, (_, problem): &ProblemRef<'_>) -> bool {
+    // A revision is a time in milliseconds.
+    let unchanged = Duration::from_millis(found.cluster.revision.saturating_sub(problem.changed));
+    problem.is_background() && unchanged >= LONG_STANDING
+}
+
 /// Returns the pages that are open after a message of this row.
 pub(crate) fn after_message(found: Comparison<'_>, row: Option<Row>) -> Pages {
     let mut pages = found.known.open_alerts.pages.clone();
@@ -84,6 +93,9 @@ pub(crate) fn after_message(found: Comparison<'_>, row: Option<Row>) -> Pages {
                 .new
                 .iter()
                 .partition(|it| found.has_only_spread(it));
+            if !about.iter().all(|it| is_backlog(found, it)) {
+                about.retain(|it| !is_backlog(found, it));
+            }
             // A page about missing copies, or about a warning that has spread, ends with its cause.
             if about.is_empty() && !found.cluster.assessment().wakes() {
                 about.extend(

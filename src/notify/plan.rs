@@ -22,6 +22,7 @@ use crate::monitor::harm::{HarmKinds, Urgency};
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::problem::Problem;
+use crate::monitor::standby::Primary;
 use crate::monitor::timing::UNDELIVERABLE_AFTER;
 
 #[derive(Clone, Copy)]
@@ -32,8 +33,8 @@ pub struct MailRules<'a> {
     /// False if some recipients may be missing from the list, for example because PetaSAN's
     /// settings can't be read.
     pub is_complete: bool,
-    /// Set on a standby whose primary is up. It then only finishes the threads that it has begun.
-    pub stands_by: bool,
+    /// Set on a standby. While the primary is up, it only finishes the threads that it has begun.
+    pub primary: Option<Primary>,
     /// Returns when the recipient's quiet hours end, or `None` if there are none now.
     pub quiet_until: &'a dyn Fn(&Recipient) -> Option<Timestamp>,
 }
@@ -101,12 +102,8 @@ impl Planner<'_> {
             self.end_acknowledgements(topic, topic_state);
             let mut is_queued = false;
             if topic_state.incident.is_some() {
-                update_clock(
-                    cluster,
-                    topic,
-                    self.is_anybody_waiting(topic, cluster, &waiting),
-                    now,
-                );
+                let is_waiting = self.is_anybody_waiting(topic, cluster, &waiting);
+                update_clock(cluster, topic, is_waiting, rules.primary, now);
                 let needed = self.needed_mails(topic, cluster, &mut waiting, rules, &mut plan, now);
                 // Keep the incident open while its all-clear waits for clients and data to recover.
                 let mut waits = plan.waits.iter();
@@ -179,7 +176,7 @@ impl Planner<'_> {
         now: Timestamp,
     ) -> Vec<QueuedMail> {
         let nobody = waiting.remove(&(None, topic));
-        if rules.recipients.is_empty() && (nobody.is_some() || !rules.stands_by) {
+        if rules.recipients.is_empty() && (nobody.is_some() || rules.primary != Some(Primary::Up)) {
             return self.mail_without_recipient(topic, cluster, nobody, now);
         }
         let duty_of = self.duties(topic, cluster, waiting, rules, now);
@@ -214,11 +211,11 @@ impl Planner<'_> {
         rules: &MailRules<'_>,
         now: Timestamp,
     ) -> impl Fn(&Recipient) -> Duty<'c> + use<'c> {
-        let (call, stands_by) = (Call::of(cluster, topic), rules.stands_by);
+        let (call, primary) = (Call::of(cluster, topic), rules.primary);
         let own_duty = move |to: &Recipient| Duty {
             call: call.for_reader(cluster, topic, &Subscription::for_recipient(to)),
             wake: to.wake,
-            stands_by,
+            primary,
             ..Duty::default()
         };
         let (mut awake, mut reachable, mut failed) = (0, Vec::new(), Vec::new());

@@ -79,6 +79,19 @@ impl Comparison<'_> {
             .then(|| Row::Worse.since(self.now))
     }
 
+    /// Returns news if what has woken the recipient is over, and the problems that remain can wait.
+    pub(super) fn no_longer_pressing(self, subscription: &Subscription) -> Option<News> {
+        let is_over = self.ends_call_for_today(subscription.wake)
+            && !self.is_called_today(subscription)
+            && self.diff.active().next().is_some();
+        let ends = self
+            .diff
+            .resolved
+            .iter()
+            .filter_map(|(_, it)| it.recovered_at());
+        Some(Row::FailureOver.since(self.settled(ends.max().filter(|_| is_over)?)?))
+    }
+
     /// Returns whether a message of this row rings, although nobody has to act now.
     pub(crate) fn rings_for_today(self, subscription: &Subscription, row: Row) -> bool {
         let is_pressing =

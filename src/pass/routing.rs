@@ -86,7 +86,7 @@ impl Routing {
             notify: &context.settings.notify,
             recipients: &self.recipients,
             is_complete: self.is_complete,
-            stands_by: context.stands_by(state),
+            primary: context.primary(state),
             quiet_until: &quiet_until,
         };
         self.follow_renamed_webhooks(state);

@@ -1,6 +1,6 @@
 //! Says in words who is woken when, for `config check` and `test-mail --urgent`.
 
-use crate::config::{Recipient, Wake};
+use crate::config::{CheckName, Recipient, Wake};
 use crate::text::format_duration;
 
 pub(crate) fn describe_duty(to: &Recipient) -> String {
@@ -16,5 +16,11 @@ pub(crate) fn describe_duty(to: &Recipient) -> String {
         Wake::Now => "it is urgent",
         Wake::Today => "it needs somebody now or today",
     };
-    format!("woken {first}{repeat}, while {need} and nobody has acknowledged it")
+    let checks: Vec<&str> = to.checks.iter().map(|it| it.as_str()).collect();
+    let only =
+        (checks.len() < CheckName::ALL.len()).then(|| format!("; only for {}", checks.join(", ")));
+    format!(
+        "woken {first}{repeat}, while {need} and nobody has acknowledged it{}",
+        only.unwrap_or_default()
+    )
 }

@@ -263,9 +263,16 @@ fn the_manual_describes_the_keys_in_markdown_too() {
     let text = |text: &str| text.replace('*', "\\*").replace('<', "\\<");
     for (section, says) in SECTIONS {
         expected += &format!("\n## `{}`\n\n{}\n", keys::heading(section), text(says));
-        for key in KEYS.iter().filter(|key| key.name.rsplit_once('.').unwrap().0 == *section) {
+        for key in KEYS
+            .iter()
+            .filter(|key| key.name.rsplit_once('.').unwrap().0 == *section)
+        {
             let mark = key.example.map_or("", |_| " (example)");
-            expected += &format!("\n- `{}`{mark}\\\n  {}\n", key.example_line(), text(&key.description()));
+            expected += &format!(
+                "\n- `{}`{mark}\\\n  {}\n",
+                key.example_line(),
+                text(&key.description())
+            );
         }
     }
     assert_generated("man/settings.md", &expected);
@@ -349,10 +356,7 @@ fn manuals_have_the_usual_sections() {
             "man/petanotify-alerts.7",
             &["DESCRIPTION", "HEALTH CODES", "SEE ALSO"],
         ),
-        (
-            "man/petanotify-setup.7",
-            &["UNDER SYSTEMD", "SEE ALSO"],
-        ),
+        ("man/petanotify-setup.7", &["UNDER SYSTEMD", "SEE ALSO"]),
         (
             "man/petanotify-ha.7",
             &["DESCRIPTION", "SECURITY", "SEE ALSO"],

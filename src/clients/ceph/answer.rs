@@ -346,6 +346,7 @@ pub fn parse_health(printed: &[u8]) -> anyhow::Result<Health> {
     let is_deaf = up > 0 && whole["pgmap"]["bytes_total"] == 0;
     let mut health = Health {
         quorum: answer.quorum_names,
+        monitor_count: whole["monmap"]["num_mons"].as_u64().unwrap_or(0),
         quorum_age: whole["quorum_age"].as_u64().map(Duration::from_secs),
         pg_states: states.filter(|(_, groups)| *groups > 0).collect(),
         osds_down,

@@ -192,7 +192,12 @@ impl Cluster {
         ignores: impl Fn(&str) -> bool + Copy,
         now: Timestamp,
     ) {
-        let is_any_down = health.checks.contains_key(codes::MON_DOWN);
+        // After an election, the quorum lacks a monitor some seconds before Ceph raises MON_DOWN.
+        let expected = health
+            .monitor_count
+            .min(self.topology.monitors.len() as u64);
+        let is_any_down =
+            health.checks.contains_key(codes::MON_DOWN) || (health.quorum.len() as u64) < expected;
         self.topology
             .update_monitors(&health.quorum, is_any_down, now);
         let explaining = health

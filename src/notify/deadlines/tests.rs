@@ -5,10 +5,10 @@ use crate::monitor::timing;
 
 const MANUAL: &str = include_str!("../../../man/petanotify-alerts.7");
 const GUIDE: [&str; 4] = [
-include_str!("../../../man/alerts.md"),
-include_str!("../../../man/monitoring.md"),
-include_str!("../../../man/reports.md"),
-include_str!("../../../man/troubleshooting.md"),
+    include_str!("../../../man/alerts.md"),
+    include_str!("../../../man/monitoring.md"),
+    include_str!("../../../man/reports.md"),
+    include_str!("../../../man/troubleshooting.md"),
 ];
 
 const ROWS: [Row; Row::Reminder as usize + 1] = [
@@ -77,10 +77,7 @@ fn manual_has_the_durations_of_the_code() {
             "PetaSAN runs iSCSI disks | {} |",
             timing::LEADER_ELECTION_HOLD,
         ),
-        (
-            "or all on one node | {} |",
-            timing::FEW_PATHS_HOLD,
-        ),
+        ("or all on one node | {} |", timing::FEW_PATHS_HOLD),
         ("fencing is off | {} |", timing::FENCING_OFF_HOLD),
         ("has kept returning for {}", timing::RETURNING_FOR),
         ("if it returns within {}", timing::WARNING_PAUSE),

@@ -153,3 +153,27 @@ fn growth_alert_is_at_most_as_urgent_as_configured() {
         );
     }
 }
+
+#[test]
+fn second_person_hears_that_a_host_is_back_with_a_dead_osd() {
+    let mut site = Site::new();
+    site.cluster.recipients(&[]);
+    site.cluster
+        .recipient_with("second@example.org", "after = \"2m\"\nwake = \"today\"");
+    let check = site.cluster.run(&["config", "check", "--offline"]);
+    assert_says(&check.stdout, &["only recipients with after"], &[]);
+    let alert = site.play(4, |it| {
+        for id in [6, 7] {
+            it.cluster.stop_osd(OsdId(id), FailureCause::Silence);
+        }
+    });
+    assert_says(&alert, &["but today"], &[]);
+    let end = site.play(5, |it| {
+        it.cluster.osds.get_mut(&OsdId(6)).unwrap().failure = None
+    });
+    assert_says(
+        &end,
+        &["nobody has to get up", "osd.7"],
+        &["all OSDs are up"],
+    );
+}

@@ -2,6 +2,7 @@
 
 use petanotify::facts::OsdId;
 use petanotify::simulator::FailureCause;
+use serde_json::json;
 
 use super::site::{Site, World, assert_says};
 
@@ -111,4 +112,51 @@ fn silence_on_a_standby_reminds_of_the_primary() {
         .run(&["silence", "add", "--for", "1h"])
         .exits(0)
         .logs(&["if node2 is up, run the same command there"]);
+}
+
+#[test]
+fn one_failed_pass_is_no_takeover() {
+    let site = standby_for("node4");
+    assert_eq!(site.play(3, stop([2])), "");
+    assert_eq!(
+        site.play(1, |it| it.edit = |_, answer| _ = answer.take()),
+        ""
+    );
+    assert_eq!(site.play(2, |it| it.edit = |_, _| {}), "");
+}
+
+#[test]
+fn silenced_reboot_of_the_primary_repeats_no_acknowledged_problem() {
+    let site = standby_for("node4");
+    assert_eq!(site.play(15, stop([2])), "");
+    site.cluster.run(&["ack", "osd.2"]).exits(0);
+    site.cluster
+        .run(&["silence", "add", "--node", "node4", "--for", "1h"])
+        .exits(0);
+    assert_eq!(site.play(2, stop([6, 7])), "");
+}
+
+#[test]
+fn escalation_counts_from_the_takeover() {
+    let mut site = standby_for("node4");
+    site.cluster.recipients(&[]);
+    site.cluster
+        .recipient_with("second@example.org", "after = \"5m\"");
+    assert_eq!(site.play(8, stop([0, 2, 4])), "");
+    assert_eq!(site.play(3, stop([6, 7])), "");
+    assert_says(&site.play(4, |_| {}), &["yes, now"], &[]);
+}
+
+#[test]
+fn host_is_dead_before_ceph_warns_of_its_monitor() {
+    let mails = standby_for("node2").play(1, |it| {
+        stop([2, 3])(it);
+        it.edit = |question, answer| {
+            if question == "status" {
+                answer["quorum_names"] = json!(["node1", "node3"]);
+                answer["monmap"]["num_mons"] = json!(3);
+            }
+        };
+    });
+    assert_says(&mails, &["but today", "monitor"], &[]);
 }

@@ -10,10 +10,10 @@ use petanotify::cli::Cli;
 use petanotify::config::keys::KEYS;
 
 use super::page;
-use crate::support::cli_definition::shell_words;
-use crate::support::cluster::Cluster;
 use crate::commands::demo;
 use crate::commands::risks::sound_cluster;
+use crate::support::cli_definition::shell_words;
+use crate::support::cluster::Cluster;
 use crate::support::pauses::skip_pauses;
 use crate::support::relay::{Fault, Stage};
 
@@ -24,13 +24,17 @@ fn guide_pages() -> Vec<String> {
 }
 
 fn readme_and_guide() -> String {
-    guide_pages().iter().fold(page("README.md"), |text, name| text + &page(name))
+    guide_pages()
+        .iter()
+        .fold(page("README.md"), |text, name| text + &page(name))
 }
 
 /// Returns the fenced blocks in this language, with continued lines joined.
 fn blocks(markdown: &str, language: &str) -> Vec<String> {
     let head = format!("{language}\n");
-    let fenced = markdown.split("```").filter_map(|it| it.strip_prefix(&head));
+    let fenced = markdown
+        .split("```")
+        .filter_map(|it| it.strip_prefix(&head));
     let blocks: Vec<String> = fenced.map(|it| it.replace("\\\n", "")).collect();
     assert!(!blocks.is_empty(), "no block of {language}");
     blocks
@@ -39,7 +43,10 @@ fn blocks(markdown: &str, language: &str) -> Vec<String> {
 /// Returns the commands of the shell blocks, without comments and pipes.
 fn shell_commands(markdown: &str) -> Vec<String> {
     let script = blocks(markdown, "sh").concat().replace(" && ", "\n");
-    script.lines().map(|it| first_command(it).to_owned()).collect()
+    script
+        .lines()
+        .map(|it| first_command(it).to_owned())
+        .collect()
 }
 
 fn first_command(line: &str) -> &str {
@@ -59,11 +66,16 @@ fn one_mail_waits() -> Cluster {
 #[test]
 fn commands_of_the_readme_and_of_daily_work_succeed() {
     let units = ["petanotify.service", "petanotify.timer"];
-    let daily_work = ["man/maintenance.md", "man/monitoring.md", "man/on-call.md", "man/reports.md"];
-let mut commands = shell_commands(&daily_work.map(page).concat());
-commands.retain(|it| it.starts_with("petanotify "));
-commands.extend(shell_commands(&page("README.md")));
-for command in commands {
+    let daily_work = [
+        "man/maintenance.md",
+        "man/monitoring.md",
+        "man/on-call.md",
+        "man/reports.md",
+    ];
+    let mut commands = shell_commands(&daily_work.map(page).concat());
+    commands.retain(|it| it.starts_with("petanotify "));
+    commands.extend(shell_commands(&page("README.md")));
+    for command in commands {
         let words = shell_words(&command);
         match words[0] {
             "petanotify" if ["risks", "ok-to-stop"].contains(&words[1]) => {
@@ -71,8 +83,12 @@ for command in commands {
                 skip_pauses(&mut cluster);
                 assert_ne!(cluster.run(&words[1..]).exits(0).stdout, "", "{command}");
             }
-            "petanotify" => assert_ne!(one_mail_waits().run(&words[1..]).exits(0).stdout, "", "{command}"),
-"systemctl" | "journalctl" => {
+            "petanotify" => assert_ne!(
+                one_mail_waits().run(&words[1..]).exits(0).stdout,
+                "",
+                "{command}"
+            ),
+            "systemctl" | "journalctl" => {
                 let names = words[1..].iter().filter(|word| word.contains("petanotify"));
                 for name in names.filter(|name| !name.contains("petasan")) {
                     let unit = units.iter().any(|unit| unit.starts_with(name));
@@ -101,10 +117,10 @@ for command in commands {
             }
             "cargo" => match words[1..] {
                 ["run", "--", "demo"] => assert_ne!(*demo::OUTPUT, ""),
-                ["test"]  => {}
+                ["test"] => {}
                 _ => panic!("{command}: is it tried anywhere?"),
             },
-            
+
             program => {
                 let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(program);
                 assert!(path.is_file(), "{command}: what is that?");
@@ -124,14 +140,21 @@ fn every_toml_block_passes_the_offline_check() {
         cluster.write_config(&config);
         let run = cluster.run(&["config", "check", "--offline", "--json"]);
         let document = run.json();
-        let is_clean = document["checks"].as_array().unwrap().iter().all(|it| it["outcome"] == "ok");
+        let is_clean = document["checks"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .all(|it| it["outcome"] == "ok");
         assert!(run.code == Some(0) && is_clean, "{config}\n{document:#}");
     }
 }
 
 #[test]
 fn every_webhook_format_has_a_recipe() {
-    let key = KEYS.iter().find(|it| it.name == "recipient.format").unwrap();
+    let key = KEYS
+        .iter()
+        .find(|it| it.name == "recipient.format")
+        .unwrap();
     let (description, recipes) = (key.description(), page("man/mail-and-chat.md"));
     let formats: Vec<&str> = description.split('"').skip(1).step_by(2).collect();
     assert!(formats.len() > 10, "{formats:?}");
@@ -143,7 +166,11 @@ fn every_webhook_format_has_a_recipe() {
 #[test]
 fn guide_lists_every_metric_and_no_other() {
     let metrics = |name| -> BTreeSet<String> {
-        page(name).split(['"', '`', '{']).filter(|it| it.starts_with("petanotify_")).map(str::to_owned).collect()
+        page(name)
+            .split(['"', '`', '{'])
+            .filter(|it| it.starts_with("petanotify_"))
+            .map(str::to_owned)
+            .collect()
     };
     let listed = metrics("man/monitoring.md");
     assert!(listed.contains("petanotify_osds_down"));
@@ -163,7 +190,8 @@ fn mail_in_the_guide_is_the_first_of_the_demo() {
     let mail = &output[output.find("Subject:").unwrap()..output.find("\n-- ").unwrap()];
     let block = format!("```text\n{mail}```\n");
     assert!(
-        page("man/alerts.md").contains(&block), "the guide lacks\n{block}"
+        page("man/alerts.md").contains(&block),
+        "the guide lacks\n{block}"
     );
 }
 
@@ -175,7 +203,9 @@ fn cron_line_of_the_guide_runs_a_check() {
     let command = line
         .strip_prefix("* * * * * root timeout --kill-after=35 270 /usr/local/bin/")
         .unwrap();
-    let command = command.replace(" 2>&1", ""); let arguments = &shell_words(first_command(&command))[1..]; let cluster = Cluster::new();
+    let command = command.replace(" 2>&1", "");
+    let arguments = &shell_words(first_command(&command))[1..];
+    let cluster = Cluster::new();
     cluster.ceph.situation("18.2.7", "one-osd-down");
     cluster.run(arguments).exits(0);
     assert_eq!(cluster.relay.take_mails().len(), 1);
@@ -190,7 +220,8 @@ fn subjects_of_the_guide_are_those_of_mails() {
         .filter(|name| name.ends_with(".eml"))
         .map(|name| golden_subject(&name))
         .collect();
-    let guide = page("man/alerts.md"); let told: Vec<&str> = guide
+    let guide = page("man/alerts.md");
+    let told: Vec<&str> = guide
         .lines()
         .filter(|line| line.starts_with("[prod] "))
         .collect();
@@ -205,7 +236,13 @@ fn every_command_line_parses() {
     let text = readme_and_guide();
     let mut lines = shell_commands(&text);
     for prose in text.split("```").step_by(2) {
-        lines.extend(prose.split('`').skip(1).step_by(2).map(|it| it.replace('\n', " ")));
+        lines.extend(
+            prose
+                .split('`')
+                .skip(1)
+                .step_by(2)
+                .map(|it| it.replace('\n', " ")),
+        );
     }
     let in_other_files = text.lines().filter_map(|it| it.split_once("/usr/bin/"));
     lines.extend(in_other_files.map(|(_, it)| it.to_owned()));
@@ -223,16 +260,27 @@ fn every_command_line_parses() {
 fn anchors(markdown: &str) -> Vec<String> {
     let headings = markdown.lines().filter(|it| it.starts_with('#'));
     headings
-        .map(|it| it.trim_start_matches(['#', ' ']).to_lowercase().replace(' ', "-"))
+        .map(|it| {
+            it.trim_start_matches(['#', ' '])
+                .to_lowercase()
+                .replace(' ', "-")
+        })
         .map(|it| it.replace(|c: char| !c.is_alphanumeric() && c != '-', ""))
         .collect()
 }
 
 #[test]
 fn every_relative_link_has_a_target() {
-    for name in guide_pages().iter().map(String::as_str).chain(["README.md", "tests/README.md"]) {
+    for name in guide_pages()
+        .iter()
+        .map(String::as_str)
+        .chain(["README.md", "tests/README.md"])
+    {
         let text = page(name).replace("src=\"", "](");
-        let links = text.split("](").skip(1).filter_map(|it| it.split([')', '"']).next());
+        let links = text
+            .split("](")
+            .skip(1)
+            .filter_map(|it| it.split([')', '"']).next());
         for link in links.filter(|it| !it.starts_with("https://")) {
             let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
             let mut target = Path::new(env!("CARGO_MANIFEST_DIR")).join(name);
@@ -241,7 +289,10 @@ fn every_relative_link_has_a_target() {
             }
             assert!(target.is_file(), "{name}: {link}");
             // The packages install the guide without the rest of the repository.
-            assert!(!(name.starts_with("man/") && file.contains('/')), "{name}: {link}");
+            assert!(
+                !(name.starts_with("man/") && file.contains('/')),
+                "{name}: {link}"
+            );
             if !anchor.is_empty() {
                 let known = anchors(&fs::read_to_string(target).unwrap());
                 assert!(known.iter().any(|it| it == anchor), "{name}: {link}");
@@ -257,5 +308,3 @@ fn index_links_every_page() {
         assert!(index.contains(&name.replace("man/", "](")), "{name}");
     }
 }
-
-

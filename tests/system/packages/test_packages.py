@@ -696,10 +696,10 @@ class Service(OnMachine):
 
         def play(variables=""):
             self.machine.write("/srv/play/hosts", f"[petanotify]\nlocalhost ansible_connection=local {variables}\n")
-            command = "cd /srv/play; HOME=/root LC_ALL=C.UTF-8 ansible-playbook --inventory hosts ansible.yml"
+            command = "cd /srv/play; ansible-playbook --inventory hosts ansible.yml"
             return self.machine.shell(command, check=False).stdout
 
-        self.put_keyring(ADMIN_KEYRING, self.ceph.admin_keyring)
+        self.put_keyring(ADMIN_KEYRING, self.ceph.conf.with_name("client.admin.keyring"))
         # Ansible must not take a webhook's placeholder for its own.
         config = to_toml(self.settings()) + "# {{subject}}\n"
         self.machine.write("/srv/play/petanotify.toml", config)

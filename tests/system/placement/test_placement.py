@@ -128,7 +128,9 @@ class Trial:
 
 
 def parse(arguments):
-    parser = argparse.ArgumentParser(prog=f"python3 -m {__spec__.name}", description=__doc__)
+    parser = argparse.ArgumentParser(
+        prog=f"python3 -m {__spec__.name}", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
     parser.add_argument("--seed", type=int, default=0, help="the seed of the first map (default: %(default)s)")
     parser.add_argument("--maps", type=int, default=len(SHAPES), help="the number of maps (default: %(default)s)")
     parser.add_argument("--verbose", action="store_true", help="print each verdict, not only the wrong ones")

@@ -62,7 +62,9 @@ SHOWN = 2
 
 
 def parse_arguments():
-    parser = argparse.ArgumentParser(prog=f"python3 -m {__spec__.name}", description=__doc__)
+    parser = argparse.ArgumentParser(
+        prog=f"python3 -m {__spec__.name}", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
     parser.add_argument("--old", default=LAST_RELEASE, help="a commit or a path (default: %(default)s)")
     parser.add_argument("--new", default=str(binary()), help="a commit or a path (default: the release build)")
     parser.add_argument("--seed", type=int, default=0, help="the seed of the first story (default: %(default)s)")

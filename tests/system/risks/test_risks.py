@@ -288,7 +288,9 @@ class HalfFull(Questions):
 
 
 def parse(arguments):
-    parser = argparse.ArgumentParser(prog=f"python3 -m {__spec__.name}", description=__doc__)
+    parser = argparse.ArgumentParser(
+        prog=f"python3 -m {__spec__.name}", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
     parser.add_argument(
         "names", nargs="*", metavar="NAME", help="run only the other tests that have this in their name"
     )

@@ -58,7 +58,9 @@ ATTEMPTS = 3
 
 
 def parse(arguments):
-    parser = argparse.ArgumentParser(prog=f"python3 -m {__spec__.name}", description=__doc__)
+    parser = argparse.ArgumentParser(
+        prog=f"python3 -m {__spec__.name}", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
     parser.add_argument("--seed", type=int, help=f"play only random stories, from this seed (default: {SEED})")
     parser.add_argument("--rounds", type=int, help=f"play only random stories, with so many events (default: {ROUNDS})")
     parser.add_argument(

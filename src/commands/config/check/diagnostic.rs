@@ -97,7 +97,7 @@ impl Diagnostic {
         let name = renamed.map_or(&*self.name, |(_, it)| it);
         let detail = &self.detail;
         let plain = if style.unicode { sign } else { word };
-        let lines = style.wrap_beside(&format!("{plain}{section:<10}{name:<11}"), detail);
+        let lines = style.wrap_beside(&format!("{plain}{section:<10}{name:<10} "), detail);
         let mut text = lines.replacen(plain, &mark, 1);
         for line in self.advice.iter().flat_map(|advice| advice.lines()) {
             // What is to be copied stays in one line.

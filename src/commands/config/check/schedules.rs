@@ -38,6 +38,13 @@ pub(super) fn diagnose(context: &Context) -> Vec<Diagnostic> {
             "Remove after from the [[recipient]] of the first person.",
         ));
     }
+    let woken_today = recipients.iter().filter(|it| it.wake == Wake::Today);
+    if woken_today.map(|it| it.after).min().flatten().is_some() {
+        found.push(ON_CALL.warning(
+            "only recipients with after have wake = \"today\", so a dead host wakes them, but not the first person",
+            "Add wake = \"today\" to the [[recipient]] of the first person.",
+        ));
+    }
     found.extend(context.settings.maintenance.iter().map(|window| {
         let nodes = match &window.nodes[..] {
             [] => "all nodes".to_owned(),
