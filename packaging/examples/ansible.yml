@@ -23,6 +23,8 @@
     - name: Install the package
       ansible.builtin.apt:
         deb: /var/cache/petanotify.deb
+        # On PetaSAN, the package would start the timer before the configuration is there.
+        policy_rc_d: 101
 
     # ceph leaves an empty file if it fails, which must not count as a key.
     - name: Create a read-only Ceph key

@@ -146,7 +146,8 @@ pub const KEYS: &[Key] = keys! {
         through ssh or sudo.";
     "ceph.settle_timeout" = "15s", LengthOrOff("30s"),
         "Ceph's figures show a failure only after some seconds. A run that finds a new failure waits at most this long for them, \
-        so that its mail can say whether clients and data are affected. It waits as long for the pause after a restart to end.";
+        so that its mail can say whether clients and data are affected. It also waits this long if clients \
+        pause after the restart of an OSD.";
     "ceph.timeout" = "20s", Length(HOUR),
         "How long petanotify waits for Ceph's answers. systemd ends a run after 270 seconds. If you set a longer timeout, also increase \
         TimeoutStartSec= of the service.";
@@ -231,7 +232,7 @@ pub const KEYS: &[Key] = keys! {
 
     "notify.recovery" = true, Flag,
         "Whether a mail is sent when a problem is solved. If other problems remain, it is sent an hour after the problem was solved, \
-        or after three minutes if nobody has to act now any more.";
+        or after three minutes if the incident is no longer urgent.";
     "notify.remind_every" = "off", LengthOrOff(YEAR),
         "How long after the last mail petanotify sends a reminder of unsolved problems. The time until the next reminder doubles each \
         time, up to a month. For example, 24h sends reminders after 1, 3, 7 and 15 days, and then once a month.";

@@ -198,10 +198,9 @@ pub(super) fn update_clock(
             it.1.is_announced() && it.1.suppressed.is_none() && carries(cluster, it, harm)
         })
     };
-    let starts = primary != Some(Primary::Up)
-        && (assessment.unacknowledged().harms())
+    let sends = primary != Some(Primary::Up); let starts = sends && (assessment.unacknowledged().harms())
             .any(|(_, it)| it.topic == topic && it.is_urgent() && is_reported(it));
-    let runs = is_waiting || assessment.wakes_for(topic);
+    let runs = is_waiting || (sends && assessment.wakes_for(topic));
     if let Some(incident) = cluster
         .topics
         .get_mut(&topic)

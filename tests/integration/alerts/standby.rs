@@ -127,13 +127,13 @@ fn one_failed_pass_is_no_takeover() {
 
 #[test]
 fn silenced_reboot_of_the_primary_repeats_no_acknowledged_problem() {
-    let site = standby_for("node4");
-    assert_eq!(site.play(15, stop([2])), "");
+    let site = standby_for("node3");
+    assert_eq!(site.play(3, stop([2])), "");
     site.cluster.run(&["ack", "osd.2"]).exits(0);
     site.cluster
-        .run(&["silence", "add", "--node", "node4", "--for", "1h"])
+        .run(&["silence", "add", "--node", "node3", "--for", "1h"])
         .exits(0);
-    assert_eq!(site.play(2, stop([6, 7])), "");
+    assert_eq!(site.play(4, |it| it.cluster.machines[2].has_monitor_failed = true), "");
 }
 
 #[test]

@@ -966,7 +966,7 @@ def readme_commands(program):
 
 class ReadmeScenarios(Scenario):
     def test_any_other_cluster(self):
-        """what README.md has to be typed on other clusters: a key that can only look, a node"""
+        """the commands of README.md and setup-ceph.md: a key that can only look, a node"""
         keyrings = folder / "etc-ceph"
         keyrings.mkdir()
         for line in readme_commands("(umask"):

@@ -39,7 +39,7 @@ class Terminal:
 
 
 def first_mail(machine, mail):
-    """The commands of README.md's section on installing, with this mail server's particulars."""
+    """The steps of man/setup-ceph.md, with this mail server's particulars."""
     machine.write("/root/ca.pem", mail.ca_file.read_text())
     package = f"/root/{deb().name}"
     machine.path(package).write_bytes(deb().read_bytes())
