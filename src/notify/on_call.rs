@@ -63,8 +63,17 @@ impl<'a> Call<'a> {
         topic: Topic,
         subscription: &Subscription,
     ) -> Self {
+        let last_ack = cluster
+            .topic(topic)
+            .and_then(|it| it.incident.as_ref()?.last_ack());
         if let Some(since) = wake_today::called_since(cluster, topic, subscription) {
-            return Call::Open(self.open_since().map_or(since, |it| it.min(since)));
+            // A new harm of an acknowledged problem is a new call, with its own time to answer.
+            let was_answered = last_ack.is_some_and(|it| it.at >= since);
+            return Call::Open(
+                self.open_since()
+                    .filter(|it| was_answered || *it < since)
+                    .unwrap_or(since),
+            );
         }
         let state = cluster.topic(topic).filter(|it| {
             subscription.wake == Wake::Today
@@ -73,9 +82,7 @@ impl<'a> Call<'a> {
                     problem.pressing_since.is_some() && problem.is_acknowledged()
                 })
         });
-        state
-            .and_then(|it| it.incident.as_ref()?.last_ack())
-            .map_or(self, Call::Answered)
+        state.and(last_ack).map_or(self, Call::Answered)
     }
 
     pub(super) fn open_since(self) -> Option<Timestamp> {
@@ -198,7 +205,9 @@ pub(super) fn update_clock(
             it.1.is_announced() && it.1.suppressed.is_none() && carries(cluster, it, harm)
         })
     };
-    let sends = primary != Some(Primary::Up); let starts = sends && (assessment.unacknowledged().harms())
+    let sends = primary != Some(Primary::Up);
+    let starts = sends
+        && (assessment.unacknowledged().harms())
             .any(|(_, it)| it.topic == topic && it.is_urgent() && is_reported(it));
     let runs = is_waiting || (sends && assessment.wakes_for(topic));
     if let Some(incident) = cluster

@@ -160,7 +160,7 @@ fn second_person_hears_that_a_host_is_back_with_a_dead_osd() {
     site.cluster.recipients(&[]);
     site.cluster
         .recipient_with("second@example.org", "after = \"2m\"\nwake = \"today\"");
-    
+
     let alert = site.play(4, |it| {
         for id in [6, 7] {
             it.cluster.stop_osd(OsdId(id), FailureCause::Silence);
@@ -181,6 +181,6 @@ fn second_person_hears_that_a_host_is_back_with_a_dead_osd() {
 fn config_check_warns_if_a_dead_host_wakes_only_the_second_person() {
     let mut cluster = Cluster::new();
     cluster.recipient_with("second@example.org", "after = \"2m\"\nwake = \"today\"");
-    let check = cluster.run(&["config", "check", "--offline"]).exits(0);
-    assert_says(&check.stdout, &["only recipients with after"], &[]);
+    let check = cluster.run(&["config", "check", "--offline"]);
+    assert_says(&check.exits(0).stdout, &["only recipients with after"], &[]);
 }

@@ -133,7 +133,10 @@ fn silenced_reboot_of_the_primary_repeats_no_acknowledged_problem() {
     site.cluster
         .run(&["silence", "add", "--node", "node3", "--for", "1h"])
         .exits(0);
-    assert_eq!(site.play(4, |it| it.cluster.machines[2].has_monitor_failed = true), "");
+    assert_eq!(
+        site.play(4, |it| it.cluster.machines[2].has_monitor_failed = true),
+        ""
+    );
 }
 
 #[test]
