@@ -13,6 +13,7 @@ use crate::config::Wake;
 use crate::monitor::Topic;
 use crate::monitor::assessment::Reason;
 use crate::monitor::cluster::Cluster;
+use crate::monitor::harm::Harm;
 use crate::monitor::problems::problem::Problem;
 
 fn is_unanswered(problem: &Problem) -> bool {
@@ -79,17 +80,16 @@ impl Comparison<'_> {
             .then(|| Row::Worse.since(self.now))
     }
 
-    /// Returns news if what has woken the recipient is over, and the problems that remain can wait.
+    /// Returns news if what has woken the recipient is over, and the rest of that failure can wait.
+    /// Unlike the end of the whole failure, this does not wait for missing copies.
     pub(super) fn no_longer_pressing(self, subscription: &Subscription) -> Option<News> {
-        let is_over = self.ends_call_for_today(subscription.wake)
-            && !self.is_called_today(subscription)
-            && self.diff.active().next().is_some();
-        let ends = self
-            .diff
-            .resolved
-            .iter()
-            .filter_map(|(_, it)| it.recovered_at());
-        Some(Row::FailureOver.since(self.settled(ends.max().filter(|_| is_over)?)?))
+        let is_over =
+            self.ends_call_for_today(subscription.wake) && !self.is_called_today(subscription);
+        let has_rest = || self.diff.active().next().is_some() && !self.diff.is_failure_over();
+        let mut doubts = self.cluster.assessment().unacknowledged().doubts();
+        let do_clients_work =
+            doubts.next().is_none() && self.cluster.harm_hold.harm < Harm::Waiting;
+        (is_over && has_rest() && do_clients_work).then(|| Row::FailureOver.since(self.now))
     }
 
     /// Returns whether a message of this row rings, although nobody has to act now.

@@ -137,10 +137,10 @@ fn urgent_test_rings_and_leaves_no_page_open() {
 #[test]
 fn acknowledged_quota_does_not_hasten_the_escalation_of_a_full_osd() {
     let site = Site::with_keys("wake = \"today\"");
-    let alone = play(&site, FullOsd(3)).second_person;
+    let alone = play(&site, FullOsd(96)).second_person;
     site.begin(Quota("scratch", 100));
     assert!(!site.passes(0..4).is_empty() && alone > Some(0));
     site.run("ack").exits(0);
     site.passes([1, 200]);
-    assert_eq!(play(&site, FullOsd(3)).second_person, alone);
+    assert_eq!(play(&site, FullOsd(96)).second_person, alone);
 }

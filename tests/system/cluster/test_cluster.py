@@ -217,7 +217,7 @@ class Scenario(unittest.TestCase):
         self.assertEqual((run.status, run.stderr), (0, ""))
         document = run.json
         self.assertEqual(document["version"], 1)
-        keys = "id check kind raised to subject attempts last_attempt next_attempt last_error"
+        keys = "id check kind raised to name subject attempts last_attempt next_attempt last_error"
         for message in document["messages"]:
             self.assertEqual(set(message), set(keys.split()))
         return document["messages"]
