@@ -208,6 +208,10 @@ pub struct Health {
     pub osd_epoch: u64,
     /// Set if the pass has found a new failure, and has made sure that `pg_states` is younger.
     pub is_current: bool,
+    /// Set if a host has just failed, and `pg_states` has had time to show that, but does not.
+    /// Either the host held no data, or the active manager died with it. The monitors then repeat
+    /// its last figures for 30 s (`mon_mgr_beacon_grace`).
+    pub may_be_frozen: bool,
 }
 
 impl Health {

@@ -70,7 +70,7 @@ impl<'a> Settling<'a> {
     }
 
     /// Returns how long to wait before asking again, or `None` if these answers count. Sets
-    /// [`Health::is_current`].
+    /// [`Health::is_current`] and [`Health::may_be_frozen`].
     pub(crate) fn next_wait(
         &mut self,
         (health, tree): (&mut Health, &OsdTree),
@@ -86,6 +86,9 @@ impl<'a> Settling<'a> {
         if let Some(failure) = &failure {
             health.is_current =
                 failure.is_reflected_in_pg_stats(health, unchanged_for, received_at);
+            health.may_be_frozen = failure.has_lost_host
+                && unchanged_for >= PG_STATS_LAG
+                && !failure.shows_more_missing(health);
         }
         // A pause is waited out as it would be without an acknowledged harm.
         let ignores = |code: &str| {
@@ -198,6 +201,8 @@ struct NewFailure<'a> {
     hosts: &'a Hosts,
     /// Set if an OSD that holds data has gone down.
     has_lost_osds: bool,
+    /// Set if such an OSD was the last of its host.
+    has_lost_host: bool,
     /// Nodes that Consul has lost. Ceph may need half a minute to miss their OSDs.
     lost_nodes: Vec<Name>,
 }
@@ -209,10 +214,15 @@ impl<'a> NewFailure<'a> {
         membership: Option<&Membership>,
         hosts: &'a Hosts,
     ) -> Option<Self> {
-        let has_lost_osds = tree
+        let mut lost_osds = tree
             .down
             .iter()
-            .any(|(id, osd)| !osd.out && !before.is_active(&Entity::Osd(*id)));
+            .filter(|(id, osd)| !osd.out && !before.is_active(&Entity::Osd(**id)))
+            .peekable();
+        let has_lost_osds = lost_osds.peek().is_some();
+        let has_lost_host = lost_osds
+            .filter_map(|(_, osd)| tree.hosts.get(osd.host.as_ref()?))
+            .any(|host| host.up == 0);
         let lost_nodes: Vec<Name> = membership
             .iter()
             .flat_map(|it| &it.nodes)
@@ -227,6 +237,7 @@ impl<'a> NewFailure<'a> {
             before,
             hosts,
             has_lost_osds,
+            has_lost_host,
             lost_nodes,
         })
     }
@@ -283,6 +294,7 @@ mod tests {
     use super::*;
     use crate::facts::{Absence, DownOsd, HealthCheck, HealthSeverity, Host};
     use crate::monitor::codes;
+    use crate::monitor::memory::impact::ClientAccess;
 
     const NOW: Timestamp = Timestamp::constant(1_800_000_000, 0);
 
@@ -347,6 +359,41 @@ mod tests {
                 is_current,
                 "{groups} {changed_ago:?} {waited}"
             );
+        }
+    }
+
+    #[test]
+    fn figures_that_ignore_a_dead_host_neither_reassure_nor_wake() {
+        use ClientAccess::{Fine, Pausing, WereFine};
+        use DataRedundancy::{Awaited, Complete, Unknown};
+
+        let (before, checks) = (healthy_a_minute_ago(), Checks::default());
+        for (up, groups, expected) in [
+            (0, "active+clean", (WereFine, Unknown)),
+            (0, "active+undersized", (Fine, Awaited)),
+            // The host lives, so the OSD held no data.
+            (1, "active+clean", (Fine, Complete)),
+        ] {
+            let mut tree = one_osd_down(false);
+            let domains = Vec::new();
+            tree.hosts.insert("node1".to_owned(), Host { up, domains });
+            tree.down.get_mut(&OsdId(1)).unwrap().host = Some("node1".to_owned());
+            let with = |states| Health {
+                awaited_osds: 1,
+                ..figures(states)
+            };
+            let mut health = with(groups);
+            let mut settling = Settling::new(&before, None, &checks, NOW, 2 * PG_STATS_LAG);
+            let mut waited = Duration::ZERO;
+            while let Some(wait) = settling.next_wait((&mut health, &tree), NOW, waited) {
+                waited += wait;
+            }
+            let first = Impact::from_health(&health, |_| false, before.impact);
+            assert_eq!((first.clients, first.data), expected, "{up} {groups}");
+
+            // A pause that the next manager reports is still the first one.
+            let next = Impact::from_health(&with("active+wait"), |_| false, Some(first));
+            assert_eq!(next.clients, Pausing, "{up} {groups}");
         }
     }
 

@@ -118,7 +118,7 @@ fn client_access(
     let is_stuck = counts_groups && pg_states::any(health, &[&STUCK]);
     let pauses = counts_groups && pg_states::any(health, &[&PAUSED]);
     let pauses = pauses.then_some(ClientAccess::Unreachable);
-    let is_unknown = pg_states::any(health, &[&UNKNOWN]);
+    let is_unknown = has_unknown_groups(health);
     // A group that is still stale when the figures have caught up has no OSD left to report it.
     let is_orphaned = counts_groups && health.is_current && pg_states::any(health, &[&STALE]);
     // Without an earlier pass, a failure that has not settled yet is no reason to assume the worst.
@@ -139,6 +139,10 @@ fn client_access(
         (None, None) if is_unknown || has_lost_more_osds(health, before) => ClientAccess::WereFine,
         (None, None) => ClientAccess::Fine,
     }
+}
+
+fn has_unknown_groups(health: &Health) -> bool {
+    health.may_be_frozen || pg_states::any(health, &[&UNKNOWN])
 }
 
 /// Returns whether some OSDs were down in the previous pass, and more are down now. Perhaps Ceph's
@@ -176,7 +180,7 @@ fn data_redundancy(health: &Health, before: Option<Impact>) -> DataRedundancy {
         || are_pg_stats_stale_after_recovery(health, before)
     {
         DataRedundancy::Undecided
-    } else if !has_missing_copies(health) && pg_states::any(health, &[&UNKNOWN]) {
+    } else if !has_missing_copies(health) && has_unknown_groups(health) {
         DataRedundancy::Unknown
     } else if !has_missing_copies(health) {
         DataRedundancy::Complete

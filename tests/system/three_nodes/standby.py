@@ -62,6 +62,7 @@ class Standby(unittest.TestCase):
         (alert,) = self.mails
         self.assertIn(host, alert.splitlines()[0])
         self.assertRegex(alert, "but today|yes, now")
+        self.assertNotRegex(alert, r"Data: +all copies")
         self.assertEqual("the standby for node1" in alert, sender == "node2")
         self.nodes.heal()
         wait_until(self.is_over, "the all-clear", limit=180)
@@ -71,6 +72,9 @@ class Standby(unittest.TestCase):
 
     def test_death_of_the_primary(self):
         """the standby reports and clears the death of the watcher"""
+        # The manager dies with node1. Until the monitors miss it, they repeat its last figures.
+        self.addCleanup(self.nodes.command, "config", "rm", "mon", "mon_mgr_beacon_grace")
+        self.nodes.command("config", "set", "mon", "mon_mgr_beacon_grace", "90")
         self.lose("node1", sender="node2")
 
     def test_death_of_the_standby(self):
