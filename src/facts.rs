@@ -206,11 +206,11 @@ pub struct Health {
     /// The version of the OSD map (`osdmap.epoch`). It grows with every change of an OSD, a pool or
     /// a flag.
     pub osd_epoch: u64,
-    /// Set if the pass has found a new failure, and has made sure that `pg_states` is younger.
+    /// Set if the pass has found a new failure, and `pg_states` has had time to show it.
     pub is_current: bool,
-    /// Set if a host has just failed, and `pg_states` has had time to show that, but does not.
-    /// Either the host held no data, or the active manager died with it. The monitors then repeat
-    /// its last figures for 30 s (`mon_mgr_beacon_grace`).
+    /// Set if a host has just failed, but no further copies are missing even after a wait. The
+    /// active manager may have run on that host: the monitors repeat the last figures of a dead
+    /// manager for 30 s (`mon_mgr_beacon_grace`). A host without data looks the same.
     pub may_be_frozen: bool,
 }
 

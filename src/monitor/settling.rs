@@ -201,7 +201,7 @@ struct NewFailure<'a> {
     hosts: &'a Hosts,
     /// Set if an OSD that holds data has gone down.
     has_lost_osds: bool,
-    /// Set if such an OSD was the last of its host.
+    /// Set if the host of a lost OSD has no OSD up.
     has_lost_host: bool,
     /// Nodes that Consul has lost. Ceph may need half a minute to miss their OSDs.
     lost_nodes: Vec<Name>,
