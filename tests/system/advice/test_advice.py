@@ -14,6 +14,7 @@ from tests.system.cluster.common import run_cases
 from tests.system.parts.ceph import Ceph
 from tests.system.parts.machines import into_private_network
 from tests.system.parts.processes import end_orderly_on_signals, private_folder, run, wait_until
+from tests.system.truth.watcher import NOISE
 
 # Ceph's own waits, from minutes to seconds.
 CONFIGURATION = """\
@@ -32,7 +33,9 @@ class Advice(Reader):
         self.ceph.create_pool("vms", groups=8)
         self.expect_working()
         wait_until(lambda: self.ceph.pool_usage("vms")["objects"], "the objects to be counted")
+        self.ceph.wait_until_healthy(ignored=NOISE)
         super().setUp()
+        self.assertEqual(self.text, "", "mails about a healthy cluster")
 
     def set_flag(self, flag):
         self.addCleanup(self.ceph.command, "osd", "unset", flag)

@@ -15,9 +15,6 @@ from tests.system.parts.processes import private_folder, wait_until
 
 SHOW_MAILS = os.environ.get("PETANOTIFY_SHOW_MAILS") == "1"
 
-# What Ceph says of a new cluster, whatever is done to it.
-HARMLESS = {"AUTH_INSECURE_GLOBAL_ID_RECLAIM_ALLOWED"}
-
 NOT_BLOCKED = "can read and write everything"
 ALL_COPIES = "all copies … are there"
 
@@ -56,10 +53,7 @@ class WholeMails(unittest.TestCase):
 
     def mend(self):
         self.ceph.heal()
-        self.ceph.wait_until_settled()
-        self.ceph.wait_until_clean()
-        log = self.ceph.folder / "cluster.log"
-        wait_until(lambda: self.ceph.health_codes() <= HARMLESS, "Ceph to be healthy", log=log)
+        self.ceph.wait_until_healthy()
 
     def show(self, *texts):
         if SHOW_MAILS:

@@ -23,6 +23,9 @@ EMPTY_PERCENT = 3
 # From then on Ceph calls an OSD nearly full (`mon_osd_nearfull_ratio`).
 NEARFULL_PERCENT = 85
 
+# What Ceph says of a new cluster, whatever is done to it.
+HARMLESS = {"AUTH_INSECURE_GLOBAL_ID_RECLAIM_ALLOWED"}
+
 # BlueStore needs this much. The file is sparse, and only what is written takes memory.
 BLUESTORE_BYTES = 1024 * MIB
 
@@ -269,6 +272,16 @@ class Ceph:
 
         wait_until(settled, "the placement groups to follow the map", log=self.folder / "mgr.x.log")
 
+    def wait_until_healthy(self, ignored=()):
+        """Waits until all placement groups are clean, and Ceph has no warning but the `ignored` health codes.
+
+        A warning outlasts its cause. For example, an OSD stays backfillfull for some seconds after it has room again.
+        """
+        self.wait_until_settled()
+        self.wait_until_clean()
+        allowed = HARMLESS.union(ignored)
+        wait_until(lambda: self.health_codes() <= allowed, "Ceph to be healthy", log=self.folder / "cluster.log")
+
     # What can be done to it.
 
     def create_pool(self, name, groups):
@@ -279,6 +292,8 @@ class Ceph:
         self.command("osd", "pool", "create", name, groups, groups, "replicated", "by-host")
         self.command("osd", "pool", "set", name, "size", 3)
         self.command("osd", "pool", "application", "enable", name, "rbd")
+        # Until `ceph df` lists the pool, the clean groups in `ceph status` are those of other pools, even deleted ones.
+        wait_until(lambda: self.pool_usage(name), f"the figures of pool {name}", log=self.folder / "mgr.x.log")
         self.wait_until_clean()
 
     def delete_pool(self, name):
