@@ -48,7 +48,7 @@ class Standby(unittest.TestCase):
         self.play(4)
         return not any(it.run("status", "--json").json["incidents"] for it in (self.primary, self.standby))
 
-    def lose(self, host, sender):
+    def kill(self, host, sender):
         self.play(0)
         for name in DAEMONS[host]:
             self.nodes.kill(name)
@@ -64,6 +64,8 @@ class Standby(unittest.TestCase):
         self.assertRegex(alert, "but today|yes, now")
         self.assertNotRegex(alert, r"Data: +all copies")
         self.assertEqual("the standby for node1" in alert, sender == "node2")
+
+    def revive(self, host, sender):
         self.nodes.heal()
         wait_until(self.is_over, "the all-clear", limit=180)
         own = [it for it in self.mails if f"sent by {sender}" in it]
@@ -74,16 +76,20 @@ class Standby(unittest.TestCase):
         """the standby reports and clears the death of the watcher"""
         # The manager dies with node1. Until the monitors miss it, they repeat its last figures.
         self.addCleanup(self.nodes.command, "config", "rm", "mon", "mon_mgr_beacon_grace")
-        self.nodes.command("config", "set", "mon", "mon_mgr_beacon_grace", "90")
-        self.lose("node1", sender="node2")
+        self.nodes.command("config", "set", "mon", "mon_mgr_beacon_grace", "300")
+        self.kill("node1", sender="node2")
+        self.assertTrue(self.nodes.json("status")["mgrmap"]["available"], "the monitors have missed the manager")
+        self.revive("node1", sender="node2")
 
     def test_death_of_the_standby(self):
         """the watcher reports and clears the death of its standby"""
-        self.lose("node2", sender="node1")
+        self.kill("node2", sender="node1")
+        self.revive("node2", sender="node1")
 
     def test_death_of_the_third_host(self):
         """only the watcher reports and clears the death of the third host"""
-        self.lose("node3", sender="node1")
+        self.kill("node3", sender="node1")
+        self.revive("node3", sender="node1")
 
     def test_names(self):
         """config check refuses the standby's own name and an unknown one, and advises a lone watcher"""
