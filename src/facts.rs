@@ -208,9 +208,10 @@ pub struct Health {
     pub osd_epoch: u64,
     /// Set if the pass has found a new failure, and `pg_states` has had time to show it.
     pub is_current: bool,
-    /// Set if a host has just failed, but no further copies are missing even after a wait. The
-    /// active manager may have run on that host: the monitors repeat the last figures of a dead
-    /// manager for 30 s (`mon_mgr_beacon_grace`). A host without data looks the same.
+    /// Set if this pass has found a newly dead host, but the figures show no further missing copies
+    /// even after a wait. The active manager may have run on that host: the monitors repeat the
+    /// last figures of a dead manager for 30 s (`mon_mgr_beacon_grace`). A host without data looks
+    /// the same, and so does one that fails just as another returns.
     pub may_be_frozen: bool,
 }
 
