@@ -381,20 +381,24 @@ impl<'a> DecisionInput<'a> {
             .of_new_problems(self.reportable(), self.notify.flapping);
         let early = waiting.find(|(news, _)| news.row != Row::MoreOfTheSame);
         let early = early.map(|(_, (entity, it))| WaitReason::Early(entity.clone(), it.since));
-        let suppressed = diff
-            .suppressed
-            .iter()
-            .find_map(|it| match it.1.recovered_at() {
-                Some(since) => Some(WaitReason::Recovering(it.0.clone(), since)),
-                None => self.suppression(it),
-            });
         let last = known
             .mails
             .last()
             .filter(|_| known.has_open_alert() && !diff.is_all_clear());
+        let unwanted = self.unwanted().filter(|_| last.is_none());
+        let subscription = self.subscription();
+        // A problem that the recipient would not get anyway must not hide the setting.
+        let suppressed = diff
+            .suppressed
+            .iter()
+            .filter(|(entity, it)| unwanted.is_none() || subscription.wants(entity, it))
+            .find_map(|it| match it.1.recovered_at() {
+                Some(since) => Some(WaitReason::Recovering(it.0.clone(), since)),
+                None => self.suppression(it),
+            });
         (early.or(suppressed))
             .or(last.map(|it| WaitReason::Notified(*it)))
-            .or_else(|| self.unwanted())
+            .or(unwanted)
             .unwrap_or(WaitReason::AllWell)
     }
 

@@ -105,6 +105,23 @@ fn dry_run_says_which_setting_keeps_an_alert_from_a_recipient() {
 }
 
 #[test]
+fn status_names_the_setting_beside_another_warning_that_is_held_back() {
+    let mut cluster = Cluster::for_story();
+    cluster.recipients(&["desk@example.org"]);
+    cluster.recipient_with("boss@example.org", "severity = \"critical\"");
+    cluster.relay.refuse("desk@example.org", "451 later");
+    cluster.run(&["check"]);
+    cluster.ceph.situation("18.2.7", "one-osd-down");
+    cluster.run(&["check"]);
+    cluster.run(&["check"]);
+    assert_says(
+        &cluster.run(&["status"]).stdout,
+        &["boss@example.org: gets only critical alerts"],
+        &[],
+    );
+}
+
+#[test]
 fn columns_of_the_queue_fit_hours_and_minutes() {
     let mut site = Site::new();
     site.cluster.recipients(&["desk@example.org"]);
