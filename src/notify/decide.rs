@@ -385,9 +385,13 @@ impl<'a> DecisionInput<'a> {
             .mails
             .last()
             .filter(|_| known.has_open_alert() && !diff.is_all_clear());
-        let unwanted = self.unwanted().filter(|_| last.is_none());
+        let unwanted = match last {
+            Some(_) => None,
+            None => self.unwanted(),
+        };
         let subscription = self.subscription();
-        // A problem that the recipient would not get anyway must not hide the setting.
+        // The recipient's `severity` or `checks` explains a missing mail better than a suppressed
+        // problem that they would not get anyway.
         let suppressed = diff
             .suppressed
             .iter()
