@@ -48,7 +48,7 @@ class Standby(unittest.TestCase):
         self.play(4)
         return not any(it.run("status", "--json").json["incidents"] for it in (self.primary, self.standby))
 
-    def kill(self, host, sender):
+    def kill_and_expect_alert(self, host, sender):
         self.play(0)
         for name in DAEMONS[host]:
             self.nodes.kill(name)
@@ -65,7 +65,7 @@ class Standby(unittest.TestCase):
         self.assertNotRegex(alert, r"Data: +all copies")
         self.assertEqual("the standby for node1" in alert, sender == "node2")
 
-    def revive(self, host, sender):
+    def heal_and_expect_all_clear(self, host, sender):
         self.nodes.heal()
         wait_until(self.is_over, "the all-clear", limit=180)
         own = [it for it in self.mails if f"sent by {sender}" in it]
@@ -77,19 +77,19 @@ class Standby(unittest.TestCase):
         # The manager dies with node1. Until the monitors miss it, they repeat its last figures.
         self.addCleanup(self.nodes.command, "config", "rm", "mon", "mon_mgr_beacon_grace")
         self.nodes.command("config", "set", "mon", "mon_mgr_beacon_grace", "300")
-        self.kill("node1", sender="node2")
+        self.kill_and_expect_alert("node1", sender="node2")
         self.assertTrue(self.nodes.json("status")["mgrmap"]["available"], "the monitors have missed the manager")
-        self.revive("node1", sender="node2")
+        self.heal_and_expect_all_clear("node1", sender="node2")
 
     def test_death_of_the_standby(self):
         """the watcher reports and clears the death of its standby"""
-        self.kill("node2", sender="node1")
-        self.revive("node2", sender="node1")
+        self.kill_and_expect_alert("node2", sender="node1")
+        self.heal_and_expect_all_clear("node2", sender="node1")
 
     def test_death_of_the_third_host(self):
         """only the watcher reports and clears the death of the third host"""
-        self.kill("node3", sender="node1")
-        self.revive("node3", sender="node1")
+        self.kill_and_expect_alert("node3", sender="node1")
+        self.heal_and_expect_all_clear("node3", sender="node1")
 
     def test_names(self):
         """config check refuses the standby's own name and an unknown one, and advises a lone watcher"""
