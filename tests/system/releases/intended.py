@@ -22,31 +22,7 @@ class Row(NamedTuple):
     reason: str
 
 
-INTENDED = [
-    Row(r"extra: pager gets the all-clear ", 19, "PagerDuty resolves each alert when its own problem is over."),
-    Row(
-        r"(extra: \w+ gets the notice|flood: \w+ gets 1 repeats,) .*\(HEALTH_WARN, can-wait\) of daemon ",
-        7,
-        "A warning that spreads is reported within an hour.",
-    ),
-    Row(r"extra: \w+ gets the takeover .*now ceph health mute ", 15, "A mute in Ceph acknowledges its health check."),
-    Row(
-        r"field: status --json no longer has \.consequences\.(do_requests_hang|restrictions) ",
-        2,
-        "The consequences leave out a muted health check.",
-    ),
-    Row(
-        r"(calmer: |missing: \w+ no longer gets the urgent alert |extra: \w+ gets the notice )"
-        r".*(pool images|ssd) .*now ceph health mute ",
-        10,
-        "A muted problem no longer makes the mail about another problem urgent.",
-    ),
-    Row(
-        r"(calmer|missing|extra|untold): .*osd\.6.* node\(s\); Consul has no leader;",
-        21,
-        "A silenced problem no longer makes the mail about another problem urgent.",
-    ),
-]
+INTENDED = []
 
 
 class Tally:
