@@ -41,6 +41,16 @@ jobs:
         env:
           TZ: Europe/Berlin
 
+  simulation:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 40
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - run: cargo test --locked --no-fail-fast --profile soak --test simulation
+
   minimum-rust:
     runs-on: ubuntu-24.04
     timeout-minutes: 20

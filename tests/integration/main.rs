@@ -14,17 +14,3 @@ mod monitoring;
 mod state;
 #[path = "../support/mod.rs"]
 mod support;
-
-/// A sample of the simulations. The target `simulation` plays all seeds, and the month.
-#[path = "../simulation"]
-mod simulation {
-    mod answer_histories;
-    mod independence;
-    mod model;
-    mod seeds;
-    mod sender;
-    mod tampering;
-}
-
-/// How many of its seeds each simulation plays.
-const PERCENT_OF_SEEDS: u64 = 1;

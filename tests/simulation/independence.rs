@@ -177,11 +177,8 @@ fn backgrounds() -> Vec<(Trouble, Care)> {
     let all = OLD_PROBLEMS
         .into_iter()
         .flat_map(|old| cares.map(|care| (old, care)));
-    let mut all: Vec<_> = all
-        .filter(|(old, care)| *care != Care::Muted || old.code().is_some())
-        .collect();
-    all.truncate((all.len() * usize::try_from(crate::PERCENT_OF_SEEDS).unwrap()).div_ceil(100));
-    all
+    all.filter(|(old, care)| *care != Care::Muted || old.code().is_some())
+        .collect()
 }
 
 #[test]
@@ -223,10 +220,7 @@ fn old_problem_changes_no_alert_about_a_new_one() {
         .map(|it| it.reason)
         .filter(|it| !used.contains(it))
         .collect::<Vec<_>>();
-    assert!(
-        unused.is_empty() || crate::PERCENT_OF_SEEDS < 100,
-        "{unused:#?}"
-    );
+    assert!(unused.is_empty(), "{unused:#?}");
 }
 
 /// Each step is played in place of the one before it, and also after it.

@@ -1,7 +1,6 @@
 //! Seeded simulations that run petanotify's own code with a simulated clock.
 //!
-//! They are slow unless optimised: `cargo test --profile soak --test simulation`. Plain `cargo
-//! test` plays only their first seeds, as part of the integration tests.
+//! They are slow unless optimised: `cargo test --profile soak --test simulation`.
 
 #![allow(clippy::unwrap_used, clippy::print_stdout)]
 
@@ -16,6 +15,3 @@ mod sender;
 #[path = "../support/mod.rs"]
 mod support;
 mod tampering;
-
-/// How many of its seeds each simulation plays.
-const PERCENT_OF_SEEDS: u64 = 100;

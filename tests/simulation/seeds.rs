@@ -24,7 +24,7 @@ pub(crate) fn run_costly_seeds<T: Send>(
 ) -> Vec<T> {
     let first = number("FIRST").unwrap_or(0);
     let asked = number("HISTORIES").map(|it| it.div_ceil(cost));
-    let many = asked.unwrap_or(many * crate::PERCENT_OF_SEEDS / 100);
+    let many = asked.unwrap_or(many);
     let next = AtomicU64::new(first);
     let work = || {
         let seeds = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed))

@@ -9,11 +9,8 @@ use super::record::{Pass, Record, play};
 use super::story::{Minute, Story, clock};
 use super::texts::{Mail, read_text};
 
-/// Stories without a known fault. The sample plays only one.
-const SEEDS: &[u64] = match crate::PERCENT_OF_SEEDS {
-    100 => &[0, 1, 2, 3, 4, 5, 6, 7, 8, 11],
-    _ => &[2],
-};
+/// Stories without a known fault.
+const SEEDS: &[u64] = &[0, 1, 2, 3, 4, 5, 6, 7, 8, 11];
 
 /// Just more than promise 2 allows.
 const DELAY: Minute = 17;

@@ -8,7 +8,7 @@ use super::super::tampering::{Received, Tally, Tampering};
 use super::judge::{END_TOLD_IN, FAILURE_TOLD_IN, Mail, Round, is_steady, judge};
 use super::play;
 
-const STORIES: u64 = 2 + crate::PERCENT_OF_SEEDS / 5;
+const STORIES: u64 = 22;
 
 static PLAYED: LazyLock<Vec<(Vec<Round>, Vec<Mail>)>> = LazyLock::new(|| {
     let stories = (0..STORIES).map(|seed| play(seed, false));
