@@ -118,7 +118,9 @@ fn find_incarnations(part: Part, printed: &[u8]) -> BTreeSet<(Part, u64)> {
             values.into_iter().flat_map(|it| below(it, key)).collect()
         })
     });
-    found.filter_map(|it| Some((part, it.as_u64()?))).collect()
+    // For some seconds after their start, Ceph lists its own OSDs in the service map, with gid 0.
+    let numbers = found.filter_map(Value::as_u64).filter(|it| *it != 0);
+    numbers.map(|it| (part, it)).collect()
 }
 
 /// The key `*` stands for all entries.
@@ -308,7 +310,9 @@ mod tests {
             ),
             (
                 Part::Gateways,
-                json!({"servicemap": {"services": {"rgw": {"daemons": daemons}}}}),
+                json!({"servicemap": {"services": {
+                    "rgw": {"daemons": daemons}, "osd": {"daemons": {"0": {"gid": 0}}},
+                }}}),
                 &[1, 2],
             ),
         ] {
