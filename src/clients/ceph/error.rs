@@ -236,6 +236,11 @@ fn advice_for_stderr(settings: &config::Ceph, code: Option<i32>, stderr: &str) -
             format!(
                 "this `ceph` cannot read the key of {name}{keyring}: is the key whole, and this `ceph` as new as the cluster?"
             )
+        } else if says("Malformed input") {
+            format!(
+                "this `ceph` cannot decode the key of {name}{keyring} or the cluster's answer: is it as new as the cluster? \
+                 Ceph 20.2.4 makes keys of the type aes256k, which older clients cannot read"
+            )
         } else if says("EACCES") {
             // Ceph accepts the key, but the user lacks a permission. `ceph auth caps` can grant it,
             // but revokes all other permissions of the user. So do not recommend that command for
