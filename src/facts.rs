@@ -56,6 +56,12 @@ pub struct SpaceUsage {
     pub pool_space: BTreeMap<String, PoolSpace>,
 }
 
+impl SpaceUsage {
+    pub(crate) fn has_pools(&self) -> bool {
+        !(self.pools.is_empty() && self.quotas.is_empty() && self.pool_space.is_empty())
+    }
+}
+
 /// Bytes without their copies.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct PoolSpace {
@@ -275,10 +281,15 @@ pub struct OsdTree {
     pub hosts: BTreeMap<String, Host>,
     /// The OSDs that are up and in, each with its host.
     pub serving: BTreeMap<OsdId, Option<String>>,
+    /// Ids that were created, but have never been up. They hold no data, and are not in `down`.
+    pub never_started: BTreeMap<OsdId, DownOsd>,
 }
 
 /// For each OSD, a number that rises with each of its reports (`ceph osd last-stat-seq`).
 pub type ReportCounts = BTreeMap<OsdId, u64>;
+
+/// For each OSD that could be tried, whether it has sent Ceph's banner on one of its ports.
+pub type Greetings = BTreeMap<OsdId, bool>;
 
 /// The status of a dead OSD that Ceph still shows as up.
 const UNRESPONSIVE: &str = "unresponsive";
@@ -289,6 +300,13 @@ impl OsdTree {
             .get(&osd)
             .or(self.down.get(&osd).map(|it| &it.host))?
             .as_deref()
+    }
+
+    /// Of all OSDs that are not up, counts just `ids` as never started.
+    pub(crate) fn set_never_started(&mut self, ids: &BTreeSet<OsdId>) {
+        self.down.append(&mut self.never_started);
+        let found = ids.iter().filter_map(|id| self.down.remove_entry(id));
+        self.never_started = found.collect();
     }
 
     pub(crate) fn mark_unresponsive(&mut self, osd: OsdId) {

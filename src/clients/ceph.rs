@@ -8,6 +8,7 @@ pub(crate) mod disks;
 mod error;
 pub mod evidence;
 mod fsmap;
+pub(crate) mod greeting;
 mod helper;
 pub(crate) mod librados;
 pub(crate) mod osd_reports;
@@ -21,7 +22,7 @@ mod tests;
 
 use std::time::Duration;
 
-use anyhow::anyhow;
+use anyhow::{anyhow, ensure};
 use jiff::Timestamp;
 
 pub(crate) use self::error::{Error, ErrorKind};
@@ -84,12 +85,22 @@ pub(crate) fn ask(session: &Session, wanted: Wanted, limit: Duration) -> Answers
     let asked: Vec<Question> = questions.iter().flatten().cloned().collect();
     let mut replies = session.ask_all(&asked, limit).into_iter();
     let [status, osd_tree, space] = questions.map(|question| question.and_then(|_| replies.next()));
+    let health = status.as_ref().map(|it| parse(it, answer::parse_health));
+    // An empty list must not end the problems of what it lacks, unless the status confirms it.
+    let known = health.as_ref().and_then(|it| it.as_ref().ok());
+    let has_no_osds = known.is_some_and(|it| it.osds_up + it.osds_down == 0);
+    let read_tree = |printed: &[u8]| {
+        let tree = answer::parse_osd_tree(printed)?;
+        let is_empty = tree.up.is_empty() && tree.down.is_empty();
+        ensure!(!is_empty || has_no_osds, "the answer lists no OSD");
+        Ok(tree)
+    };
     Answers {
         received_at: session.now(),
         status: status.as_ref().map(|it| parse(it, answer::parse_status)),
-        health: status.as_ref().map(|it| parse(it, answer::parse_health)),
-        osd_tree: osd_tree.map(|it| parse(&it, answer::parse_osd_tree)),
+        osd_tree: osd_tree.map(|it| parse(&it, read_tree)),
         space: space.map(|it| parse(&it, answer::parse_df)),
+        health,
     }
 }
 

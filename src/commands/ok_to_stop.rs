@@ -6,12 +6,14 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 
 use crate::cli;
-use crate::clients::ceph::osd_reports;
+use crate::clients::ceph::{Session, greeting, osd_reports};
+use crate::facts::{Part, Survey};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::foresight::Layout;
 use crate::monitor::foresight::stopping::watch::sample_of_osds;
 use crate::monitor::foresight::stopping::watch::{Outcome, Watch};
 use crate::monitor::foresight::stopping::{Obstacle, Verdict};
+use crate::monitor::memory::osd_reports::{Look, OsdReports};
 use crate::monitor::timing::LOOK_PAUSE;
 use crate::pass::observe::survey_now;
 use crate::report::stopping::{self, describe, name_nodes};
@@ -65,6 +67,7 @@ fn decide(context: &Context, options: &cli::OkToStop) -> Result<Verdict, Command
         last: None,
     };
     let mut watch = Watch::default();
+    let mut liveness = Liveness::new(&locked_state::read_state(context)?.cluster);
     loop {
         // The checks go on meanwhile, and know which gateways are missing.
         let cluster = locked_state::read_state(context)?.cluster;
@@ -72,6 +75,7 @@ fn decide(context: &Context, options: &cli::OkToStop) -> Result<Verdict, Command
         let found = look(
             context,
             &cluster,
+            &mut liveness,
             &options.nodes,
             context.settings.ceph.timeout,
         );
@@ -93,12 +97,60 @@ fn decide(context: &Context, options: &cli::OkToStop) -> Result<Verdict, Command
     }
 }
 
-fn look(context: &Context, cluster: &Cluster, nodes: &[String], limit: Duration) -> Verdict {
+/// Follows the counters of some OSDs from look to look, beginning with what the checks know.
+struct Liveness {
+    reports: OsdReports,
+    last_read: Instant,
+}
+
+impl Liveness {
+    fn new(cluster: &Cluster) -> Self {
+        Liveness {
+            reports: cluster.osd_reports.clone(),
+            last_read: Instant::now(),
+        }
+    }
+
+    fn add_to(
+        &mut self,
+        survey: &mut Survey,
+        context: &Context,
+        session: &Session,
+        limit: Duration,
+    ) {
+        let sample = sample_of_osds(survey);
+        let counts = osd_reports::ask(session, &sample, limit, &context.log);
+        let look = Look {
+            serving: &sample,
+            interval: std::mem::replace(&mut self.last_read, Instant::now()).elapsed(),
+            quorum_age: None,
+            is_in_doubt: true,
+        };
+        self.reports = self.reports.after(&counts, &look);
+        let mut suspects = self.reports.suspects();
+        let greetings = greeting::ask(session, &suspects, greeting::TIME_LIMIT, &context.log);
+        self.reports.record_greetings(&greetings);
+        // A yes needs a sign of life, so a suspect that could not be tried is in the way, too.
+        suspects.retain(|id| greetings.get(id) != Some(&true));
+        survey.silent_osds = suspects;
+        survey.awaits_reports = !counts.is_empty() && self.reports.are_all_late();
+        if let Err(error) = self.reports.check_manager() {
+            survey.errors.insert(Part::Placement, error.into());
+        }
+    }
+}
+
+fn look(
+    context: &Context,
+    cluster: &Cluster,
+    liveness: &mut Liveness,
+    nodes: &[String],
+    limit: Duration,
+) -> Verdict {
     let session = context.ceph();
     match survey_now(context, &session, limit) {
         Ok(mut survey) => {
-            survey.report_counts =
-                osd_reports::ask(&session, &sample_of_osds(&survey), limit, &context.log);
+            liveness.add_to(&mut survey, context, &session, limit);
             let checks = &context.settings.checks;
             let layout = Layout::new(&survey, cluster, &checks.hosts);
             layout.may_stop(nodes, |code| checks.ignores(code), context.current_time())
@@ -113,6 +165,7 @@ pub(crate) fn warn_before_stop(context: &Context, cluster: &Cluster, nodes: &[St
     let verdict = look(
         context,
         cluster,
+        &mut Liveness::new(cluster),
         nodes,
         WARNING_LIMIT.min(context.settings.ceph.timeout),
     );

@@ -232,6 +232,8 @@ pub struct MappedOsd {
     pub is_up: bool,
     pub is_in: bool,
     pub has_noout: bool,
+    /// Set if the id was created, but has never been up.
+    pub is_new: bool,
     /// The epochs of the map in which the OSD came up, went down, and was known to be dead.
     pub up_from: u64,
     pub down_at: u64,

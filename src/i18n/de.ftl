@@ -41,6 +41,7 @@ on-many-hosts = auf { $number ->
 # Steht, wo sonst der Name des Hosts steht.
 no-host = kein Host
 on-each-host = auf jedem Host
+without-cephadm = Fehlt auf dem Host der Befehl cephadm, stattdessen:
 all-nodes-of = alle Knoten von { $domains }
 many-nodes = { $number } Knoten
 latency = { $name } ({ $number } ms)
@@ -283,6 +284,9 @@ monitors-back = { $number ->
    *[other] die Monitore { $names } sind
 } wieder im Quorum
 storage-again = { $storage } wieder bei { $percent } (unter { $limit })
+below-new-threshold = { $what } bei { $percent }, unter der neuen Schwelle von { $limit }
+threshold-of-pool = Pool { $pool }
+threshold-of-quota = Quota von Pool { $pool }
 again = { $what ->
     [up] { $names } { $number ->
         [one] ist
@@ -367,6 +371,7 @@ solved-finding = { $kind ->
     [health-fs-read-only] das Dateisystem ist nicht mehr schreibgeschützt
     [health-pool-without-osds] keinem Pool fehlen mehr OSDs
     [health-new-pool-without-osds] keinem Pool fehlen mehr OSDs
+    [health-osd-never-started] kein neues OSD wartet mehr auf seinen ersten Start
     [health-unfound] Ceph findet wieder alle Objekte
    *[other] Ceph hat die Warnung { $name } aufgehoben
 }
@@ -699,7 +704,6 @@ osds-unresponsive = { $ids }{ $place } { $number ->
     [one] meldet sich nicht mehr. Ceph zeigt es
    *[other] melden sich nicht mehr. Ceph zeigt sie
 } noch als laufend, daher warten Clients darauf.
-osds-all-unresponsive = Kein OSD meldet sich, obwohl Ceph sie als laufend zeigt. Entweder sind alle OSDs ausgefallen, oder der Manager hängt.
 osds-crashed = { $ids }{ $place } { $number ->
     [one] ist um { $time }
    *[other] sind ab { $time }
@@ -800,6 +804,7 @@ step-stopped = { $what } starten. Falls das scheitert, { $number ->
 } prüfen.
 step-start-many-osds = Die OSDs starten, die danach noch fehlen; { $command } nennt sie.
 step-consul-peers = Die ausgefallenen Consul-Server starten. Das nennt sie: { $command }
+step-consul-election = Die Consul-Server laufen, wählen aber keinen Leader. Auf jedem Server die Raft-Peers mit den vorhandenen Servern vergleichen und das Log von Consul lesen:
 step-start-osd = { $stop ->
     [Needed] { $what } auf { $host } starten, auch wenn der Stopp geplant war:
     [Orderly] Falls der Stopp nicht geplant war, { $what } auf { $host } starten:
@@ -848,8 +853,7 @@ step-all-osds-of-node = { $nodes } prüfen: Konsole, Arbeitsspeicher, Plattencon
 step-replace-destroyed = Den Austausch von { $ids } abschließen: Ein zerstörtes OSD lässt sich nicht wieder starten.
 step-unset-noup = Solange noup gesetzt ist, kommt kein OSD hoch: { $command }
 step-unset-nodown = Wegen des Flags nodown bemerkt Ceph keine ausgefallenen OSDs. Das entfernt es: { $command }
-step-mark-down = { $ids } als ausgefallen markieren, damit Ceph die anderen Kopien nutzt:
-step-rule-out-manager = Einen Client ausprobieren. Funktioniert er, hängt nur der Manager: diesen neu starten und die übrigen Schritte auslassen.
+step-mark-down = Ceph den Ausfall von { $ids } mitteilen, den es nicht bemerkt hat:
 step-manager-or-network = Alle OSDs laufen. Das Netzwerk zwischen ihnen prüfen; { $command } nennt die, die andere aufhalten. Nennt es keine, den aktiven Manager (ceph-mgr) neu starten; seine Zahlen können falsch sein.
 step-min-size = Falls Ceph die Kopien von Pool { $pool } nicht wiederherstellt, ihm mehr OSDs oder Hosts geben. Bis dahin lässt das die Clients weiterarbeiten, mit weniger Sicherheit:
 step-crush-rule = Die letzte Änderung der CRUSH-Map zurücknehmen oder die OSDs hinzufügen, die die Regel braucht. Das zeigt, wo OSDs sind: { $command }
@@ -979,6 +983,7 @@ step-iscsi-nodes = { $number ->
     [0] Den iSCSI-Dienst auf den Knoten starten, die iSCSI bereitstellen.
    *[other] Den iSCSI-Dienst auf { $nodes } starten. Dort liefen die Disks zuletzt.
 } Läuft er schon, /opt/petasan/log/PetaSAN.log lesen.
+step-one-node-at-a-time = { $first } Immer nur einen Knoten starten, im Abstand von zwei Minuten. Sonst kann PetaSAN alle iSCSI-Disks vergessen.
 step-fencing = Fencing in der Weboberfläche von PetaSAN einschalten, unter „Maintenance“.
 
 ## Was die Health-Checks von Ceph bedeuten. petanotify-alerts(7) nennt die Codes.
@@ -988,6 +993,7 @@ health-writes-paused = alle Schreibzugriffe sind angehalten
 health-unfound = Ceph findet von manchen Objekten keine Kopie
 health-pool-without-osds = ein Pool hat keine OSDs, daher sind seine Clients blockiert
 health-new-pool-without-osds = ein leerer Pool hat zu wenige OSDs und ist nicht nutzbar
+health-osd-never-started = ein neues OSD wurde angelegt, ist aber nie gestartet
 health-slow-requests = Anfragen sind langsam
 health-osd-unreachable = Clients erreichen manche OSDs vielleicht nicht
 health-repair-failed = Reparatur beschädigter Daten fehlgeschlagen
@@ -1053,6 +1059,7 @@ step-mds-damage = Das Log des Metadatenservers lesen und vor jeder Reparatur sei
 step-metadata-damage = Vor jeder Reparatur das Journal des Metadatenservers sichern. Das listet auf, was beschädigt ist: { $command }
 step-damage = Vor jeder Reparatur sicherstellen, dass es eine Sicherung gibt. { $command } nennt, was beschädigt ist.
 step-not-restored = OSDs oder Hosts hinzufügen, bis jeder Pool einen Ort für alle Kopien hat, oder die Flags aufheben, die die Wiederherstellung anhalten.
+step-never-started = Die neuen OSDs fertig einrichten oder die IDs entfernen, die ein Fehlversuch hinterlassen hat. Sie enthalten keine Daten. Dies zeigt sie zusammen mit den ausgefallenen OSDs: { $command }
 step-backfill-full = Auf den vollsten OSDs Platz schaffen: Daten löschen oder OSDs hinzufügen. Das zeigt, wie voll jedes ist: { $command }
 step-stretch = Strom und Netzwerk des anderen Standorts prüfen. Am verbliebenen Standort nichts neu starten.
 step-start-mds = Die Metadatenserver (ceph-mds) des Dateisystems starten. Fällt einer wieder aus, nennt sein Log den Grund.

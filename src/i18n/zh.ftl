@@ -39,6 +39,7 @@ on-many-hosts = { $number } 台主机上的
 # 用在主机名的位置。
 no-host = 无主机
 on-each-host = 在每台主机上
+without-cephadm = 如果主机上没有 cephadm 命令，请改用：
 all-nodes-of = { $domains } 的所有节点
 many-nodes = { $number } 个节点
 latency = { $name }（{ $number } ms）
@@ -248,6 +249,9 @@ monitors-back = { $number ->
    *[other] Monitor
 } { $names } 已重新加入仲裁
 storage-again = { $storage }已降至 { $percent }（低于 { $limit }）
+below-new-threshold = { $what }已用 { $percent }，低于新阈值 { $limit }
+threshold-of-pool = Pool { $pool }{ " " }
+threshold-of-quota = Pool { $pool } 的配额
 again = { $what ->
     [up] { $names } { $number ->
         [1] 已恢复
@@ -332,6 +336,7 @@ solved-finding = { $kind ->
     [health-fs-read-only] 文件系统不再只读
     [health-pool-without-osds] 已没有缺少 OSD 的 Pool
     [health-new-pool-without-osds] 已没有缺少 OSD 的 Pool
+    [health-osd-never-started] 已没有等待首次启动的新 OSD
     [health-unfound] Ceph 又能找到所有对象
    *[other] Ceph 已解除警告 { $name }
 }
@@ -631,7 +636,6 @@ osds-hang = { $place }{ $ids } 不再响应，但{ $number ->
 osds-unresponsive = { $ids }{ $place } 已停止上报。Ceph 仍显示{ $number ->
    *[other] 其
 }在线，因此客户端一直在等待。
-osds-all-unresponsive = 没有 OSD 在上报，但 Ceph 仍显示它们在线。要么所有 OSD 都已失效，要么 Manager 已卡住。
 osds-crashed = { $place }{ $ids } { $number ->
     [1] 于 { $time }{ " " }
    *[other] 自 { $time } 起
@@ -728,6 +732,7 @@ step-stopped = 启动 { $what }。如果失败，检查{ $number ->
 }机器、磁盘和日志。
 step-start-many-osds = 启动之后仍然离线的 OSD；{ $command } 会列出它们。
 step-consul-peers = 启动离线的 Consul 服务器。此命令会列出它们：{ $command }
+step-consul-election = Consul 服务器都在运行，但选不出 Leader。请在每台服务器上将 Raft 节点列表与实际的服务器对比，并查看 Consul 日志：
 step-start-osd = { $stop ->
     [Needed] 即使是计划内停止，也请在 { $host } 上启动 { $what }：
     [Orderly] 如果不是计划内停止，请在 { $host } 上启动 { $what }：
@@ -776,8 +781,7 @@ step-all-osds-of-node = 检查 { $nodes }：控制台、内存、磁盘控制器
 step-replace-destroyed = 完成 { $ids } 的更换：已销毁的 OSD 无法再次启动。
 step-unset-noup = 设置 noup 期间任何 OSD 都无法上线：{ $command }
 step-unset-nodown = nodown 标志使 Ceph 无法发现失效的 OSD。请移除：{ $command }
-step-mark-down = 将 { $ids } 标记为 down，让 Ceph 使用其他副本：
-step-rule-out-manager = 先试用一个客户端。如果正常，则只是 Manager 卡住：重启 Manager，并跳过其余步骤。
+step-mark-down = Ceph 尚未察觉 { $ids } 的故障，请将其标记为 down：
 step-manager-or-network = 所有 OSD 均在线。检查它们之间的网络；{ $command } 会列出阻塞其他 OSD 的 OSD。如果没有列出，请重启活动的 Manager（ceph-mgr），其统计数据可能有误。
 step-min-size = 除非 Ceph 正在恢复 Pool { $pool } 的副本，否则请为其增加 OSD 或主机。在此之前，此命令可让客户端继续工作，但安全性降低：
 step-crush-rule = 撤销对 CRUSH 图的最近更改，或添加该规则所需的 OSD。此命令显示 OSD 的位置：{ $command }
@@ -907,6 +911,7 @@ step-iscsi-nodes = { $number ->
     [0] 在提供 iSCSI 的节点上启动 iSCSI 服务。
    *[other] 启动 { $nodes } 上的 iSCSI 服务，这些磁盘此前由其提供。
 }如果服务已在运行，请查看 /opt/petasan/log/PetaSAN.log。
+step-one-node-at-a-time = { $first }每次只启动一个节点，间隔两分钟，否则 PetaSAN 可能丢失所有 iSCSI 磁盘的记录。
 step-fencing = 在 PetaSAN 的 Web 界面的 Maintenance 中开启 fencing。
 
 ## Ceph 健康检查的含义。petanotify-alerts(7) 列出了各代码。
@@ -916,6 +921,7 @@ health-writes-paused = 所有写入均已暂停
 health-unfound = Ceph 找不到部分对象的副本
 health-pool-without-osds = 某个 Pool 没有 OSD，其客户端被阻塞
 health-new-pool-without-osds = 某个空 Pool 的 OSD 不足，无法使用
+health-osd-never-started = 某个新 OSD 已创建，但从未启动
 health-slow-requests = 请求缓慢
 health-osd-unreachable = 客户端可能无法访问部分 OSD
 health-repair-failed = 损坏数据的修复失败
@@ -980,6 +986,7 @@ step-mds-damage = 查看元数据服务器的日志，并在任何修复之前�
 step-metadata-damage = 任何修复之前，请先备份元数据服务器的 journal。此命令列出损坏的内容：{ $command }
 step-damage = 任何修复之前请确认已有备份。{ $command } 会说明损坏的内容。
 step-not-restored = 添加 OSD 或主机，使每个 Pool 的所有副本都有位置，或取消阻止恢复的标志。
+step-never-started = 完成新 OSD 的部署，或删除失败的尝试留下的 ID。它们不含数据。此命令会将它们与离线的 OSD 一并列出：{ $command }
 step-backfill-full = 为最满的 OSD 腾出空间：删除数据或添加 OSD。此命令会显示各 OSD 的用量：{ $command }
 step-stretch = 检查另一站点的电源和网络。不要在剩余站点重启任何设备。
 step-start-mds = 启动该文件系统的元数据服务器（ceph-mds）。如果再次停止，其日志会说明原因。

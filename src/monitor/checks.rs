@@ -48,7 +48,7 @@ pub(super) struct Evaluation<'a> {
     pub(super) early_nodes: BTreeSet<Name>,
     /// Nodes that were down lately, and when they came back.
     pub(super) returned_nodes: BTreeMap<Name, Timestamp>,
-    /// OSDs that have never started.
+    /// OSDs that no pass has seen up.
     pub(super) new_osds: BTreeSet<OsdId>,
 }
 

@@ -29,7 +29,7 @@ use super::codes::details::FailedDaemon;
 use super::problems::entity::Name;
 use super::problems::finding::MAX_DETAILS;
 use crate::facts::Closure;
-use crate::facts::{CrushMap, Deployment, Evidence, OsdId, OsdMap, OsdTree};
+use crate::facts::{CrushMap, Deployment, Evidence, Health, OsdId, OsdMap, OsdTree};
 use crate::monitor::codes::MDS_ALL_DOWN;
 use crate::monitor::problems::usage::OsdUsage;
 use crate::stored::is_default;
@@ -121,19 +121,12 @@ impl Diagnosis {
                 }),
                 full_percent: self.full_percent,
                 // The steps need the deployment most when Ceph cannot be asked.
-                deployment: self
-                    .deployment
-                    .filter(|_| inquiry.situation.is_some() || health.is_none()),
+                deployment: self.deployment,
                 has_containers: self.has_containers,
                 ..Diagnosis::default()
             };
         }
-        let has_rook = health.is_some_and(|it| it.has_rook);
-        self.has_containers |= has_rook;
-        let has_cephadm = health.is_some_and(|it| it.has_cephadm);
-        if has_cephadm {
-            self.deployment = Some(Deployment::Cephadm);
-        }
+        self.read_deployment(health, evidence);
         if inquiry.is_due || inquiry.figures.is_some() {
             // If the answers fail, the pools are unknown, and not as they were.
             if std::mem::replace(&mut self.figures, inquiry.figures) != inquiry.figures {
@@ -178,10 +171,22 @@ impl Diagnosis {
             self.lacks_balancer_mode = !balancer.has_mode;
         }
         self.is_nautilus = health.is_some_and(|it| it.is_nautilus);
-        if let Some(osd) = evidence.metadata.values().next().filter(|_| !has_cephadm) {
-            self.has_containers = has_rook || osd.is_in_container;
-            self.deployment = (!self.has_containers).then_some(Deployment::Systemd);
+    }
+
+    fn read_deployment(&mut self, health: Option<&Health>, evidence: &Evidence) {
+        let has_rook = health.is_some_and(|it| it.has_rook);
+        if health.is_some_and(|it| it.has_cephadm) {
+            self.deployment = Some(Deployment::Cephadm);
+        } else if has_rook {
+            (self.deployment, self.has_containers) = (None, true);
+        } else if let Some(osd) = evidence.metadata.values().next() {
+            self.has_containers = osd.is_in_container;
+            self.deployment = (!osd.is_in_container).then_some(Deployment::Systemd);
         }
+    }
+
+    pub(super) fn is_deployment_known(&self) -> bool {
+        self.deployment.is_some() || self.has_containers
     }
 
     /// Ceph has no health check for a file system that is set down, and so no details.

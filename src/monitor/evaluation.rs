@@ -107,7 +107,14 @@ impl Cluster {
         if let Some(reports) = observed.osd_reports.take() {
             self.osd_reports = reports;
         }
+        if let Some(Ok(tree)) = &mut observed.osds {
+            self.topology
+                .set_aside_never_started(tree, observed.evidence.osd_map.as_mut());
+        } else if observed.osds.is_none() {
+            self.topology.never_started.clear();
+        }
         if let Some(Ok(health)) = &mut observed.health {
+            self.topology.report_never_started(health);
             match &mut observed.space {
                 Some(Ok(space)) => {
                     self.unplaced.observe(health, space, &observed.evidence);

@@ -1,6 +1,6 @@
 //! Decides which further questions a pass asks Ceph after its first answers.
 //!
-//! A healthy pass asks none. They are asked when something new is wrong, and then at ever longer
+//! A healthy pass asks none, once it is known what starts the daemons. They are asked when something new is wrong, and then at ever longer
 //! intervals, because an answer may fail or come late. What is said about pools must describe this
 //! pass, so the maps are also asked for when they have changed.
 
@@ -20,6 +20,7 @@ use super::problems::usage::used_percent;
 use super::{Category, age};
 use crate::config::Checks;
 use crate::facts::{Health, HealthCheck, OsdId, OsdTree};
+use crate::monitor::memory::smart::slots_since;
 use crate::monitor::memory::unplaced;
 use crate::monitor::timing::REPORT_WAIT;
 use crate::text::fnv1a;
@@ -40,6 +41,28 @@ const MAX_FOLLOWED_GROUPS: u64 = 20_000;
 impl Inquiry {
     /// `before` contains the results of the last pass.
     pub fn plan(
+        answers: FirstAnswers<'_>,
+        checks: &Checks,
+        before: &Cluster,
+        now: Timestamp,
+    ) -> Inquiry {
+        let mut inquiry = Inquiry::about_problems(answers, checks, before, now);
+        // The steps need the deployment most when Ceph cannot be asked. The metadata of any OSD shows
+        // it. If that question fails, it is repeated every ten minutes.
+        let is_time = inquiry.is_due || slots_since(before.last_evaluated, now) > 0;
+        if is_time
+            && !before.diagnosis.is_deployment_known()
+            && inquiry.questions.metadata.is_empty()
+        {
+            inquiry
+                .questions
+                .metadata
+                .extend(answers.tree.and_then(|it| it.up.first()));
+        }
+        inquiry
+    }
+
+    fn about_problems(
         answers: FirstAnswers<'_>,
         checks: &Checks,
         before: &Cluster,
@@ -269,7 +292,9 @@ impl<'a> FirstAnswers<'a> {
         let classes = self.space.iter().flat_map(|it| it.classes.values());
         let mut storages = classes.copied().chain(whole);
 
+        let mut pools = self.space.iter().flat_map(|it| &it.pools);
         storages.any(|(used, total)| used_percent(used, total) > limits.warn_percent)
+            || pools.any(|(pool, percent)| *percent >= checks.pools.threshold(pool))
             || self.has_full_osds()
     }
 }

@@ -214,10 +214,15 @@ impl<'a> NewFailure<'a> {
         membership: Option<&Membership>,
         hosts: &'a Hosts,
     ) -> Option<Self> {
+        // Ceph's figures show a dead OSD only once the map has it as down.
+        let was_down = |id: OsdId| {
+            let known = before.problem(&Entity::Osd(id)).filter(|it| it.is_active());
+            known.is_some_and(|it| !it.cause.is_unresponsive)
+        };
         let mut lost_osds = tree
             .down
             .iter()
-            .filter(|(id, osd)| !osd.out && !before.is_active(&Entity::Osd(**id)))
+            .filter(|(id, osd)| !osd.out && !was_down(**id))
             .peekable();
         let has_lost_osds = lost_osds.peek().is_some();
         let has_lost_host = lost_osds

@@ -27,11 +27,9 @@ pub(crate) const PG_STATS_LAG: Duration = Duration::from_secs(10);
 /// OSDs report every 5 s (`mgr_stats_period`), so this long without a report is suspicious.
 pub(crate) const REPORTS_LATE: Duration = Duration::from_secs(20);
 
-/// An OSD is dead if it sends no report from one pass to the next.
-pub(crate) const REPORTS_MISSED: Duration = Duration::from_secs(45);
-
-/// The same if no OSD reports. A manager that has died is replaced by then (`mon_mgr_beacon_grace`).
-pub(crate) const ALL_REPORTS_MISSED: Duration = Duration::from_secs(100);
+/// If no OSD reports for this long although some are alive, the manager is at fault. Ceph 20.2 raises
+/// `mgr_stats_period` by itself, up to a minute.
+pub(crate) const MANAGER_DEAF: Duration = minutes(5);
 
 /// For this long after an OSD or a node has gone or returned, that explains a pause.
 pub(crate) const RESTART_TIME: Duration = minutes(3);

@@ -3,11 +3,11 @@
 
 use std::time::{Duration, Instant};
 
-use crate::clients::ceph::{self, Answers, Session};
-use crate::facts::{Health, OsdTree};
+use crate::clients::ceph::{self, Answers, Session, greeting};
+use crate::facts::{Health, OsdId, OsdTree};
 use crate::monitor::age;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::memory::osd_reports::{OsdReports, SAMPLE_SIZE};
+use crate::monitor::memory::osd_reports::{Look, OsdReports, SAMPLE_SIZE, may_hide_dead_osds};
 use crate::runtime::context::Context;
 
 /// Changes `answers` so that dead OSDs are down in them. Returns `None` if Ceph has not answered.
@@ -18,28 +18,35 @@ pub(super) fn find_dead_osds(
     answers: &mut Answers,
     budget: Duration,
 ) -> Option<OsdReports> {
+    let deadline = Instant::now() + budget;
     let tree = answers.osd_tree.as_mut()?.as_mut().ok()?;
     let limit = budget
         .min(ceph::osd_reports::TIME_LIMIT)
         .min(context.settings.ceph.timeout);
-    let reports = match &answers.health {
-        Some(Ok(health)) => read(context, session, before, (health, tree), limit),
+    let mut reports = match &answers.health {
+        Some(Ok(health)) => read_counters(context, session, before, (health, tree), limit),
         Some(Err(_)) => before.osd_reports.clone(),
         // Only the status shows whether a manager forwards the reports.
         None => OsdReports::default(),
     };
+    let left = deadline.saturating_duration_since(Instant::now());
+    reports.record_greetings(&greeting::ask(
+        session,
+        &reports.suspects(),
+        left,
+        &context.log,
+    ));
     reports
         .unresponsive()
         .for_each(|id| tree.mark_unresponsive(id));
     if let Some(Ok(health)) = &mut answers.health {
-        health.has_unresponsive_osds = reports.unresponsive().next().is_some();
-        health.has_no_osd_up |= health.has_unresponsive_osds && tree.serving.is_empty();
+        reports.correct_health(health, tree);
     }
     Some(reports)
 }
 
 /// Asks about a sample, and about the other OSDs only on suspicion.
-fn read(
+fn read_counters(
     context: &Context,
     session: &Session,
     before: &Cluster,
@@ -55,10 +62,14 @@ fn read(
             &context.log,
         )
     };
-    let interval = before
-        .last_evaluated
-        .map(|it| age(it, context.now))
-        .unwrap_or_default();
+    let serving: Vec<OsdId> = tree.serving.keys().copied().collect();
+    let interval = before.last_evaluated.map(|it| age(it, context.now));
+    let look = Look {
+        serving: &serving,
+        interval: interval.unwrap_or_default(),
+        quorum_age: health.quorum_age,
+        is_in_doubt: may_hide_dead_osds(health),
+    };
     let order = if health.is_stale {
         Vec::new()
     } else {
@@ -72,8 +83,8 @@ fn read(
     };
     let (sample, others) = order.split_at(size.min(order.len()));
     let mut counts = ask(sample);
-    if !counts.is_empty() && known.after(&counts, health, tree, interval).is_suspicious() {
+    if !counts.is_empty() && known.after(&counts, &look).is_suspicious() {
         counts.extend(ask(others));
     }
-    known.after(&counts, health, tree, interval)
+    known.after(&counts, &look)
 }

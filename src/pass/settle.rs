@@ -27,9 +27,12 @@ pub(super) fn settle(
     let mut settling = Settling::new(before, membership, checks, context.now, patience);
     let begin = Instant::now();
     let mut has_waited = false;
-    while let (Some(Ok(health)), Some(Ok(tree))) = (&mut answers.health, &answers.osd_tree)
-        && let Some(wait) = settling.next_wait((health, tree), answers.received_at, begin.elapsed())
-    {
+    while let (Some(Ok(health)), Some(Ok(tree))) = (&mut answers.health, &mut answers.osd_tree) {
+        tree.set_never_started(&before.topology.never_started);
+        let Some(wait) = settling.next_wait((health, tree), answers.received_at, begin.elapsed())
+        else {
+            break;
+        };
         if !has_waited {
             let message =
                 "something has failed or restarted: waiting for Ceph's figures to show the effects";

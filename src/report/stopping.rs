@@ -156,7 +156,7 @@ pub(crate) fn describe(obstacle: &Obstacle, catalog: &Catalog) -> String {
             format_osd_ids(catalog, ids)
         ),
         Obstacle::OsdsUnresponsive(ids) => format!(
-            "no reports from {}: OSDs that Ceph shows as up are dead, or the manager hangs",
+            "no reports from {}, and no answer on the network, although Ceph has not marked them down",
             format_osd_ids(catalog, ids)
         ),
         Obstacle::NodesDown(names) => {

@@ -17,6 +17,8 @@ pub(crate) struct Step {
     pub quoted: Vec<Command>,
     /// The commands that are listed below the sentence.
     pub lines: Vec<Line>,
+    /// Set if the nodes must start one after the other, see [`Action::nodes_to_start`].
+    pub is_staggered: bool,
 }
 
 #[derive(Debug, Clone, PartialEq)]
@@ -50,7 +52,6 @@ pub(crate) enum Action {
     /// The hosts of the managers are unknown, so these monitors are the best guess.
     StartManagerBeside(Vec<Name>),
     RestartDeafManager,
-    RuleOutManager,
 
     // OSDs and their disks.
     StartOsds {
@@ -134,6 +135,8 @@ pub(crate) enum Action {
         is_on_petasan: bool,
     },
     FindConsulServers,
+    /// All servers are alive, but they elect no leader.
+    CheckConsulElection,
     CheckConsulLeader,
     CheckConsulKeys,
     StartIscsiDisks(Vec<Name>),
@@ -204,6 +207,24 @@ pub(crate) enum ConsulCase {
 }
 
 impl Action {
+    /// Returns the nodes on which this starts PetaSAN's iSCSI service, by itself or through a boot.
+    /// If two management nodes start it within a minute, PetaSAN deletes all its iSCSI disks from
+    /// Consul. An empty list stands for nodes that are not known by name.
+    pub(super) fn nodes_to_start(&self) -> Option<&[Name]> {
+        match self {
+            Action::PowerOn(nodes, _)
+            | Action::PowerOnMonitors(nodes)
+            | Action::PowerOnSilencedMonitors(nodes)
+            | Action::StartIscsiService(nodes)
+            | Action::StartConsul {
+                on: nodes,
+                case: ConsulCase::ServersOff { .. },
+                ..
+            } => Some(nodes),
+            _ => None,
+        }
+    }
+
     /// Returns a step whose sentence names this command.
     pub(super) fn quoting(self, command: Command) -> Step {
         Step {
@@ -231,13 +252,17 @@ impl Step {
         self
     }
 
+    pub(crate) fn commands(&self) -> impl Iterator<Item = &Command> {
+        let listed = self.lines.iter().map(|it| &it.command);
+        self.quoted.iter().chain(listed)
+    }
+
     /// Returns the part of Ceph without which a command of this step would hang.
     pub(super) fn needs(&self) -> Needs {
-        let commands = self
-            .quoted
-            .iter()
-            .chain(self.lines.iter().map(|it| &it.command));
-        commands.map(Command::needs).max().unwrap_or(Needs::Nothing)
+        self.commands()
+            .map(Command::needs)
+            .max()
+            .unwrap_or(Needs::Nothing)
     }
 }
 
@@ -247,6 +272,7 @@ impl From<Action> for Step {
             action,
             quoted: Vec::new(),
             lines: Vec::new(),
+            is_staggered: false,
         }
     }
 }

@@ -77,6 +77,9 @@ pub(super) fn plan(outline: &Outline<'_>, watcher: Watcher<'_>) -> Vec<Step> {
     } else if cluster.assessment().has_harm(HarmKind::LastMonitor) && !outline.is_all_clear() {
         steps.push(daemons::keep_monitors_up(cluster));
     }
+    if !cluster.iscsi.running.is_empty() {
+        steps.stagger_starts();
+    }
     steps.finish()
 }
 

@@ -58,9 +58,6 @@ pub(crate) fn describe_reason(
     let common = common_crash_error(causes());
     Some(match group.first()?.1.cause.reason() {
         Reason::Unknown => return None,
-        Reason::Unresponsive if cluster.osd_reports.may_manager_hang() => {
-            tr!(catalog, "osds-all-unresponsive")
-        }
         Reason::Unresponsive => tr!(catalog, "osds-unresponsive", ids, number, place),
         Reason::Stopped(Stop::Silent) if do_machines_run => {
             tr!(catalog, "osds-hang", ids, number, place)

@@ -34,7 +34,8 @@ pub(super) fn recovery_titles(
     }
     let (what, of): (&str, Vec<String>) = match (&cause.problem.detail, cause.entity) {
         (ProblemDetail::Storage(_) | ProblemDetail::Full(_), _) => {
-            if let Some(again) = storage_recovery_title(catalog, cluster, cause) {
+            let again = storage_recovery_title(catalog, cluster, cause);
+            if let Some(again) = again.or_else(|| raised_threshold_title(catalog, cause)) {
                 return vec![again];
             }
             let is_some_left = cluster.active(Category::Capacity).next().is_some();
@@ -177,9 +178,45 @@ fn storage_recovery_title(
     cause: &CauseGroup<'_>,
 ) -> Option<String> {
     let mut entities = cause.entities.iter();
-    let (class, reading) = entities.find_map(|(entity, _)| cluster.storage_of(entity))?;
+    let ((class, reading), problem) =
+        entities.find_map(|(entity, it)| Some((cluster.storage_of(entity)?, it)))?;
     let storage = phrases::storage_name(catalog, class);
     let percent = phrases::format_percent(catalog, reading);
     let limit = phrases::format_threshold(catalog, reading.warn_percent);
-    Some(tr!(catalog, "storage-again", storage, percent, limit))
+    Some(match &problem.detail {
+        ProblemDetail::Storage(last) if last.warn_percent < reading.warn_percent => {
+            tr!(
+                catalog,
+                "below-new-threshold",
+                what = storage,
+                percent,
+                limit
+            )
+        }
+        _ => tr!(catalog, "storage-again", storage, percent, limit),
+    })
+}
+
+/// Returns, for example, `pool vms at 88 %, below its new threshold of 90 %`.
+fn raised_threshold_title(catalog: &Catalog, cause: &CauseGroup<'_>) -> Option<String> {
+    let (entity, threshold) = cause.entities.iter().find_map(|(entity, problem)| {
+        let threshold = problem.detail.fullness()?.threshold;
+        Some((entity, threshold.filter(|it| it.is_raised)?))
+    })?;
+    let what = match entity {
+        Entity::Pool(pool) => tr!(
+            catalog,
+            "threshold-of-pool",
+            pool = phrases::quote_word(catalog, pool)
+        ),
+        Entity::Quota(pool) => tr!(
+            catalog,
+            "threshold-of-quota",
+            pool = phrases::quote_word(catalog, pool)
+        ),
+        _ => return None,
+    };
+    let [percent, limit] = [threshold.percent.floor(), threshold.limit]
+        .map(|it| phrases::format_threshold(catalog, it));
+    Some(tr!(catalog, "below-new-threshold", what, percent, limit))
 }

@@ -24,6 +24,9 @@ use crate::triage::shell::{Arguments, COMMAND_COLUMNS, Command, Line, Place, Wor
 /// A step names at most this many OSDs of a placement group.
 const MAX_ACTING: usize = 12;
 
+/// A host that cephadm has added may have no `cephadm` command, only this copy of the script.
+const CEPHADM_SCRIPT: &str = "python3 /var/lib/ceph/FSID/cephadm.HASH";
+
 /// A step in the reader's language.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct StepText {
@@ -80,6 +83,10 @@ pub(crate) fn describe_step(catalog: &Catalog, step: &Step) -> StepText {
         ..0,
         step.lines.iter().flat_map(|it| format_line(catalog, it)),
     );
+    if step.commands().any(Command::runs_cephadm) {
+        let hint = [tr!(catalog, "without-cephadm"), CEPHADM_SCRIPT.to_owned()];
+        described.commands.extend(hint.map(|it| format!("# {it}")));
+    }
     described
 }
 
@@ -117,13 +124,14 @@ pub(crate) fn sentence(catalog: &Catalog, step: &Step) -> String {
     let ranges = |osds: &[OsdId]| format_osd_ids(catalog, osds);
     let with_hosts = |osds| list_osds_on_hosts(catalog, osds);
     let word = |name: &Name| Word::from(name).to_string();
+    let staggered = |first: String| if step.is_staggered { tr!(catalog, "step-one-node-at-a-time", first) } else { first };
     match &step.action {
         OfCode(prescribed, names) => of_code(catalog, *prescribed, names, [command, command2]),
         AskCeph => tr!(catalog, "step-ask-ceph", command),
         ReadHealthDetail => tr!(catalog, "step-health-detail", command),
         CheckConfiguration(node) => tr!(catalog, "step-config-check", node = node.to_string(), command),
 
-        PowerOn(machines, consent) => power_on(catalog, machines, *consent),
+        PowerOn(machines, consent) => staggered(power_on(catalog, machines, *consent)),
         CheckFailureDomains(domains) => tr!(catalog, "step-shared", place = list_domains(catalog, domains)),
         CheckSharedCause => tr!(catalog, "step-shared-by-all"),
         CheckRunningMachines(nodes) => tr!(catalog, "step-all-osds-of-node", nodes = list(nodes)),
@@ -132,13 +140,12 @@ pub(crate) fn sentence(catalog: &Catalog, step: &Step) -> String {
         CheckOwnNetwork(node) => tr!(catalog, "step-own-network", node = quote_word(catalog, node)),
 
         StartMonitors(on) => tr!(catalog, "step-stopped", number = on.len(), what = name_monitors(catalog, on)),
-        PowerOnMonitors(on) => tr!(catalog, "step-missing-monitors", number = on.len(), names = list(on)),
-        PowerOnSilencedMonitors(on) => tr!(catalog, "step-silenced-monitors", number = on.len(), names = list(on)),
+        PowerOnMonitors(on) => staggered(tr!(catalog, "step-missing-monitors", number = on.len(), names = list(on))),
+        PowerOnSilencedMonitors(on) => staggered(tr!(catalog, "step-silenced-monitors", number = on.len(), names = list(on))),
         CheckMonitorHosts(on) => tr!(catalog, "step-monitors", number = on.len(), names = list(on)),
         KeepMonitorsUp { remaining, missing } => keep_monitors_up(catalog, remaining, missing),
         StartManagerOn(on) => tr!(catalog, "step-known-manager", number = on.len(), names = list(on)),
         StartManagerBeside(on) => tr!(catalog, "step-manager", number = on.len(), names = list(on)),
-        RuleOutManager => tr!(catalog, "step-rule-out-manager"),
         RestartDeafManager => tr!(catalog, "step-deaf-manager"),
 
         StartOsds { on, case } => start_osds(catalog, on, *case),
@@ -209,14 +216,15 @@ pub(crate) fn sentence(catalog: &Catalog, step: &Step) -> String {
         RetireGateways => tr!(catalog, "step-retire-gateways", command),
         StartFailedDaemons(number) => tr!(catalog, "step-start-daemons", number),
 
-        StartConsul { on, case, is_on_petasan: false } => start_consul(catalog, on, *case),
+        StartConsul { on, case, is_on_petasan: false } => staggered(start_consul(catalog, on, *case)),
         StartConsul { on, case, is_on_petasan: true } =>
-            tr!(catalog, "step-consul-on-petasan", first = start_consul(catalog, on, *case)),
+            tr!(catalog, "step-consul-on-petasan", first = staggered(start_consul(catalog, on, *case))),
         FindConsulServers => tr!(catalog, "step-consul-peers", command),
+        CheckConsulElection => tr!(catalog, "step-consul-election"),
         CheckConsulLeader => tr!(catalog, "step-consul-leader", command),
         CheckConsulKeys => tr!(catalog, "step-lost-keys"),
         StartIscsiDisks(disks) => tr!(catalog, "step-start-disks", disks = list(disks)),
-        StartIscsiService(on) => tr!(catalog, "step-iscsi-nodes", number = on.len(), nodes = list(on)),
+        StartIscsiService(on) => staggered(tr!(catalog, "step-iscsi-nodes", number = on.len(), nodes = list(on))),
         TurnFencingOn => tr!(catalog, "step-fencing"),
         RerunReplicationJob => tr!(catalog, "step-petasan-jobs"),
     }

@@ -7,6 +7,7 @@ mod dependencies;
 mod ringing;
 mod site;
 mod troubles;
+mod unanswered;
 mod wake_today;
 
 use std::collections::BTreeSet;

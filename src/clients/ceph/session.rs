@@ -74,6 +74,10 @@ impl Session {
         self.has_library_answered.load(Ordering::Relaxed)
     }
 
+    pub(super) fn simulated(&self) -> Option<&dyn SimulatedCeph> {
+        self.simulated.as_ref().map(|(ceph, _)| &**ceph)
+    }
+
     /// Returns the current time, or that of the simulated cluster.
     pub(super) fn now(&self) -> Timestamp {
         self.simulated

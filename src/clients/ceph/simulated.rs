@@ -9,12 +9,18 @@ use rustix::io::Errno;
 use super::error::Error;
 use super::question::{Question, Reply};
 use crate::config;
+use crate::facts::OsdId;
 use crate::simulator::SimulatedCluster;
 
 pub trait SimulatedCeph: Debug + Send + Sync {
     /// Returns the result of `ceph --format json` for a command such as `osd tree`. No timeout
     /// applies.
     fn run(&self, command: &str) -> Output;
+
+    /// Returns whether the OSD greets on its port, or `None` if it cannot be tried.
+    fn greets(&self, _: OsdId) -> Option<bool> {
+        None
+    }
 }
 
 impl SimulatedCeph for SimulatedCluster {

@@ -584,13 +584,14 @@ fn answer_of_the_cli_is_read() {
         r#"echo; echo '{"pgmap":{"bytes_used":1,"bytes_total":2},"mgrmap":{"available":true}}'"#,
     );
     assert_eq!(status(&settings).unwrap().usage.total_bytes, 2);
-    let hanging = cli(r#"echo '{"nodes":[]}'; setsid sleep 2 &"#);
+    let hanging =
+        cli(r#"echo '{"nodes":[{"id":0,"type":"osd","status":"up"}]}'; setsid sleep 2 &"#);
     let wanted = Wanted {
         osd_tree: true,
         ..Wanted::default()
     };
     let tree = ask(&hanging, wanted, &log()).osd_tree.unwrap();
-    assert_eq!(tree.unwrap(), OsdTree::default());
+    assert_eq!(tree.unwrap().up.len(), 1);
 }
 
 #[test]

@@ -370,7 +370,7 @@ impl Play {
 
     /// Returns the answers to all further questions. There is one pool, `vms`, with three copies on
     /// different hosts.
-    fn evidence(&self) -> Evidence {
+    fn evidence(&self, asked: &Inquiry) -> Evidence {
         let mut hosts: BTreeMap<&str, Vec<i64>> = BTreeMap::new();
         for (id, osd) in &self.osds {
             let host = strip_device_class(osd.host.as_deref().unwrap_or_default());
@@ -403,6 +403,15 @@ impl Play {
         let mut metadata = self.evidence.metadata.clone();
         for (id, _) in self.osds.iter().filter(|(_, it)| it.status != UP).take(4) {
             metadata.entry(*id).or_default();
+        }
+        if metadata.is_empty() {
+            metadata.extend(
+                asked
+                    .questions
+                    .metadata
+                    .iter()
+                    .map(|id| (*id, Default::default())),
+            );
         }
         Evidence {
             details: Some(self.details.clone()),
@@ -514,6 +523,7 @@ impl Play {
             host.up += u32::from(osd.status == UP);
         }
         let tree = OsdTree {
+            never_started: Default::default(),
             serving: up.iter().map(|(id, it)| (**id, it.host.clone())).collect(),
             up: up.into_iter().map(|(id, _)| *id).collect(),
             down: down
@@ -537,11 +547,12 @@ impl Play {
             usage: Some(self.usage),
             space: Some(&self.space),
         };
+        let inquiry = Inquiry::plan(answers, &self.checks, &self.state.cluster, self.now);
         Observations {
             osd_reports: None,
             consul_stall: None,
-            inquiry: Inquiry::plan(answers, &self.checks, &self.state.cluster, self.now),
-            evidence: self.evidence(),
+            evidence: self.evidence(&inquiry),
+            inquiry,
             smart: None,
             contacts: None,
             capacity: seen(self, CheckName::Capacity, self.usage),

@@ -1,9 +1,11 @@
 //! Finds the storage, device classes and pools that are too full.
 
 mod filling;
+mod thresholds;
 
 use std::collections::BTreeMap;
 
+use self::thresholds::PRESSING_QUOTA_PERCENT;
 use super::{Evaluation, EvaluationRules};
 use crate::config::{CheckName, Severity};
 use crate::facts::{CheckError, Health, SpaceUsage, Usage};
@@ -20,9 +22,6 @@ use crate::monitor::problems::problem::ProblemDetail;
 use crate::monitor::problems::usage::{UsageLevel, UsageReading, check_plausible};
 use crate::monitor::timing::SHRINK_WAIT;
 use crate::monitor::{Category, age, codes};
-
-/// A pool that has used this much of its quota needs somebody today.
-const PRESSING_QUOTA_PERCENT: f64 = 95.0;
 
 /// Returns which OSDs and pools Ceph calls nearly full, too full to take copies from other OSDs, or
 /// full.
@@ -73,6 +72,7 @@ fn full_problems(
                 .filter(|_| !is_quota)
                 .cloned(),
             is_pressing: urgencies.into_iter().any(|it| it > Urgency::No),
+            threshold: None,
         };
         if !fullness.ceph_messages.is_empty() {
             stages.insert(stage, ProblemDetail::Full(fullness));
@@ -119,11 +119,16 @@ impl Evaluation<'_> {
         mut space: Result<SpaceUsage, CheckError>,
         health: Option<&Health>,
     ) -> Result<CheckResult, CheckError> {
+        // A manager that has just started lists no pool, although the cluster has placement groups.
+        let has_no_groups = health.is_some_and(|it| it.pg_states.is_empty());
+        let lists_pools = space
+            .as_ref()
+            .is_ok_and(|it| it.has_pools() || has_no_groups);
         let awaits_osds = health.is_some_and(|health| health.awaited_osds > 0);
-        let read = check_plausible(usage);
+        let read = check_plausible(usage).and(self.cluster.osd_reports.check_manager());
         let is_evaluated =
             read.is_ok() && self.update_readings(usage, space.as_ref().ok(), awaits_osds);
-        if let Some(space) = space.as_ref().ok().filter(|_| is_evaluated) {
+        if let Some(space) = space.as_ref().ok().filter(|_| is_evaluated && lists_pools) {
             self.cluster.fullest_pools = fullest_pools(space);
         }
         let mut wrong = health
@@ -133,6 +138,7 @@ impl Evaluation<'_> {
         // Do not report pools while an OSD is full. Ceph then reports every pool on it as full,
         // even an empty one.
         let sees_pools = is_evaluated
+            && lists_pools
             && wrong
                 .get(&Entity::Full)
                 .and_then(ProblemDetail::fullness)
@@ -149,7 +155,7 @@ impl Evaluation<'_> {
             let ignores = |it: &str| self.rules.checks.ignores(it);
             health.map_or(ignores(code), |it| !it.is_wanted(code, ignores))
         };
-        let sees_quotas = read.is_ok() && space.is_ok();
+        let sees_quotas = read.is_ok() && lists_pools;
         if let Ok(space) = &mut space {
             if self.rules.checks.ignores(codes::POOL_FULL) || is_unwanted(codes::POOL_NEAR_FULL) {
                 space.quotas.clear();
@@ -165,7 +171,7 @@ impl Evaluation<'_> {
         {
             wrong.extend(self.pools_near_quota(space));
         }
-        let sees_growth = is_evaluated && space.is_ok();
+        let sees_growth = is_evaluated && lists_pools;
         if let Some(space) = space.as_ref().ok().filter(|_| sees_growth) {
             let filling = self.filling_pools(space, health, &wrong);
             wrong.extend(filling);
@@ -199,6 +205,7 @@ impl Evaluation<'_> {
             is_removed: &|_| false,
         };
         self.update_problems(Category::Capacity, seen);
+        self.end_below_raised_thresholds(space.as_ref().ok());
         let error = read.and(space.map(|_| ())).err();
         if let Some(cause) = error.clone().filter(|_| !is_evaluated) {
             // Without a manager, the used space is unknown, so the check cannot run. But if the
@@ -261,22 +268,16 @@ impl Evaluation<'_> {
             })
     }
 
-    /// Returns whether `percent` has reached the `limit`. Once it had, it must fall below it by
-    /// `checks.capacity.clear_margin_percent`.
-    fn has_reached(&self, percent: f64, limit: f64, had_reached: bool) -> bool {
-        let limits = self.rules.checks.capacity.as_ref().filter(|_| had_reached);
-        percent >= limit - limits.map_or(0.0, |it| it.clear_margin_percent)
-    }
-
     fn full_pools(&self, space: &SpaceUsage) -> impl Iterator<Item = (Entity, ProblemDetail)> {
         space.pools.iter().filter_map(|(pool, percent)| {
             let entity = Entity::Pool(pool.into());
-            let was_full = self.cluster.is_active(&entity);
+            let threshold = self.pool_threshold(&entity, *percent)?;
             let fullness = Fullness {
                 ceph_messages: vec![format!("{entity} {} % full", percent.floor())],
+                threshold: Some(threshold),
                 ..Fullness::default()
             };
-            self.has_reached(*percent, self.rules.checks.pools.threshold(pool), was_full)
+            self.is_over(&entity, threshold)
                 .then_some((entity, ProblemDetail::Full(fullness)))
         })
     }
@@ -294,6 +295,7 @@ impl Evaluation<'_> {
                 _ => None,
             }));
             let percent = quota.percent();
+            let threshold = self.pool_threshold(&entity, percent)?;
             let fullness = Fullness {
                 is_read_only: false,
                 ceph_messages: vec![format!("{entity} {} % used", percent.floor())],
@@ -302,14 +304,9 @@ impl Evaluation<'_> {
                 details: Vec::new(),
                 fullest_osd: None,
                 is_pressing: self.has_reached(percent, PRESSING_QUOTA_PERCENT, was_pressing),
+                threshold: Some(threshold),
             };
-            let threshold = self
-                .rules
-                .checks
-                .pools
-                .threshold(pool)
-                .min(PRESSING_QUOTA_PERCENT);
-            self.has_reached(percent, threshold, before.is_some())
+            self.is_over(&entity, threshold)
                 .then_some((entity, ProblemDetail::Full(fullness)))
         })
     }
@@ -342,7 +339,8 @@ impl Evaluation<'_> {
         });
         // With several device classes, the figures of the whole cluster are not enough: one class
         // may be full while others have room.
-        if cluster.shrinkage.is_some() || (space.is_none() && !cluster.classes.is_empty()) {
+        let lacks_classes = space.is_none_or(|it| it.classes.is_empty());
+        if cluster.shrinkage.is_some() || (lacks_classes && !cluster.classes.is_empty()) {
             return false;
         }
         cluster.size = Some(total);

@@ -48,6 +48,7 @@ pub(crate) fn is_of_flags(code: &str) -> bool {
 /// petanotify raises these two itself.
 pub(crate) const POOL_WITHOUT_OSDS: &str = "POOL_WITHOUT_OSDS";
 pub(crate) const NEW_POOL_WITHOUT_OSDS: &str = "NEW_POOL_WITHOUT_OSDS";
+pub(crate) const OSD_NEVER_STARTED: &str = "OSD_NEVER_STARTED";
 
 /// Returns whether the check may come from a dead OSD that counts as up, or may keep one up. The
 /// summary of `OSD_FLAGS` does not say which flags single OSDs have.

@@ -34,6 +34,7 @@ pub(crate) enum CodeStep {
     MissingOsds,
     MonitorDisk,
     Netsplit,
+    NeverStarted,
     NotRestored,
     Nvmeof,
     OldSnapshots,

@@ -11,7 +11,7 @@ use super::Source::{self, OsdFindings, OsdReports};
 use super::{CodeStep as Step, Coverage, Form, Mailed, Row};
 use crate::monitor::effect::{Effect, Outlook, Restriction};
 use crate::monitor::harm::Urgency::{self, No, Now, Today};
-use crate::monitor::timing::{CEPHADM_LAG, MDS_HANG, REBOOT, hours, minutes};
+use crate::monitor::timing::{CEPHADM_LAG, MDS_HANG, REBOOT, STARTUP_GRACE, hours, minutes};
 
 /// Stands for the numbers in the summary.
 const MONITORS_DOWN: Effect = Effect::Monitors { down: 0, all: 0 };
@@ -59,6 +59,7 @@ pub(super) static TABLE: &[Row] = &[
     mail(&["*DAMAGE*"], Now, Step::Damage).means(Effect::Damaged).from(OsdFindings),
     mail(&["PG_DEGRADED"], Today, Step::NotRestored).mailed(Mailed::OnceStuck)
         .means(Effect::Copies).covered_by(Coverage::OsdsDown).from(OsdReports),
+    mail(&["OSD_NEVER_STARTED"], No, Step::NeverStarted).only_title("health-osd-never-started").after(STARTUP_GRACE),
     mail(&["PG_BACKFILL_FULL"], No, Step::BackfillFull).title("health-backfill-full")
         .after(hours(6)).explains(&[Copies, Space]).from(OsdReports).hidden_by(&["PG_RECOVERY_FULL"]),
     quote(&["OSD_NO_DOWN_OUT_INTERVAL"], &[Copies]).foretells(Outlook::NeverOut),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::pg_states::{self, NO_USABLE_COPY, RECOVERING, STUCK, UNREPORTED};
+use super::pg_states::{self, NO_USABLE_COPY, RECOVERING, STALE, STUCK, UNREPORTED};
 use super::placement::{self, DomainOsds};
 use crate::facts::DownOsd;
 use crate::facts::{CrushMap, OsdId, OsdMap, OsdTree, PlacementGroup, Pool};
@@ -41,6 +41,9 @@ pub struct PoolMargins {
     /// Groups of which the manager knows nothing, in pools that may have lost every copy.
     #[serde(skip_serializing_if = "is_default")]
     pub unreported_groups: u64,
+    /// Stale groups of which no acting OSD is up. `None` if Ceph has not listed its groups.
+    #[serde(skip_serializing_if = "is_default")]
+    pub orphaned_groups: Option<u64>,
     /// The OSDs that the blocked data waits for. Empty if they are too many to be named.
     #[serde(skip_serializing_if = "is_default")]
     pub awaited: Vec<OsdId>,
@@ -247,9 +250,17 @@ pub(super) fn of_groups(
         own_blocked_groups: if is_only_own { blocked_groups } else { 0 },
         in_doubt: PoolList::new(in_doubt.into_iter()),
         unreported_groups,
+        orphaned_groups: Some(groups.iter().filter(|it| is_orphaned(it, tree)).count() as u64),
         awaited,
         is_awaited_vague,
     }
+}
+
+/// A group is stale as soon as its primary is down, so that state alone says nothing of its copies.
+fn is_orphaned(group: &PlacementGroup, tree: &OsdTree) -> bool {
+    pg_states::matches(&group.state, &[&STALE])
+        && !pg_states::has_any(&group.state, &NO_USABLE_COPY)
+        && !group.acting.iter().any(|id| tree.up.contains(id))
 }
 
 /// Returns the OSDs that these blocked pools wait for, and whether some of them may be needless.

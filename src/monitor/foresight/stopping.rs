@@ -16,7 +16,6 @@ use self::watch::Marks;
 use super::machines::Loss;
 use super::services::{ServiceKind, ServiceLoss};
 use super::{Layout, PoolLoss, Starting, has_all_osds, is_up};
-use crate::facts::ReportCounts;
 use crate::facts::{OsdId, Part, Presence};
 use crate::monitor::age;
 use crate::monitor::codes;
@@ -85,7 +84,7 @@ pub(crate) struct Verdict {
     /// What is wrong, but no obstacle.
     pub cautions: Vec<Complaint>,
     marks: Marks,
-    report_counts: ReportCounts,
+    awaits_reports: bool,
     /// How long it may take until Ceph shows a failure that has happened before this look.
     blind_time: Duration,
 }
@@ -132,7 +131,7 @@ impl Layout<'_> {
         let map = &self.survey.osd_map;
         let mut verdict = Verdict {
             marks: self.marks(),
-            report_counts: self.survey.report_counts.clone(),
+            awaits_reports: self.survey.awaits_reports,
             blind_time: self.blind_time(),
             ..Verdict::default()
         };
@@ -175,6 +174,10 @@ impl Layout<'_> {
             .extend(map.has_nodown.then_some(Obstacle::Nodown));
         verdict.lasting.extend(self.pools_without_places());
         verdict.passing.extend(unhealed);
+        let silent = &self.survey.silent_osds;
+        verdict
+            .passing
+            .extend((!silent.is_empty()).then(|| Obstacle::OsdsUnresponsive(silent.clone())));
         self.add_health(is_ignored, &mut verdict);
         for (part, why) in unjudged {
             verdict.add_unknown(Some(part), why);

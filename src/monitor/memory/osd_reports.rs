@@ -1,19 +1,23 @@
 //! Finds dead OSDs that Ceph's map still shows as up.
 //!
 //! An OSD is marked down when OSDs of two other hosts report it. If too few are left to report, or
-//! `nodown` is set, the map stays wrong for up to 15 minutes (`mon_osd_report_timeout`). But a
-//! living OSD raises the counter `ceph osd last-stat-seq` every 5 s, even when it is idle.
+//! `nodown` is set, the map stays wrong for up to 15 minutes (`mon_osd_report_timeout`).
+//!
+//! An OSD counts as dead on two signs: its counter `ceph osd last-stat-seq` stands still, and it
+//! does not greet on its port. The counter alone is only a suspicion. It travels through the
+//! manager, so a firewall, a manager that hangs or a long `mgr_stats_period` stops it, too.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use crate::facts::{Health, OsdId, OsdTree, ReportCounts};
-use crate::monitor::codes;
+use crate::facts::{CheckError, CheckErrorKind, Greetings, Health, OsdId, OsdTree, ReportCounts};
+use crate::monitor::codes::{self, Source};
 use crate::monitor::diagnosis::pg_states;
-use crate::monitor::timing::{ALL_REPORTS_MISSED, REPORTS_LATE, REPORTS_MISSED};
+use crate::monitor::timing::{MANAGER_DEAF, REPORTS_LATE};
 use crate::stored::is_default;
+use crate::text::format_duration;
 
 /// Ceph lacks reporters only if at most one host is left, so one of two hosts shows that.
 pub(crate) const SAMPLE_SIZE: usize = 2;
@@ -30,6 +34,9 @@ pub struct OsdReports {
     /// How long all OSDs have been watched; `None` while the sample is enough.
     #[serde(skip_serializing_if = "is_default")]
     suspicion: Option<Duration>,
+    /// How long the counter of no living OSD has moved.
+    #[serde(skip_serializing_if = "is_default")]
+    unheard_for: Duration,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -54,12 +61,18 @@ pub(crate) fn spread_over_hosts<H: Ord>(osds: impl Iterator<Item = (OsdId, H)>) 
         .collect()
 }
 
+impl Counter {
+    fn stands_still(&self) -> bool {
+        self.is_unresponsive || self.unchanged_for >= REPORTS_LATE
+    }
+}
+
 impl OsdReports {
-    /// Returns the OSDs in the order in which to ask, beginning with those that were found dead.
+    /// Returns the OSDs in the order in which to ask, beginning with those under suspicion.
     pub(crate) fn order(&self, tree: &OsdTree) -> Vec<OsdId> {
-        let dead: BTreeSet<OsdId> = self.unresponsive().collect();
+        let standing: BTreeSet<OsdId> = self.osds_with(Counter::stands_still).collect();
         let mut osds = spread_over_hosts(tree.serving.iter().map(|(id, host)| (*id, host)));
-        osds.sort_by_key(|id| !dead.contains(id));
+        osds.sort_by_key(|id| !standing.contains(id));
         osds
     }
 
@@ -67,81 +80,128 @@ impl OsdReports {
         self.suspicion.is_some()
     }
 
+    fn osds_with(&self, has: fn(&Counter) -> bool) -> impl Iterator<Item = OsdId> {
+        let found = self.counters.iter().filter(move |it| has(it));
+        found.map(|it| it.osd)
+    }
+
     pub(crate) fn unresponsive(&self) -> impl Iterator<Item = OsdId> {
-        self.counters
-            .iter()
-            .filter(|it| it.is_unresponsive)
-            .map(|it| it.osd)
+        self.osds_with(|it| it.is_unresponsive)
     }
 
-    /// The counters travel through the manager, so one that hangs stops all of them.
-    pub(crate) fn may_manager_hang(&self) -> bool {
-        !self.counters.is_empty() && self.counters.iter().all(|it| it.is_unresponsive)
+    /// Returns the OSDs that must greet to count as alive. Those that are known to be dead come
+    /// last, because there may not be time for all.
+    pub(crate) fn suspects(&self) -> Vec<OsdId> {
+        // The sample waits for the counters of the other OSDs, so that one mail names all that have
+        // died.
+        let are_all_watched = self.suspicion >= Some(REPORTS_LATE);
+        let late = self.osds_with(|it| it.stands_still() && !it.is_unresponsive);
+        late.filter(|_| are_all_watched)
+            .chain(self.unresponsive())
+            .collect()
     }
 
-    /// Returns what is known with the `counts` of a pass, which began `interval` after the last.
-    pub(crate) fn after(
-        &self,
-        counts: &ReportCounts,
-        health: &Health,
-        tree: &OsdTree,
-        interval: Duration,
-    ) -> OsdReports {
-        let ages = health.quorum_age.zip(self.quorum_age);
-        let elapsed = ages.map_or(interval, |(age, last)| {
-            age.saturating_sub(last).min(interval)
+    /// A suspect that could not be tried stays as it was.
+    pub(crate) fn record_greetings(&mut self, greetings: &Greetings) {
+        for counter in &mut self.counters {
+            if let Some(has_greeted) = greetings.get(&counter.osd) {
+                counter.is_unresponsive = !has_greeted;
+            }
+        }
+        if self.counters.iter().all(|it| it.is_unresponsive) {
+            self.unheard_for = Duration::ZERO;
+        }
+    }
+
+    pub(crate) fn are_all_late(&self) -> bool {
+        self.unheard_for >= REPORTS_LATE
+    }
+
+    /// Returns an error if OSDs are alive, but none of their reports gets through the manager.
+    pub(crate) fn check_manager(&self) -> Result<(), CheckError> {
+        if self.unheard_for < MANAGER_DEAF {
+            return Ok(());
+        }
+        let message = format!(
+            "ceph osd last-stat-seq: the active manager hears of no OSD: no counter has moved for \
+             {} or more; can the OSDs reach it (ports 6800-7568)? look with: ceph mgr stat",
+            format_duration(MANAGER_DEAF)
+        );
+        Err(CheckError::new(CheckErrorKind::DeafManager, message))
+    }
+
+    /// Changes Ceph's health where the counters and greetings contradict it. `tree` already has the
+    /// dead OSDs as down.
+    pub(crate) fn correct_health(&self, health: &mut Health, tree: &OsdTree) {
+        health.has_unresponsive_osds = self.unresponsive().next().is_some();
+        health.has_no_osd_up |= health.has_unresponsive_osds && tree.serving.is_empty();
+        if self.check_manager().is_err() {
+            health.is_stale = true;
+            health
+                .checks
+                .retain(|code, _| codes::source(code) != Source::OsdReports);
+        }
+    }
+
+    /// Returns what is known with the `counts` of one more look.
+    pub(crate) fn after(&self, counts: &ReportCounts, look: &Look<'_>) -> OsdReports {
+        let ages = look.quorum_age.zip(self.quorum_age);
+        let elapsed = ages.map_or(look.interval, |(age, last)| {
+            age.saturating_sub(last).min(look.interval)
         });
         let known: BTreeMap<OsdId, Counter> =
             self.counters.iter().map(|it| (it.osd, *it)).collect();
-        let next =
-            tree.serving
-                .keys()
-                .filter_map(|&osd| match (counts.get(&osd), known.get(&osd)) {
-                    // Only a report proves that a dead OSD lives again.
-                    (None, last) => last.copied().filter(|it| it.is_unresponsive),
-                    (Some(&NEVER_REPORTED), Some(last)) if last.is_unresponsive => Some(*last),
-                    (Some(count), Some(last)) if *count == last.count => Some(Counter {
-                        unchanged_for: last.unchanged_for.saturating_add(elapsed),
-                        ..*last
-                    }),
-                    (Some(&count), _) => Some(Counter {
-                        osd,
-                        count,
-                        unchanged_for: Duration::ZERO,
-                        is_unresponsive: false,
-                    }),
-                });
-        let mut counters: Vec<Counter> = next.collect();
+        let next = |&osd: &OsdId| match (counts.get(&osd), known.get(&osd)) {
+            // A missing answer clears no suspect.
+            (None, last) => last.copied().filter(Counter::stands_still),
+            (Some(&NEVER_REPORTED), Some(last)) if last.is_unresponsive => Some(*last),
+            (Some(count), Some(last)) if *count == last.count => Some(Counter {
+                unchanged_for: last.unchanged_for.saturating_add(elapsed),
+                ..*last
+            }),
+            (Some(&count), _) => Some(Counter {
+                osd,
+                count,
+                unchanged_for: Duration::ZERO,
+                is_unresponsive: false,
+            }),
+        };
+        let counters: Vec<Counter> = look.serving.iter().filter_map(next).collect();
 
-        let longest = counters
-            .iter()
-            .map(|it| it.unchanged_for)
-            .max()
-            .unwrap_or_default();
-        let suspicion = (longest >= REPORTS_LATE || may_hide_dead_osds(health)).then(|| {
+        let is_any_late = counters.iter().any(Counter::stands_still);
+        let suspicion = (is_any_late || look.is_in_doubt).then(|| {
             self.suspicion
                 .map_or(Duration::ZERO, |it| it.saturating_add(elapsed))
         });
-        let has_any_risen = counters.iter().any(|it| {
-            known
-                .get(&it.osd)
-                .is_some_and(|last| ![last.count, NEVER_REPORTED].contains(&it.count))
-        });
-        // The sample waits for the other OSDs, so that one mail names all that have died.
-        if suspicion >= Some(REPORTS_MISSED) && (has_any_risen || longest >= ALL_REPORTS_MISSED) {
-            for counter in &mut counters {
-                counter.is_unresponsive |= counter.unchanged_for >= REPORTS_MISSED;
-            }
-        }
+        let answered = counters.iter().filter(|it| counts.contains_key(&it.osd));
+        let compared = answered.filter_map(|it| Some((known.get(&it.osd)?.count, it.count)));
+        let has_moved = |(last, count)| ![last, NEVER_REPORTED].contains(&count);
+        let unheard_for = match compared.map(has_moved).max() {
+            Some(true) => Duration::ZERO,
+            Some(false) => self.unheard_for.saturating_add(elapsed),
+            None => self.unheard_for,
+        };
         OsdReports {
-            quorum_age: health.quorum_age.filter(|_| !counters.is_empty()),
+            quorum_age: look.quorum_age.filter(|_| !counters.is_empty()),
             counters,
             suspicion,
+            unheard_for,
         }
     }
 }
 
-fn may_hide_dead_osds(health: &Health) -> bool {
+/// The circumstances in which the counters were read.
+pub(crate) struct Look<'a> {
+    /// The OSDs to watch, which Ceph shows as up and in.
+    pub serving: &'a [OsdId],
+    /// The time since the last look, by this machine's clock.
+    pub interval: Duration,
+    pub quorum_age: Option<Duration>,
+    /// Set if there is a reason to doubt Ceph's map, even if all counters move.
+    pub is_in_doubt: bool,
+}
+
+pub(crate) fn may_hide_dead_osds(health: &Health) -> bool {
     pg_states::is_peering(health)
         || health
             .checks
@@ -154,27 +214,32 @@ mod tests {
     use super::*;
 
     /// Plays passes `seconds` apart by the monitors' clock. Each word has a digit for the counter of
-    /// each of three OSDs, or `-` for no answer. Returns the dead OSDs after each pass.
-    fn play(seconds: u64, passes: &str) -> Vec<String> {
-        let tree = OsdTree {
-            serving: (0..3)
-                .map(|id| (OsdId(id), Some(format!("node{id}"))))
-                .collect(),
-            ..OsdTree::default()
-        };
+    /// each of three OSDs, or `-` for no answer. Returns the dead OSDs after each pass, and `m` for a
+    /// manager that hears of none.
+    fn play_with(greets: Option<bool>, seconds: u64, passes: &str) -> Vec<String> {
         let mut reports = OsdReports::default();
         let pass = |(number, digits): (u64, &str)| {
             let counts = (0..)
                 .zip(digits.chars())
                 .filter_map(|(id, it)| Some((OsdId(id), it.to_digit(10)?.into())));
-            let health = Health {
+            let look = Look {
+                serving: &[0, 1, 2].map(OsdId),
+                interval: Duration::from_secs(60),
                 quorum_age: Some(Duration::from_secs(number * seconds)),
-                ..Health::default()
+                is_in_doubt: false,
             };
-            reports = reports.after(&counts.collect(), &health, &tree, Duration::from_secs(60));
-            reports.unresponsive().map(|it| it.0.to_string()).collect()
+            reports = reports.after(&counts.collect(), &look);
+            let suspects = reports.suspects().into_iter();
+            reports.record_greetings(&suspects.filter_map(|id| Some((id, greets?))).collect());
+            let manager = reports.check_manager().err().map(|_| "m".to_owned());
+            let dead = reports.unresponsive().map(|it| it.0.to_string());
+            dead.chain(manager).collect()
         };
         (0..).zip(passes.split(' ')).map(pass).collect()
+    }
+
+    fn play(seconds: u64, passes: &str) -> Vec<String> {
+        play_with(Some(false), seconds, passes)
     }
 
     #[test]
@@ -184,18 +249,35 @@ mod tests {
             ["", "", "012", "012", "12", ""]
         );
         assert_eq!(play(60, "11- 211 311"), ["", "", "12"]);
+        assert_eq!(play(60, &["111"; 9].join(" "))[8], "012");
     }
 
     #[test]
     fn failover_of_the_manager_and_quick_passes_find_nothing() {
-        for (seconds, passes) in [
-            (60, "11- 111 --- 11- 111 222"),
-            (60, "11- 111 2-- 333"),
-            (60, "11- 111 000 200 333"),
-            (2, "11- 11- 11- 11- 11-"),
+        for passes in [
+            "11- 111 --- 11- 111 222",
+            "11- 111 2-- 333",
+            "11- 111 000 200 333",
         ] {
-            assert_eq!(play(seconds, passes).concat(), "", "{passes}");
+            assert_eq!(play_with(Some(true), 60, passes).concat(), "", "{passes}");
         }
+        assert_eq!(play(2, "11- 11- 11- 11- 11-").concat(), "");
+    }
+
+    #[test]
+    fn standing_counter_alone_is_no_death() {
+        for greets in [Some(true), None] {
+            let found = play_with(greets, 60, "11- 211 311 411 511 611 711 811");
+            assert_eq!(found.concat(), "", "{greets:?}");
+        }
+    }
+
+    #[test]
+    fn manager_is_deaf_after_five_minutes_and_until_a_counter_moves() {
+        assert_eq!(
+            play_with(Some(true), 60, "11- 111 111 111 111 111 --- 000 010"),
+            ["", "", "", "", "", "m", "m", "m", ""]
+        );
     }
 
     #[test]

@@ -6,11 +6,12 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::config::Hosts;
-use crate::facts::{Domain, DownOsd, OsdId, OsdTree};
+use crate::facts::{Domain, DownOsd, Health, HealthCheck, HealthSeverity, OsdId, OsdMap, OsdTree};
+use crate::monitor::codes;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::silence::OsdRange;
 use crate::stored::is_default;
-use crate::text::{MachineIndex, is_same_machine, sanitize_name, without_device_class};
+use crate::text::{MachineIndex, is_same_machine, list_first, sanitize_name, without_device_class};
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -31,6 +32,9 @@ pub struct Topology {
     /// well.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub osds: Vec<OsdRange>,
+    /// Ids that were created, but that Ceph's map shows to have never been up.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub never_started: BTreeSet<OsdId>,
     /// The host of each manager and metadata server, by names such as `mds.a`. Ceph stops listing a
     /// daemon that has failed.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -48,6 +52,9 @@ pub struct KnownDaemon {
 /// No cluster has more managers and metadata servers.
 const MAX_DAEMONS: usize = 200;
 
+/// A summary names at most this many ids.
+const MAX_NAMED: usize = 10;
+
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct KnownHost {
     pub up: u32,
@@ -60,7 +67,41 @@ pub struct KnownHost {
 }
 
 impl Topology {
-    /// Records the machines and OSDs of the cluster. Returns the OSDs that have never started.
+    /// Takes the ids that have never been up out of the OSDs that are down, in `tree` and in `map`.
+    pub(crate) fn set_aside_never_started(&mut self, tree: &mut OsdTree, map: Option<&mut OsdMap>) {
+        for (id, osd) in map.iter().flat_map(|it| &it.osds) {
+            if osd.is_new {
+                self.never_started.insert(*id);
+            } else {
+                self.never_started.remove(id);
+            }
+        }
+        tree.set_never_started(&self.never_started);
+        self.never_started = tree.never_started.keys().copied().collect();
+        if let Some(map) = map {
+            map.osds.retain(|_, it| !it.is_new);
+        }
+    }
+
+    /// Gives the ids that have never been up a health check of their own.
+    pub(crate) fn report_never_started(&self, health: &mut Health) {
+        if self.never_started.is_empty() {
+            return;
+        }
+        let ids = self.never_started.iter().map(|it| it.0.to_string());
+        let summary = format!(
+            "{} new OSD(s) never started, found by petanotify: id {}",
+            self.never_started.len(),
+            list_first(ids, MAX_NAMED)
+        );
+        let severity = HealthSeverity::Warning;
+        health.checks.insert(
+            codes::OSD_NEVER_STARTED.to_owned(),
+            HealthCheck { severity, summary },
+        );
+    }
+
+    /// Records the machines and OSDs of the cluster. Returns the OSDs that no pass has seen up.
     /// `nodes` contains all known nodes.
     pub(crate) fn update<'a>(
         &mut self,

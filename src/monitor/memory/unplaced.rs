@@ -76,7 +76,7 @@ impl UnplacedPools {
     /// What was found stays until Ceph's figures or maps show otherwise.
     pub(crate) fn observe(&mut self, health: &Health, space: &SpaceUsage, evidence: &Evidence) {
         // A manager that has just started lists no pool.
-        if health.is_stale || (space.pool_space.is_empty() && !health.pg_states.is_empty()) {
+        if health.is_stale || (!space.has_pools() && !health.pg_states.is_empty()) {
             return;
         }
         let was_used = |name: &str| match &self.has_held_data {

@@ -40,7 +40,19 @@ impl UsageReading {
         limits: &Limits,
     ) -> Self {
         let percent = used_percent(used_bytes, total_bytes);
-        let level_before = before.map_or(UsageLevel::Ok, |before| before.level);
+        // The margin is for a figure that wobbles, so it does not apply to a limit that was raised.
+        let level_before = match before {
+            Some(it)
+                if it.level == UsageLevel::Critical
+                    && it.critical_percent >= limits.critical_percent =>
+            {
+                UsageLevel::Critical
+            }
+            Some(it) if it.level != UsageLevel::Ok && it.warn_percent >= limits.warn_percent => {
+                UsageLevel::Warn
+            }
+            _ => UsageLevel::Ok,
+        };
         UsageReading {
             level: next_level(percent, level_before, limits),
             percent,

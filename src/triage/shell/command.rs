@@ -90,6 +90,7 @@ pub(crate) enum Command {
     CheckHost(Word),
     CephadmLog,
     DaemonLog(Word),
+    ContainerOsdDisks,
 
     // The operating system.
     StartUnit(Word),
@@ -194,6 +195,7 @@ impl Command {
             CheckHost(host)             => (Manager,  format!("ceph cephadm check-host {host}")),
             CephadmLog                  => (Monitors, "ceph log last cephadm".into()),
             DaemonLog(name)             => (Nothing,  format!("cephadm logs --name {name} -- -n 100")),
+            ContainerOsdDisks           => (Nothing,  "cephadm ceph-volume lvm list".into()),
 
             StartUnit(unit)             => (Nothing,  format!("systemctl start {unit}")),
             StartAllUnits(pattern)      => (Nothing,  format!("systemctl start --all {pattern}")),
@@ -226,6 +228,14 @@ impl Command {
 
     pub(crate) fn needs(&self) -> Needs {
         self.definition().0
+    }
+
+    pub(crate) fn runs_cephadm(&self) -> bool {
+        use Command::{ContainerOsdDisks, DaemonLog, RestartDaemon, RestartOsdDaemons};
+        matches!(
+            self,
+            ContainerOsdDisks | DaemonLog(_) | RestartDaemon(_) | RestartOsdDaemons(_)
+        )
     }
 
     pub(crate) fn names_placement_group(&self) -> bool {

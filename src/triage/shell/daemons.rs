@@ -20,9 +20,7 @@ const MAX_WITHOUT_LOOP: usize = 4;
 /// How the cluster is installed. A method returns no command if it knows none for that.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Platform {
-    /// Ceph tells this for OSDs that are down.
-    osds: Option<Deployment>,
-    other_daemons: Option<Deployment>,
+    deployment: Option<Deployment>,
     lacks_manager: bool,
     is_nautilus: bool,
     pub is_petasan: bool,
@@ -38,18 +36,9 @@ pub(crate) struct Instance<'a> {
 
 impl Platform {
     pub(crate) fn of(cluster: &Cluster, watcher: Watcher<'_>) -> Self {
-        let Cluster {
-            diagnosis,
-            topology,
-            ..
-        } = cluster;
-        // Without a sign of containers, the daemons are taken to have the units of Ceph's packages.
-        let has_units = !topology.monitors.is_empty() && !diagnosis.has_containers;
+        let diagnosis = &cluster.diagnosis;
         Platform {
-            osds: diagnosis.deployment,
-            other_daemons: diagnosis
-                .deployment
-                .or(has_units.then_some(Deployment::Systemd)),
+            deployment: diagnosis.deployment,
             lacks_manager: cluster.situation().has_no_manager(),
             is_nautilus: diagnosis.is_nautilus,
             is_petasan: watcher.is_on_petasan,
@@ -82,6 +71,21 @@ impl Platform {
         }
     }
 
+    pub(crate) fn consul_log(self) -> Command {
+        if self.is_petasan {
+            Command::ConsulSyslog
+        } else {
+            Command::UnitLog(Word::new("consul"))
+        }
+    }
+
+    pub(crate) fn list_osd_disks(self) -> Command {
+        match self.deployment {
+            Some(Deployment::Cephadm) => Command::ContainerOsdDisks,
+            _ => Command::LocalOsdDisks,
+        }
+    }
+
     pub(crate) fn start_managers(self, managers: &[Instance<'_>]) -> Vec<Line> {
         self.start_instances("ceph-mgr", managers, Command::RestartAllUnits)
     }
@@ -94,10 +98,10 @@ impl Platform {
         instances: &[Instance<'_>],
         for_all: fn(Word) -> Command,
     ) -> Vec<Line> {
-        if self.other_daemons != Some(Deployment::Systemd)
+        if self.deployment != Some(Deployment::Systemd)
             || !(1..=MAX_WITHOUT_LOOP).contains(&instances.len())
         {
-            return start_all(self.other_daemons, service, for_all);
+            return start_all(self.deployment, service, for_all);
         }
         let starts = instances.iter().map(|it| {
             let start = if it.may_hang {
@@ -117,7 +121,7 @@ impl Platform {
     /// The cluster log has lost the error after some minutes.
     pub(crate) fn metadata_server_log(self, names: &Names) -> Command {
         let name = names.metadata_server.as_deref();
-        match self.other_daemons {
+        match self.deployment {
             Some(Deployment::Cephadm) => {
                 Command::DaemonLog(Word::new(format!("mds.{}", name.unwrap_or("NAME"))))
             }
@@ -130,22 +134,24 @@ impl Platform {
     }
 
     pub(crate) fn start_all_monitors(self) -> Vec<Line> {
-        start_all(self.other_daemons, "ceph-mon", Command::StartAllUnits)
+        start_all(self.deployment, "ceph-mon", Command::StartAllUnits)
     }
 
     pub(crate) fn start_all_osds(self) -> Vec<Line> {
-        start_all(self.osds, "ceph-osd", Command::StartAllUnits)
+        start_all(self.deployment, "ceph-osd", Command::StartAllUnits)
     }
 
     /// A monitor that is out of the quorum may hang, so it is restarted.
     pub(crate) fn start_monitors(self, monitors: &[Name]) -> Vec<Line> {
         let unit = |name: &Name| Word::new(format!("ceph-mon@{name}"));
-        match (self.other_daemons, monitors) {
+        match (self.deployment, monitors) {
             (None, _) | (_, []) => Vec::new(),
-            (Some(Deployment::Cephadm), _) => monitors
-                .iter()
-                .map(|it| Command::RestartDaemon(Word::new(format!("mon.{it}"))).on(it))
-                .collect(),
+            (Some(Deployment::Cephadm), _) => {
+                let restarts = monitors
+                    .iter()
+                    .map(|it| Command::RestartDaemon(Word::new(format!("mon.{it}"))).on(it));
+                after_reset("mon", restarts.collect())
+            }
             (_, [name]) => [Command::ResetUnit, Command::RestartUnit, Command::UnitLog]
                 .map(|command| command(unit(name)).into())
                 .into(),
@@ -166,7 +172,7 @@ impl Platform {
         file_systems: &BTreeSet<Name>,
         servers: &[Instance<'_>],
     ) -> Vec<Line> {
-        if self.other_daemons != Some(Deployment::Cephadm) {
+        if self.deployment != Some(Deployment::Cephadm) {
             return self.start_instances("ceph-mds", servers, Command::StartAllUnits);
         }
         file_systems
@@ -176,7 +182,7 @@ impl Platform {
     }
 
     pub(crate) fn restart_metadata_server(self, name: &str, host: Option<&Name>) -> Option<Line> {
-        Some(match self.other_daemons? {
+        Some(match self.deployment? {
             Deployment::Cephadm => {
                 Command::RestartDaemon(Word::new(format!("mds.{name}"))).on(host?)
             }
@@ -188,7 +194,7 @@ impl Platform {
 
     /// Shows the end of an OSD's log. The command must run on the machine of the OSD.
     pub(crate) fn osd_log(self, osd: OsdId) -> Option<Command> {
-        Some(match self.osds? {
+        Some(match self.deployment? {
             Deployment::Systemd => Command::UnitLog(Word::osd_units(&[osd])),
             Deployment::Cephadm => Command::DaemonLog(Word::new(osd)),
         })
@@ -228,9 +234,9 @@ impl Platform {
                 .flat_map(|(host, osds)| in_lines(osds, |ids| command(ids).on(host)))
                 .collect()
         };
-        if_they_fit(match (self.osds?, machines) {
+        if_they_fit(match (self.deployment?, machines) {
             (Deployment::Cephadm, _) if may_hang || self.lacks_manager => {
-                on_hosts(&restart_daemons)
+                after_reset("osd", on_hosts(&restart_daemons))
             }
             (Deployment::Cephadm, _) if all.len() <= MAX_WITHOUT_LOOP => all
                 .iter()
@@ -258,7 +264,7 @@ impl Platform {
 
     /// Restarts an OSD that is up, but does no work.
     pub(crate) fn restart_osd(self, osd: OsdId, host: &Name) -> Option<Line> {
-        let command = match self.other_daemons? {
+        let command = match self.deployment? {
             Deployment::Cephadm => Command::RestartDaemon(Word::new(osd)),
             Deployment::Systemd => Command::RestartUnit(Word::osd_units(&[osd])),
         };
@@ -311,6 +317,20 @@ fn reset_all(service: &str) -> Command {
     Command::ResetUnit(all_units(service))
 }
 
+/// Unlike the orchestrator, `cephadm unit` does not reset a unit that has failed five times in half
+/// an hour, and systemd refuses to start it. `kind` is, for example, `osd`.
+fn after_reset(kind: &str, restarts: Vec<Line>) -> Vec<Line> {
+    let command = Command::ResetUnit(Word::new(format!("ceph-*@{kind}.*")));
+    let reset = match &restarts[..] {
+        [only] => Line {
+            command,
+            place: only.place.clone(),
+        },
+        _ => command.on_each_host(),
+    };
+    [reset].into_iter().chain(restarts).collect()
+}
+
 /// Starts all daemons of a `service`, such as `ceph-mgr`, on one machine, and shows their log.
 fn start_all(
     deployment: Option<Deployment>,
@@ -353,7 +373,7 @@ mod tests {
 
     fn start_osds(deployment: Deployment, machines: &[(Name, Vec<OsdId>)]) -> Option<Vec<Line>> {
         Platform {
-            osds: Some(deployment),
+            deployment: Some(deployment),
             ..Platform::default()
         }
         .start_osds(machines, Some(Stop::Ended))

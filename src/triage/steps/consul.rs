@@ -32,8 +32,12 @@ pub(super) fn start_agents(context: Context<'_>, fault: &CauseGroup<'_>) -> Opti
 pub(super) fn start_servers(context: Context<'_>) -> Vec<Step> {
     let cluster = context.cluster;
     let servers = cluster.situation().consul_servers();
-    if servers.missing.is_empty() {
+    if servers.members.is_empty() {
         return vec![Action::FindConsulServers.quoting(Command::ConsulMembers)];
+    }
+    if servers.missing.is_empty() {
+        let commands = [Command::ConsulPeers, context.platform.consul_log()];
+        return vec![Action::CheckConsulElection.running(commands)];
     }
     let (off, running): (Vec<_>, Vec<_>) = servers
         .missing

@@ -1,6 +1,9 @@
 //! What the rules for steps read, and the list that they add to.
 
+use std::collections::BTreeSet;
+
 use crate::monitor::cluster::Cluster;
+use crate::monitor::problems::entity::Name;
 use crate::triage::action::Step;
 use crate::triage::outline::Outline;
 use crate::triage::shell::{Line, Needs, Platform};
@@ -65,6 +68,20 @@ impl StepList {
 
     pub(super) fn already_runs(&self, lines: &[Line]) -> bool {
         !lines.is_empty() && self.listed.iter().any(|it| it.lines == lines)
+    }
+
+    /// Marks the steps that start nodes, unless they all start the same one.
+    pub(super) fn stagger_starts(&mut self) {
+        let lists = || {
+            self.listed
+                .iter()
+                .filter_map(|it| it.action.nodes_to_start())
+        };
+        let nodes: BTreeSet<&Name> = lists().flatten().collect();
+        let are_several = nodes.len() > 1 || lists().any(<[Name]>::is_empty);
+        for step in &mut self.listed {
+            step.is_staggered = are_several && step.action.nodes_to_start().is_some();
+        }
     }
 
     /// Returns the steps in their order, each once. Several faults may have asked for the same step.

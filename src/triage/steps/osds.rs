@@ -217,20 +217,11 @@ fn start_without_commands(context: Context<'_>, mut osds: Vec<ProblemRef<'_>>) -
 }
 
 /// Returns the steps for those OSDs that are dead, but count as up in Ceph.
-pub(super) fn correct_map(
-    Context {
-        cluster, platform, ..
-    }: Context<'_>,
-    osds: &[ProblemRef<'_>],
-) -> Vec<Step> {
+pub(super) fn correct_map(cluster: &Cluster, osds: &[ProblemRef<'_>]) -> Vec<Step> {
     let dead = osds.iter().filter(|(_, it)| it.cause.is_unresponsive);
     let ids: Vec<OsdId> = dead.filter_map(|(it, _)| it.osd()).collect();
     if ids.is_empty() {
         return Vec::new();
-    }
-    // Restarting all OSDs of a cluster that works would cause the outage.
-    if cluster.osd_reports.may_manager_hang() {
-        return vec![Action::RuleOutManager.running(platform.restart_manager())];
     }
     let has_nodown = cluster.maintenance.flags.contains(&Flag::Nodown);
     let lines = shell::mark_down(&ids);

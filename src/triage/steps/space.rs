@@ -1,7 +1,7 @@
 //! The steps for storage, OSDs and pools that are too full.
 
 use super::list::StepList;
-use crate::config::{CheckName, Severity};
+use crate::config::CheckName;
 use crate::facts::Quota;
 use crate::monitor::Category;
 use crate::monitor::assessment::statement::Data;
@@ -9,7 +9,7 @@ use crate::monitor::cluster::Cluster;
 use crate::monitor::codes::{CodeStep, leading_number};
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::problem::ProblemDetail;
-use crate::monitor::problems::usage::{OsdUsage, UsageLevel};
+use crate::monitor::problems::usage::OsdUsage;
 use crate::triage::action::{Action, Step};
 use crate::triage::groups::CauseGroup;
 use crate::triage::shell::{self, Command, QuotaKind};
@@ -51,24 +51,12 @@ pub(super) fn add_steps(cluster: &Cluster, fault: &CauseGroup<'_>, steps: &mut S
     if details().all(is_of_quota) {
         return;
     }
-    // Otherwise only some OSDs are too full, because the data is badly distributed.
-    let is_storage_full = fault.entities.iter().any(|(_, it)| {
-        let is_old_notice =
-            it.is_background() && it.severity == Severity::Warning && !fault.is_background();
-        matches!(it.detail, ProblemDetail::Storage(_)) && !is_old_notice
-    });
+    let is_storage_full = details().any(|it| matches!(it, ProblemDetail::Storage(_)));
     // Deleting data would not mend a limit that somebody has mistyped.
     if let Some(step) = correct_low_ratio(cluster).filter(|_| !is_storage_full) {
         return steps.push(step);
     }
-    let is_uneven = cluster.fullest().is_some_and(|(class, it)| {
-        it.level != UsageLevel::Ok
-            && it.percent <= MAX_BALANCED_PERCENT
-            && cluster
-                .fullest_osd(class)
-                .is_some_and(|osd| osd.is_far_above(it))
-    });
-    let make_room = if (is_storage_full && !is_uneven) || do_most_osds_lack_room(cluster, fault) {
+    let make_room = if !is_uneven(cluster, fault) || do_most_osds_lack_room(cluster, fault) {
         vec![CodeStep::MakeRoom.into()]
     } else if are_copies_missing(cluster) {
         // The balancer waits while copies are missing.
@@ -87,6 +75,22 @@ pub(super) fn add_steps(cluster: &Cluster, fault: &CauseGroup<'_>, steps: &mut S
         }
         None => steps.extend(make_room),
     }
+}
+
+/// Returns whether measured usage shows that the balancer can make room.
+fn is_uneven(cluster: &Cluster, fault: &CauseGroup<'_>) -> bool {
+    // Without `ceph osd df`, Ceph's warning is the only figure of an OSD.
+    let has_full_osd = fault.entities.iter().any(|(entity, it)| {
+        matches!(
+            entity,
+            Entity::NearlyFull | Entity::BackfillFull | Entity::Full
+        ) && it.detail.fullness().is_some_and(|full| !full.is_quota)
+    });
+    cluster.storages().into_iter().any(|(class, average)| {
+        let fullest = cluster.fullest_osd(class);
+        average.percent <= MAX_BALANCED_PERCENT
+            && fullest.map_or(has_full_osd, |osd| osd.is_far_above(average))
+    })
 }
 
 /// Returns `None` unless the entity is a pool that grows fast.

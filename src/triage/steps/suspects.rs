@@ -37,7 +37,7 @@ pub(super) fn step(context: Context<'_>, suspect: &Suspect<'_>) -> Step {
                 osds,
                 hosts: Vec::from_iter(hosts),
             }
-            .running([Command::LocalOsdDisks])
+            .running([platform.list_osd_disks()])
         }
         // Whoever works on a silenced machine is asked first, unless that machine has sent this mail.
         Suspect::SilencedMonitors(monitors) if monitors.iter().all(is_own_node) => {

@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use jiff::{SignedDuration, Timestamp};
 use petanotify::clients::ceph::SimulatedCeph;
+use petanotify::facts::OsdId;
 use petanotify::simulator::{Machine, Pool, SimulatedCluster};
 use serde_json::{Value, json};
 
@@ -16,8 +17,11 @@ pub(super) type Edit = fn(&str, &mut Value);
 #[derive(Debug)]
 pub(super) struct World {
     pub cluster: SimulatedCluster,
-    /// The OSDs whose counters stand still.
+    /// The OSDs that neither report nor greet.
     pub dead: Vec<i64>,
+    /// The OSDs that greet, but whose reports do not get through the manager.
+    pub unheard: Vec<i64>,
+    pub greetings_asked: usize,
     pub edit: Edit,
     pub counters_read: usize,
 }
@@ -31,8 +35,8 @@ impl SimulatedCeph for Ceph {
         let mut answer = world.cluster.ask_ceph(question).unwrap_or_default();
         if let Some(id) = question.strip_prefix("osd last-stat-seq ") {
             world.counters_read += 1;
-            let is_dead = world.dead.contains(&id.parse().unwrap());
-            answer = json!(if is_dead {
+            let id = id.parse().unwrap();
+            answer = json!(if world.dead.contains(&id) || world.unheard.contains(&id) {
                 1
             } else {
                 world.cluster.now.as_second()
@@ -48,6 +52,12 @@ impl SimulatedCeph for Ceph {
             stderr: Vec::new(),
         }
     }
+
+    fn greets(&self, osd: OsdId) -> Option<bool> {
+        let mut world = self.0.lock().unwrap();
+        world.greetings_asked += 1;
+        Some(!world.dead.contains(&osd.0))
+    }
 }
 
 /// Four hosts with two OSDs each, and the pool vms.
@@ -58,6 +68,10 @@ pub(super) struct Site {
 
 impl Site {
     pub(super) fn new() -> Site {
+        Site::with_edit(|_, _| {})
+    }
+
+    pub(super) fn with_edit(edit: Edit) -> Site {
         let machines = (1..=4).map(|it| Machine {
             is_server: it <= 3,
             ..Machine::named(&format!("node{it}"))
@@ -67,7 +81,9 @@ impl Site {
         let ceph = Arc::new(Ceph(Mutex::new(World {
             cluster: simulated,
             dead: Vec::new(),
-            edit: |_, _| {},
+            unheard: Vec::new(),
+            greetings_asked: 0,
+            edit,
             counters_read: 0,
         })));
         let mut cluster = Cluster::with_simulated_ceph(ceph.clone());

@@ -38,6 +38,10 @@ impl Post {
         String::from_utf8_lossy(&self.request.body).into_owned()
     }
 
+    pub(super) fn title(&self) -> String {
+        self.request.headers["title"].clone()
+    }
+
     pub(super) fn rings(&self) -> bool {
         self.request
             .headers

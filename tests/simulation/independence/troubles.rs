@@ -1,5 +1,6 @@
 //! What can be wrong with the cluster, and what Ceph then answers.
 
+use std::collections::BTreeSet;
 use std::process::{ExitStatus, Output};
 use std::sync::Mutex;
 
@@ -34,6 +35,8 @@ pub(super) enum Trouble {
     Storage(u32),
     FullOsd(u32),
     Quota(&'static str, u64),
+    Pool(u32),
+    FailingDisk,
 }
 
 /// The code, the summary and a line of details. `#` stands for the number of such lines.
@@ -110,9 +113,11 @@ impl Trouble {
         match self {
             Trouble::Osd(_) | Trouble::Blocked => "osds",
             Trouble::Node(_) | Trouble::Iscsi(_) => "nodes",
-            Trouble::Storage(_) | Trouble::FullOsd(_) | Trouble::Quota(..) | Trouble::Manager => {
-                "capacity"
-            }
+            Trouble::Storage(_)
+            | Trouble::FullOsd(_)
+            | Trouble::Quota(..)
+            | Trouble::Pool(_)
+            | Trouble::Manager => "capacity",
             _ => "health",
         }
     }
@@ -124,6 +129,25 @@ pub(super) struct World {
     /// Each with its beginning.
     pub troubles: Vec<(Trouble, Timestamp)>,
     pub muted: Option<&'static str>,
+    /// A question, and what Ceph gives in place of its answer.
+    pub unanswered: Option<(String, Lapse)>,
+    pub asked: BTreeSet<String>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Lapse {
+    Fails,
+    Prints(&'static str),
+    /// The answer has its usual fields, but its lists are empty.
+    ListsNothing,
+}
+
+fn empty_lists(answer: &mut Value) {
+    match answer {
+        Value::Array(items) => items.clear(),
+        Value::Object(fields) => fields.values_mut().for_each(empty_lists),
+        _ => {}
+    }
 }
 
 impl World {
@@ -185,10 +209,28 @@ impl World {
             });
             Some(json!({"name": name, "id": id, "stats": stats}))
         });
-        pools.collect()
+        let percent = self.troubles().find_map(|it| match it {
+            Trouble::Pool(percent) => Some(percent),
+            _ => None,
+        });
+        let stats = json!({
+            "stored": TERABYTE, "objects": 1000, "max_avail": 20 * TERABYTE,
+            "percent_used": f64::from(percent.unwrap_or(5)) / 100.0,
+        });
+        pools
+            .chain([json!({"name": "vms", "id": 1, "stats": stats})])
+            .collect()
     }
 
     fn answer(&self, command: &str) -> Option<Value> {
+        let is_failing = self.troubles().any(|it| it == Trouble::FailingDisk);
+        if is_failing && command == "device ls" {
+            let place = json!({"host": "node1", "dev": "sdb"});
+            return Some(json!([{"devid": "DISK_1", "location": [place], "daemons": ["osd.0"]}]));
+        }
+        if is_failing && command.starts_with("device query-daemon-health-metrics") {
+            return Some(json!({"DISK_1": {"smart_status": {"passed": false}}}));
+        }
         let mut answer = self.cluster().ask_ceph(command)?;
         match command {
             "status" => {
@@ -212,14 +254,24 @@ pub(super) struct Ceph(pub Mutex<World>);
 
 impl SimulatedCeph for Ceph {
     fn run(&self, command: &str) -> Output {
-        let world = self.0.lock().unwrap();
-        match world.answer(command) {
-            Some(answer) => Output {
-                status: ExitStatus::default(),
-                stdout: answer.to_string().into_bytes(),
-                stderr: Vec::new(),
-            },
-            None => world.cluster().run(command),
+        let mut world = self.0.lock().unwrap();
+        world.asked.insert(command.to_owned());
+        let lapse = world.unanswered.as_ref().filter(|(it, _)| it == command);
+        let printed = match (world.answer(command), lapse.map(|(_, it)| *it)) {
+            (None, _) | (_, Some(Lapse::Fails)) => {
+                return world.cluster().run("an unknown command");
+            }
+            (_, Some(Lapse::Prints(text))) => text.to_owned(),
+            (Some(mut answer), Some(Lapse::ListsNothing)) => {
+                empty_lists(&mut answer);
+                answer.to_string()
+            }
+            (Some(answer), None) => answer.to_string(),
+        };
+        Output {
+            status: ExitStatus::default(),
+            stdout: printed.into_bytes(),
+            stderr: Vec::new(),
         }
     }
 }

@@ -155,6 +155,7 @@ pub fn parse_osd_map(printed: &[u8]) -> anyhow::Result<OsdMap> {
             is_up: it.up == 1,
             is_in: it.r#in == 1,
             has_noout: has_noout(&it.state),
+            is_new: it.up_from == 0 && it.state.iter().any(|word| word == "new"),
             up_from: it.up_from,
             down_at: it.down_at,
             dead_epoch: dead_epochs.get(&it.osd).copied(),

@@ -37,7 +37,9 @@ pub(super) fn failing_disks(disks: &Disks) -> impl Iterator<Item = (Entity, Prob
 
 pub(super) fn has_no_smart_answer(disks: Option<&Disks>, disk: &Name) -> bool {
     disks.is_none_or(|disks| {
-        disks.known.contains_key(&disk.0) && !disks.failing.contains_key(&disk.0)
+        // A manager that has just started lists no disk at all.
+        let may_exist = disks.known.is_empty() || disks.known.contains_key(&disk.0);
+        may_exist && !disks.failing.contains_key(&disk.0)
     })
 }
 

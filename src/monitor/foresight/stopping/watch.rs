@@ -1,18 +1,16 @@
 //! Turns a series of looks into an answer. Ceph notices a failure late, so one good look is no yes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::time::Duration;
 
 use super::{Obstacle, Verdict};
-use crate::facts::{OsdId, Part};
-use crate::facts::{ReportCounts, Survey};
+use crate::facts::{OsdId, Part, Survey};
 use crate::monitor::diagnosis::placement::parents_of_osds;
 use crate::monitor::foresight::Layout;
 use crate::monitor::memory::osd_reports::{SAMPLE_SIZE, spread_over_hosts};
 use crate::monitor::problems::entity::Name;
-use crate::monitor::timing::REPORTS_LATE;
-use crate::monitor::timing::{MDS_ELECTION_GRACE, SLOW_LOOK, STOP_CONFIRMATION};
+use crate::monitor::timing::{LOOK_PAUSE, MDS_ELECTION_GRACE, SLOW_LOOK, STOP_CONFIRMATION};
 
 /// Something that runs. Two looks at a cluster at rest find the same marks.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -41,8 +39,6 @@ pub(crate) enum Outcome {
 #[derive(Debug, Default)]
 pub(crate) struct Watch {
     calm: Option<Calm>,
-    /// The count of each OSD's reports, and the end of the first look that found it.
-    reports: BTreeMap<OsdId, (u64, Duration)>,
 }
 
 /// A series of looks without an obstacle.
@@ -56,29 +52,9 @@ struct Calm {
 }
 
 impl Watch {
-    fn find_dead_osds(
-        &mut self,
-        counts: &ReportCounts,
-        time: &Range<Duration>,
-    ) -> Option<Obstacle> {
-        self.reports
-            .retain(|id, (count, _)| counts.get(id).is_none_or(|it| it == count));
-        for (id, count) in counts {
-            self.reports.entry(*id).or_insert((*count, time.end));
-        }
-        let late = self.reports.iter().filter(|(id, (_, since))| {
-            counts.contains_key(id) && *since + REPORTS_LATE <= time.start
-        });
-        let dead: Vec<OsdId> = late.map(|(id, _)| *id).collect();
-        (!dead.is_empty()).then_some(Obstacle::OsdsUnresponsive(dead))
-    }
-
     /// Adds a look. `time` is when it began and ended, on a clock that never jumps.
     pub(crate) fn add(&mut self, mut verdict: Verdict, time: Range<Duration>) -> Outcome {
         let before = self.calm.take();
-        verdict
-            .passing
-            .extend(self.find_dead_osds(&verdict.report_counts, &time));
         if !verdict.is_yes() {
             return Outcome::Decided(verdict);
         }
@@ -93,11 +69,15 @@ impl Watch {
         verdict.passing = calm.disturbances(&verdict.marks);
         // The answers of a look may be as old as its begin.
         let left = calm.until.saturating_sub(time.start);
-        if !verdict.is_yes() || left.is_zero() {
+        if !verdict.is_yes() || (left.is_zero() && !verdict.awaits_reports) {
             return Outcome::Decided(verdict);
         }
         self.calm = Some(calm);
-        Outcome::Unconfirmed(left.saturating_sub(took))
+        Outcome::Unconfirmed(if left.is_zero() {
+            LOOK_PAUSE
+        } else {
+            left.saturating_sub(took)
+        })
     }
 }
 
