@@ -54,6 +54,8 @@ pub struct SpaceUsage {
     /// The raw bytes of each pool (`bytes_used`).
     pub pool_bytes: BTreeMap<String, u64>,
     pub pool_space: BTreeMap<String, PoolSpace>,
+    /// A pool keeps its id when it is renamed, and a new pool never gets an old id.
+    pub pool_ids: BTreeMap<String, i64>,
 }
 
 impl SpaceUsage {
@@ -172,6 +174,8 @@ pub struct Health {
     pub muted: BTreeSet<String>,
     /// The laggy metadata servers, by the code of the check in `checks` that stands for them.
     pub laggy_servers: BTreeMap<String, Vec<String>>,
+    /// The number of file systems in `MDS_ALL_DOWN` that an administrator has set down.
+    pub file_systems_set_down: u64,
     pub quorum: BTreeSet<String>,
     /// The number of monitors in the monitor map, or 0 if Ceph does not give it.
     pub monitor_count: u64,

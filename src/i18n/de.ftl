@@ -399,6 +399,14 @@ urgent = { $urgency ->
 # Für einen Grund, den weder "Clients" noch "Daten" nennt.
 urgent-because = { $urgent }. Grund: { $reason }
 urgent-without-known = { $urgent } (ohne das, was schon bekannt ist)
+urgent-news = { $urgency ->
+    [Today] das Neue braucht heute Aufmerksamkeit
+    [Over] das ist vorbei
+   *[No] das Neue kann warten
+}
+still-urgent-taken-over = Weiter dringend, aber { $name } hat übernommen: { $what }
+still-urgent-acknowledged = Weiter dringend, aber bestätigt: { $what }
+still-urgent-silenced = Weiter dringend, aber stummgeschaltet: { $what }
 reason-elsewhere = { $what }. Das ist ein eigenes Problem; siehe petanotify status
 separate-alert = es gibt einen weiteren Alarm, „{ $what }“
 past-disk-errors = { $ids }: Der Plattenfehler kann wiederkommen

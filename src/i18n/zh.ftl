@@ -364,6 +364,14 @@ urgent = { $urgency ->
 # 用于“客户端”和“数据”均未说明的原因。
 urgent-because = { $urgent }。原因：{ $reason }
 urgent-without-known = { $urgent }（不计已知的问题）
+urgent-news = { $urgency ->
+    [Today] 新情况需要今天处理
+    [Over] 此事已结束
+   *[No] 新情况可以稍后处理
+}
+still-urgent-taken-over = 仍然紧急，但 { $name } 已接手：{ $what }
+still-urgent-acknowledged = 仍然紧急，但已确认：{ $what }
+still-urgent-silenced = 仍然紧急，但已静默：{ $what }
 reason-elsewhere = { $what }。这是另一个问题；参见 petanotify status
 separate-alert = 另有一条告警：“{ $what }”
 past-disk-errors = { $ids } 曾出现磁盘错误，可能再次故障

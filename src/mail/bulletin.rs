@@ -11,8 +11,10 @@ use super::render::mime::{Body, Headers};
 use super::render::webhook_message::{WebhookMessage, to_plain_texts};
 use super::{SenderSettings, render_content};
 use crate::config::Severity;
+use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::Urgency;
 use crate::text::sanitize_name;
+use crate::wording::answers::AnswerWriter;
 use crate::wording::subjects::format_subject;
 
 pub(crate) struct Bulletin<'a> {
@@ -84,4 +86,15 @@ impl Bulletin<'_> {
             events: Vec::new(),
         }
     }
+}
+
+/// Returns the answer "Urgent" of a mail that is about no incident.
+pub(super) fn calm_answer(cluster: &Cluster, sender: &SenderSettings) -> String {
+    let writer = AnswerWriter {
+        cluster,
+        counted: cluster.assessment().unacknowledged(),
+        catalog: &sender.catalog,
+        zone: &sender.zone,
+    };
+    writer.calm()
 }

@@ -13,6 +13,7 @@ use super::harm::{Harm, HarmHold};
 use super::memory::acknowledged::AcknowledgedHarms;
 use super::memory::clues::Clues;
 use super::memory::consequences::Consequences;
+use super::memory::counts::HarmCounts;
 use super::memory::crashes::CrashCount;
 use super::memory::forecast::{UsageGrowth, UsageHistory};
 use super::memory::gateways::GatewayService;
@@ -164,6 +165,11 @@ pub struct Cluster {
         deserialize_with = "deserialize_or_default"
     )]
     pub(crate) acknowledged: Option<AcknowledgedHarms>,
+    #[serde(
+        skip_serializing_if = "is_default",
+        deserialize_with = "deserialize_or_default"
+    )]
+    pub(super) harm_counts: HarmCounts,
     /// OSDs that are down, and whose last slow requests Ceph still shows.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub outdated_slow_osds: Vec<OsdId>,

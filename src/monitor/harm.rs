@@ -1,5 +1,6 @@
 //! Rates how much clients and data suffer from all problems together.
 
+mod extent;
 mod objects;
 
 use std::collections::BTreeSet;
@@ -8,6 +9,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
+pub(crate) use self::extent::{Extent, Measure};
 pub(crate) use self::objects::{Harms, Objects};
 use super::age;
 use crate::facts::GatewayKind;

@@ -4,6 +4,7 @@
 pub(crate) mod acknowledged;
 pub(crate) mod clues;
 pub(crate) mod consequences;
+pub(crate) mod counts;
 pub(crate) mod crashes;
 pub(crate) mod forecast;
 pub(crate) mod gateways;

@@ -13,7 +13,7 @@ use super::log::{
     Alarm, Answers, DroppedMail, LastNotified, NotificationLog, SentMail, recipient_key,
 };
 use super::news::Comparison;
-use super::on_call::{Call, Duty, is_awake, update_clock};
+use super::on_call::{Call, Duty, is_awake, update_clock, update_clock_for_today};
 use super::queue::{MailId, MailKind, Queue, QueuedMail};
 use crate::config::{CheckName, Notify, Recipient, Severity};
 use crate::monitor::Topic;
@@ -57,6 +57,17 @@ pub struct Plan {
     pub to_former: Vec<QueuedMail>,
     /// Recipients who get no mail about a topic now, each with the reason.
     pub waits: Vec<(Address, Topic, Wait)>,
+}
+
+impl Plan {
+    /// Returns whether bad news of this topic waits for its deadline.
+    fn has_pending_alert(&self, topic: Topic) -> bool {
+        let waits = self.waits.iter().filter(|(_, of, _)| *of == topic);
+        let mut rows = waits.filter_map(|(.., wait)| Some(wait.next?.row));
+        rows.any(|row| {
+            !row.is_good_news() && ![Row::Reminder, Row::Repeat, Row::SecondPerson].contains(&row)
+        })
+    }
 }
 
 /// Mails that earlier passes queued, by recipient and topic.
@@ -105,6 +116,9 @@ impl Planner<'_> {
                 let is_waiting = self.is_anybody_waiting(topic, cluster, &waiting);
                 update_clock(cluster, topic, is_waiting, rules.primary, now);
                 let needed = self.needed_mails(topic, cluster, &mut waiting, rules, &mut plan, now);
+                let is_told = rules.primary != Some(Primary::Up)
+                    && (!needed.is_empty() || !plan.has_pending_alert(topic));
+                update_clock_for_today(cluster, topic, rules.recipients, is_told, now);
                 // Keep the incident open while its all-clear waits for clients and data to recover.
                 let mut waits = plan.waits.iter();
                 is_queued = !needed.is_empty()

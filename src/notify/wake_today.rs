@@ -3,8 +3,6 @@
 //! Such a need often lasts for days. So a message rings only if it has news of that need, and not
 //! because it is sent beside it.
 
-use jiff::Timestamp;
-
 use super::deadlines::{News, Row};
 use super::diff::{ProblemRef, Subscription};
 use super::log::LastNotified;
@@ -20,31 +18,22 @@ fn is_unanswered(problem: &Problem) -> bool {
     problem.is_active() && problem.awaits_answer() && !problem.is_acknowledged()
 }
 
-/// Returns since when the topic has needed this recipient today, without an acknowledgement.
-pub(crate) fn called_since(
-    cluster: &Cluster,
-    topic: Topic,
-    subscription: &Subscription,
-) -> Option<Timestamp> {
-    let since = |reason: &Reason| {
-        let reported = reason.sources.all().filter_map(|entity| {
-            let problem = cluster.problem(entity)?;
-            let counts = problem.is_reported() && subscription.wants(entity, problem);
-            // An acknowledged problem may cause a harm that is not acknowledged.
-            let is_open = is_unanswered(problem) || reason.statement.kind().is_some();
-            (counts && is_open).then_some((!is_unanswered(problem), problem.pressing_since?))
-        });
-        let (_, first) = reported.min()?;
-        reason.since.max(Some(first))
+/// Returns whether the topic needs this recipient today, and nobody has acknowledged that.
+pub(crate) fn is_needed(cluster: &Cluster, topic: Topic, subscription: &Subscription) -> bool {
+    let calls = |reason: &Reason| {
+        reason.sources.all().any(|entity| {
+            cluster.problem(entity).is_some_and(|problem| {
+                // An acknowledged problem may cause a harm that is not acknowledged.
+                let is_open = is_unanswered(problem) || reason.statement.kind().is_some();
+                is_open
+                    && problem.is_reported()
+                    && problem.pressing_since.is_some()
+                    && subscription.wants(entity, problem)
+            })
+        })
     };
-    if subscription.wake == Wake::Now {
-        return None;
-    }
-    let reasons = cluster.assessment().unacknowledged().reasons().into_iter();
-    reasons
-        .filter(|it| it.topic == topic)
-        .filter_map(since)
-        .min()
+    let reasons = cluster.assessment().unacknowledged().reasons();
+    subscription.wake == Wake::Today && reasons.into_iter().any(|it| it.topic == topic && calls(it))
 }
 
 fn was_woken_by(known: &LastNotified, (entity, problem): ProblemRef<'_>) -> bool {
@@ -67,7 +56,7 @@ pub(crate) fn is_awake(cluster: &Cluster, known: &LastNotified, wake: Wake) -> b
 
 impl Comparison<'_> {
     fn is_called_today(self, subscription: &Subscription) -> bool {
-        called_since(self.cluster, self.topic, subscription).is_some()
+        is_needed(self.cluster, self.topic, subscription)
     }
 
     /// Returns news if a problem needs somebody today, but could wait at the last mail. For example,

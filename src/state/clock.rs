@@ -191,6 +191,7 @@ impl ClockJump {
         if let Some(incident) = &mut topic_state.incident {
             self.shift_past([&mut incident.began]);
             self.shift_past(&mut incident.called);
+            self.shift_past(&mut incident.called_today);
             self.shift_past(incident.acks.values_mut().map(|ack| &mut ack.at));
         }
         for problem in topic_state.problems.values_mut() {

@@ -137,7 +137,12 @@ pub(crate) fn file_systems_in(cluster: &Cluster, state: Restriction) -> BTreeSet
 /// Returns those file systems of a finding that an administrator has taken out of service.
 pub(super) fn closed_file_systems(cluster: &Cluster, finding: &Finding) -> Vec<(Name, Closure)> {
     let names = file_systems_of(cluster, finding).into_iter();
-    names
+    let closed: Vec<_> = names
         .filter_map(|name| cluster.diagnosis.closures.get(&name).map(|it| (name, *it)))
-        .collect()
+        .collect();
+    // The status shows that a file system is set down, but only `ceph fs dump` shows which.
+    if closed.is_empty() && finding.has_set_down {
+        return vec![("NAME".into(), Closure::Down)];
+    }
+    closed
 }

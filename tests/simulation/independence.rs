@@ -3,6 +3,7 @@
 //! 1. A fault beside an old problem is reported as it is alone. [`dependencies`] has the exceptions.
 //! 2. Making a fault worse never makes its message later or calmer.
 
+mod acknowledged;
 mod dependencies;
 mod ringing;
 mod site;

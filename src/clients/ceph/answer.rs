@@ -168,6 +168,9 @@ pub fn parse_df(printed: &[u8]) -> anyhow::Result<SpaceUsage> {
             Some((name.clone(), (used, total)))
         });
     let pools = answer["pools"].as_array().into_iter().flatten();
+    let ids = pools
+        .clone()
+        .filter_map(|it| Some((it["name"].as_str()?.to_owned(), it["id"].as_i64()?)));
     let pools = pools.filter_map(|pool| Some((pool["name"].as_str()?, &pool["stats"])));
     // Despite its name, `percent_used` is a fraction from 0 to 1.
     let percents = pools.clone().filter_map(|(name, stats)| {
@@ -195,6 +198,7 @@ pub fn parse_df(printed: &[u8]) -> anyhow::Result<SpaceUsage> {
         quotas: quotas.collect(),
         pool_bytes: sizes.collect(),
         pool_space: pool_space.collect(),
+        pool_ids: ids.collect(),
         empty_pools: empty.map(|(name, _)| name.to_owned()).collect(),
     })
 }

@@ -118,6 +118,7 @@ pub(super) fn add_stopped_file_systems(
 ) {
     let code = codes::MDS_ALL_DOWN;
     if let stopped @ 1.. = limits.fsmap.iter().filter(|it| **it == 0).count() {
+        health.file_systems_set_down = stopped as u64;
         let number = counted(health, code).saturating_add(stopped as u64);
         let summary = format!("{number} filesystem(s) offline; {stopped} set down");
         raise(

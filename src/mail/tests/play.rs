@@ -284,7 +284,7 @@ impl Play {
             why: why.map(str::to_owned),
             by: Some("ann".to_owned()),
         };
-        self.state.cluster.acknowledge(part.topic(), &[part], &ack);
+        self.state.acknowledge(&[part.to_string()], &ack);
         self
     }
 

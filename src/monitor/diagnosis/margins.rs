@@ -31,6 +31,8 @@ pub struct PoolMargins {
     /// A blocked pool that has all its data, but fewer copies than its `min_size`.
     #[serde(skip_serializing_if = "is_default")]
     pub below_min_size: Option<PoolMargin>,
+    #[serde(skip_serializing_if = "is_default")]
+    pub blocked_groups: u64,
     /// The number of blocked groups, if all of them are in Ceph's own pools.
     #[serde(skip_serializing_if = "is_default")]
     pub own_blocked_groups: u64,
@@ -247,6 +249,7 @@ pub(super) fn of_groups(
         worst,
         below_min_size,
         blocked: PoolList::new(pools.iter().map(|(pool, _)| *pool)),
+        blocked_groups,
         own_blocked_groups: if is_only_own { blocked_groups } else { 0 },
         in_doubt: PoolList::new(in_doubt.into_iter()),
         unreported_groups,

@@ -25,6 +25,9 @@ pub struct UnplacedPools {
     /// For each pool, whether a pass has seen an object in it. After a restart, the manager shows a
     /// pool without OSDs as empty, so one that is in doubt at the very first pass counts as used.
     has_held_data: Option<BTreeMap<String, bool>>,
+    /// The id behind each name. The other fields go by name, because release 1.6 reads them.
+    #[serde(skip_serializing_if = "is_default")]
+    ids: BTreeMap<String, i64>,
     #[serde(skip_serializing_if = "is_default")]
     pools: Vec<UnplacedPool>,
 }
@@ -79,6 +82,7 @@ impl UnplacedPools {
         if health.is_stale || (!space.has_pools() && !health.pg_states.is_empty()) {
             return;
         }
+        self.follow_ids(&space.pool_ids);
         let was_used = |name: &str| match &self.has_held_data {
             Some(known) => known.get(name) == Some(&true),
             None => is_in_doubt(name, health, space),
@@ -106,6 +110,27 @@ impl UnplacedPools {
             });
             self.pools = found.take(MAX_POOLS).collect();
         }
+    }
+
+    /// Gives what is known of each pool its present name, and forgets the pools that were deleted.
+    fn follow_ids(&mut self, ids: &BTreeMap<String, i64>) {
+        let before = std::mem::replace(&mut self.ids, ids.clone());
+        let names: BTreeMap<i64, &String> = ids.iter().map(|(name, id)| (*id, name)).collect();
+        let rename = |old: &String| match before.get(old) {
+            Some(id) => names.get(id).map(|it| (*it).clone()),
+            None => Some(old.clone()),
+        };
+        if let Some(known) = &mut self.has_held_data {
+            *known = known
+                .iter()
+                .filter_map(|(old, it)| Some((rename(old)?, *it)))
+                .collect();
+        }
+        self.pools.retain_mut(|it| {
+            rename(&it.name.0)
+                .map(|name| it.name = name.into())
+                .is_some()
+        });
     }
 
     fn examine<'a>(

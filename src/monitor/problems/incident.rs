@@ -31,6 +31,8 @@ pub struct Incident {
     pub acks: BTreeMap<Category, Ack>,
     /// When the first urgent message was due. `None` after an acknowledgement or "no longer urgent".
     pub called: Option<Timestamp>,
+    /// The same for recipients with `wake = "today"`, who are also called for what cannot wait a day.
+    pub called_today: Option<Timestamp>,
     /// The ids of parts that began as incidents of their own in release 1.1 or earlier. Mails,
     /// pagers and scripts know these ids, so they stay.
     inherited_ids: BTreeMap<Category, String>,
@@ -43,6 +45,7 @@ impl Incident {
             began: now,
             acks: BTreeMap::new(),
             called: None,
+            called_today: None,
             inherited_ids: BTreeMap::new(),
         }
     }
@@ -431,6 +434,8 @@ pub(crate) mod stored {
         ack: Option<Ack>,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         called: Option<Timestamp>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        called_today: Option<Timestamp>,
     }
 
     #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -468,6 +473,7 @@ pub(crate) mod stored {
                         id: incident.id_of(category),
                         began: incident.began,
                         called: incident.called,
+                        called_today: incident.called_today,
                         ack: incident.acks.get(&category).cloned(),
                     });
                 let stored = Stored {
@@ -538,6 +544,7 @@ pub(crate) mod stored {
             began: found.began,
             acks: BTreeMap::new(),
             called: None,
+            called_today: None,
             inherited_ids: BTreeMap::new(),
         });
         // Parts with inherited ids are stored with the same beginning, but the id has their own.
@@ -545,6 +552,7 @@ pub(crate) mod stored {
             (whole.id, whole.began) = (id, found.began);
         }
         whole.called = whole.called.or(found.called);
+        whole.called_today = whole.called_today.or(found.called_today);
         whole.inherited_ids.insert(category, found.id);
         whole.acks.extend(found.ack.map(|ack| (category, ack)));
     }

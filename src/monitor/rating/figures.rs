@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use jiff::Timestamp;
 
+use super::sightings;
 use crate::facts::{CheckError, Health, OsdId, OsdTree};
 use crate::monitor::age;
 use crate::monitor::cluster::Cluster;
@@ -69,6 +70,8 @@ impl Cluster {
             }
         };
         let health = health.and_then(|it| it.as_ref().ok());
+        let sightings = health.map(|it| sightings::count(it, &self.consequences));
+        self.harm_counts = self.harm_counts.after(sightings.unwrap_or_default());
         self.remember_last_known(before.0, &before.1, health);
         match self.impact {
             Some(impact) if impact.lacks_copies() => _ = self.lacks_copies_since.get_or_insert(now),

@@ -44,7 +44,7 @@ const SHIFTED: &str = "
     PendingReport.last_failure PendingReport.previous Progress.well_since ReportLog.begun
     KnownRisk.ended Look.at RiskLog.failed_look RiskLog.failed_mail HarmSpell.ended HarmSpell.returns HarmSpell.since
     LastNotified.alerted Problem.recoveries Replica.lost_monitors Spells.pauses
-    Easing.since Incident.called Problem.pressing_since";
+    Easing.since Incident.called Incident.called_today Problem.pressing_since";
 
 /// Types that are converted before they are stored, and so do not derive `Serialize`.
 const CONVERTED: [&str; 2] = ["Incident", "TopicState"];
@@ -98,7 +98,7 @@ fn fill(state: &mut State) {
         topic_state.begun.push(THEN);
         topic_state.ended = Some(THEN);
         if let Some(incident) = &mut topic_state.incident {
-            incident.called = Some(THEN);
+            (incident.called, incident.called_today) = (Some(THEN), Some(THEN));
             incident.acks.insert(Category::Osds, ack.clone());
         }
     }

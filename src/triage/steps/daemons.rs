@@ -206,5 +206,5 @@ pub(super) fn open_file_systems(
         };
         steps.push(Action::OpenFileSystem(name.clone()).quoting(command(name.into())));
     }
-    !closed.is_empty() && closed.len() == file_systems_of(cluster, finding).len()
+    !closed.is_empty() && closed.len() >= file_systems_of(cluster, finding).len()
 }

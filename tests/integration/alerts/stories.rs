@@ -163,9 +163,7 @@ impl Story {
             why: None,
             by: None,
         };
-        self.state
-            .cluster
-            .acknowledge(Topic::Outage, &[Category::Health], &ack);
+        self.state.acknowledge(&["health".to_owned()], &ack);
     }
 }
 

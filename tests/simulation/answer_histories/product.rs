@@ -8,7 +8,6 @@ use jiff::tz::TimeZone;
 use petanotify::config::{CheckName, Checks, Hold, Notify, Recipient};
 use petanotify::monitor::problems::incident::Ack;
 use petanotify::monitor::problems::silence::{Silence, SilenceScope, next_id};
-use petanotify::monitor::{Category, Topic};
 use petanotify::playback::{Attempt, PlayedPass};
 use petanotify::state::{self, Clock, LastPass, State};
 
@@ -95,14 +94,7 @@ impl Product {
             why: Some("disks ordered".to_owned()),
             by: None,
         };
-        let cluster = &mut self.state.cluster;
-        for topic in [Topic::Capacity, Topic::Outage] {
-            let parts: Vec<Category> = Category::ALL
-                .into_iter()
-                .filter(|it| it.topic() == topic)
-                .collect();
-            cluster.acknowledge(topic, &parts, &ack);
-        }
+        self.state.acknowledge(&[], &ack);
     }
 
     fn silence(&mut self, scope: Scope, now: Minute, until: Minute) {

@@ -1,6 +1,7 @@
 //! What can be wrong with the cluster, and what Ceph then answers.
 
 use std::collections::BTreeSet;
+use std::os::unix::process::ExitStatusExt as _;
 use std::process::{ExitStatus, Output};
 use std::sync::Mutex;
 
@@ -37,6 +38,15 @@ pub(super) enum Trouble {
     Quota(&'static str, u64),
     Pool(u32),
     FailingDisk,
+    /// No monitor answers.
+    Quorum,
+    /// So many placement groups are incomplete, although all OSDs are up.
+    Stuck(u64),
+    Unfound(u64),
+    /// Like `Hang`, on more daemons.
+    WideHang,
+    /// `ceph fs set NAME down true`.
+    SetDown,
 }
 
 /// The code, the summary and a line of details. `#` stands for the number of such lines.
@@ -50,6 +60,26 @@ impl Trouble {
                 "SLOW_OPS",
                 "412 slow ops, oldest one blocked for 305 sec, osd.7 has slow ops",
                 "osd.7",
+            ),
+            Trouble::WideHang => check(
+                "SLOW_OPS",
+                "412 slow ops, oldest one blocked for 305 sec, daemons [osd.7,osd.9] have slow ops.",
+                "osd.7",
+            ),
+            Trouble::Stuck(_) => check(
+                "PG_AVAILABILITY",
+                "Reduced data availability: pgs incomplete",
+                "pg 1.0 is incomplete",
+            ),
+            Trouble::Unfound(..=1) => check(
+                "OBJECT_UNFOUND",
+                "1/1000 objects unfound",
+                "pg 1.1 has 1 unfound objects",
+            ),
+            Trouble::Unfound(_) => check(
+                "OBJECT_UNFOUND",
+                "90/1000 objects unfound",
+                "pg 1.1 has 90 unfound objects",
             ),
             Trouble::Paused => check("OSDMAP_FLAGS", "pauserd,pausewr flag(s) set", "paused"),
             Trouble::FileSystem(name) => check(
@@ -235,6 +265,17 @@ impl World {
         match command {
             "status" => {
                 self.add_checks(&mut answer["health"]);
+                for trouble in self.troubles() {
+                    match trouble {
+                        Trouble::Stuck(count) => answer["pgmap"]["pgs_by_state"]
+                            .as_array_mut()?
+                            .push(json!({"state_name": "incomplete", "count": count})),
+                        Trouble::SetDown => {
+                            answer["fsmap"] = json!({"up": 0, "max": 0, "up:standby": 2})
+                        }
+                        _ => {}
+                    }
+                }
                 answer["servicemap"] = json!({"services": {}});
                 if !self.troubles().any(|it| it == Trouble::Gateways) {
                     let gateway = json!({"metadata": {"hostname": "node1", "id": "s3"}});
@@ -255,6 +296,13 @@ pub(super) struct Ceph(pub Mutex<World>);
 impl SimulatedCeph for Ceph {
     fn run(&self, command: &str) -> Output {
         let mut world = self.0.lock().unwrap();
+        if world.troubles().any(|it| it == Trouble::Quorum) {
+            return Output {
+                status: ExitStatus::from_raw(1 << 8),
+                stdout: Vec::new(),
+                stderr: b"timed out".to_vec(),
+            };
+        }
         world.asked.insert(command.to_owned());
         let lapse = world.unanswered.as_ref().filter(|(it, _)| it == command);
         let printed = match (world.answer(command), lapse.map(|(_, it)| *it)) {

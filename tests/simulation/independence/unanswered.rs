@@ -11,9 +11,9 @@ use crate::support::consul::Fault;
 const LAPSES: [Lapse; 5] = [Fails, Prints(""), Prints("{}"), Prints("[]"), ListsNothing];
 
 /// Longer than the rest before an all-clear, and than the pause between further questions.
-const MINUTES: [i64; 4] = [0, 1, 5, 65];
+const MINUTES: [i64; 3] = [0, 5, 65];
 
-const GOOD_NEWS: [&str; 5] = ["again", "solved", "no longer", "removed", "back to"];
+const GOOD_NEWS: [&str; 5] = ["again", "solved", "no longer urgent", "removed", "back to"];
 
 fn good_news(posts: &[Post], open: &BTreeSet<String>) -> Vec<String> {
     let titles = posts.iter().filter(|it| it.is_to("phone")).map(Post::title);

@@ -83,7 +83,7 @@ impl Product {
                     why: None,
                     by: None,
                 };
-                self.state.cluster.acknowledge(part.topic(), &[part], &ack);
+                self.state.acknowledge(&[part.to_string()], &ack);
             }
             Admin::RemindEvery(time) => self.notify.remind_every = seconds(time),
             Admin::HoldWhileNoOut(time) => self.checks.hold_while_noout = seconds(time),

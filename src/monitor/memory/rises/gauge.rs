@@ -162,7 +162,7 @@ impl Gauge {
     /// Ends the rise of a pool that is no longer followed. Returns whether the gauge still knows of
     /// an earlier one.
     pub(super) fn rest(&mut self, now: Timestamp) -> bool {
-        self.end_rise(now);
+        self.end_rise(self.last.room, now);
         (self.speeds, self.missing_steps) = (Default::default(), 0);
         !self.earlier.is_empty()
     }
@@ -182,7 +182,7 @@ impl Gauge {
             return;
         }
         if self.rise.is_some_and(|it| self.has_ended(&it, step)) {
-            self.end_rise(level.at);
+            self.end_rise(before.room.min(level.room), level.at);
         }
         let speed = speed.taken;
         match &mut self.rise {
@@ -216,7 +216,8 @@ impl Gauge {
             || self.speeds.iter().all(is_slower)
     }
 
-    fn end_rise(&mut self, now: Timestamp) {
+    /// `room_left` is the room before any of the data was deleted again.
+    fn end_rise(&mut self, room_left: u64, now: Timestamp) {
         let room = self.last.room;
         self.earlier.retain(|it| age(it.since, now) <= RISE_MEMORY);
         let ended = self.rise.take().map(|it| EarlierRise {
@@ -225,7 +226,10 @@ impl Gauge {
             top_speed: it.top_speed,
         });
         let is_large = |it: &EarlierRise| it.taken as f64 >= MIN_REMEMBERED_SHARE * room as f64;
-        self.earlier.extend(ended.filter(is_large));
+        // A rise that would not fit a second time was a runaway, and is no model for usual growth.
+        let would_fit_again = |it: &EarlierRise| it.taken as f64 <= room_left as f64;
+        self.earlier
+            .extend(ended.filter(is_large).filter(would_fit_again));
         self.earlier.sort_by_key(|it| std::cmp::Reverse(it.taken));
         self.earlier.truncate(MAX_EARLIER_RISES);
     }

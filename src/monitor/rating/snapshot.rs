@@ -1,0 +1,185 @@
+//! Takes the snapshot that an acknowledgement is: the harms that mails have reported, and that the
+//! named problems may cause. [`known`](super::known) later only looks harms up in it.
+
+use std::collections::BTreeSet;
+
+use crate::monitor::assessment::Reason;
+use crate::monitor::cluster::Cluster;
+use crate::monitor::harm::{HarmKind, Harms, Objects, Urgency, Witness};
+use crate::monitor::memory::acknowledged::AcknowledgedHarms;
+use crate::monitor::problems::entity::Entity;
+use crate::monitor::problems::incident::{Ack, TopicState};
+use crate::monitor::problems::problem::Problem;
+use crate::monitor::timing::REST;
+use crate::monitor::{Topic, age, codes};
+
+impl Cluster {
+    /// Returns whether mails report this harm.
+    pub(crate) fn is_reported(&self, harm: &Reason) -> bool {
+        let mut problems = self
+            .topic(harm.topic)
+            .into_iter()
+            .flat_map(TopicState::active);
+        problems.any(|(entity, it)| {
+            it.is_announced() && it.suppressed.is_none() && self.carries((entity, it), harm)
+        })
+    }
+
+    /// Returns whether those who hear of this problem must also hear of the harm. Otherwise the harm
+    /// waits for a problem of its own, so an old problem does not turn one bad pass into an alarm.
+    pub(crate) fn carries(&self, (entity, problem): (&Entity, &Problem), harm: &Reason) -> bool {
+        match (harm.statement.entity(), harm.statement.kind()) {
+            (Some(own), _) => own == entity,
+            // Every planned reboot takes a spare copy or monitor away.
+            (_, Some(HarmKind::LastCopy | HarmKind::LastMonitor)) => {
+                entity.is_node_or_osd() && !problem.is_background()
+            }
+            // Only this node may be cut off, so `notify.blind_after` counts.
+            (_, Some(HarmKind::NoMonitor)) => {
+                entity.node().is_some() || problem.detail.is_of_silent_monitors()
+            }
+            // These have problems of their own, which a silence or a hold keeps back.
+            (_, Some(HarmKind::Iscsi | HarmKind::Gateways { .. })) => {
+                let mut reports = harm
+                    .sources
+                    .reports
+                    .iter()
+                    .filter_map(|it| self.problem(it));
+                reports.any(|it| it.is_announced() && it.suppressed.is_none())
+            }
+            _ => harm.has_source(entity) || harm.since.is_none_or(|it| !problem.predates(it)),
+        }
+    }
+
+    /// Returns the reported harms that an acknowledgement of the named problems includes: those of
+    /// which it leaves no report, or no failure, unanswered. If it names the whole topic, that is all.
+    pub(crate) fn harms_caused_by(
+        &self,
+        topic: Topic,
+        is_named: impl Fn(&Entity) -> bool,
+    ) -> Harms {
+        let is_left = |entity: &Entity| {
+            let worse = entity
+                .health_code()
+                .map(codes::worse_than)
+                .unwrap_or_default();
+            let is_implied = worse
+                .iter()
+                .any(|it| self.is_active(&Entity::Health((*it).into())));
+            let is_open =
+                |it: &Problem| it.is_active() && !it.is_acknowledged() && !it.is_silenced();
+            !is_named(entity) && !is_implied && self.problem(entity).is_some_and(is_open)
+        };
+        let are_named =
+            |all: &BTreeSet<Entity>| all.iter().any(&is_named) && !all.iter().any(is_left);
+        let mut problems = self
+            .topic(topic)
+            .into_iter()
+            .flat_map(TopicState::unresolved);
+        let is_whole = problems.all(|(entity, _)| is_named(entity));
+        let reasons = self.assessment.reasons.iter().filter(|it| {
+            it.topic == topic
+                && self.is_reported(it)
+                && (is_whole || are_named(&it.sources.reports) || are_named(&it.sources.failures))
+        });
+        let has_called = self
+            .topic(topic)
+            .and_then(|it| it.incident.as_ref()?.called)
+            .is_some();
+        let has_unseen = topic == Topic::Outage
+            && has_called
+            && (is_whole || reasons.clone().any(|it| it.statement.repeats_last_known()));
+        let unseen = self.unseen_harms().filter(|_| has_unseen);
+        reasons.flat_map(Reason::snapshot).chain(unseen).collect()
+    }
+
+    /// Returns the harms that the last pass could not see, or that may only be pausing.
+    fn unseen_harms(&self) -> impl Iterator<Item = (HarmKind, Objects)> {
+        let said = self.assessment.implied_harms();
+        let spells = self.spells.harms.iter().filter(move |it| {
+            let has_rested = it
+                .ended
+                .zip(self.last_evaluated)
+                .is_some_and(|(end, now)| age(end, now) >= REST);
+            !has_rested && it.kind.witness() > Witness::None && !said.contains(&it.kind)
+        });
+        spells.map(|it| (it.kind, Objects::default()))
+    }
+
+    /// `revision` is that of the state which the administrator saw.
+    pub(crate) fn acknowledge_harms(&mut self, harms: &Harms, revision: u64) {
+        self.acknowledged.get_or_insert_default().add(harms);
+        let reasons = self
+            .assessment
+            .reasons
+            .iter()
+            .filter(|it| it.is_urgent() && it.is_among(harms));
+        let causes: BTreeSet<&Entity> = reasons.flat_map(|it| &it.sources.failures).collect();
+        for (entity, problem) in self.topics.values_mut().flat_map(|it| &mut it.problems) {
+            problem.is_known_cause |= causes.contains(entity) && problem.changed <= revision;
+        }
+        self.reassess();
+        // A harm that the very next pass finds must start a call of its own.
+        for (topic, topic_state) in &mut self.topics {
+            let is_answered = self.assessment.is_answered(*topic);
+            if let Some(incident) = topic_state.incident.as_mut().filter(|_| is_answered) {
+                incident.called = None;
+            }
+            let is_calm = self.assessment.unacknowledged().urgency_from(*topic) == Urgency::No;
+            if let Some(incident) = topic_state.incident.as_mut().filter(|_| is_calm) {
+                incident.called_today = None;
+            }
+        }
+    }
+
+    pub(crate) fn unacknowledge_harms(&mut self, harms: &Harms) {
+        self.acknowledged.get_or_insert_default().remove(harms);
+        self.reassess();
+    }
+
+    /// Up to release 1.5, an acknowledgement had no harms, and answered those that began before it.
+    pub(crate) fn inherit_acknowledgements(&mut self) {
+        self.acknowledged = Some(AcknowledgedHarms::default());
+        self.reassess();
+        for topic in Topic::ALL {
+            if let Some(ack) = self
+                .topic(topic)
+                .and_then(|it| it.incident.as_ref()?.last_ack())
+            {
+                // A revision is a time in milliseconds.
+                let revision = u64::try_from(ack.at.as_millisecond()).unwrap_or(0);
+                self.acknowledge_harms(&self.inherited_harms(topic, ack), revision);
+            }
+            let open = self.assessment.unacknowledged();
+            let urgent = open
+                .reasons
+                .iter()
+                .filter(|it| it.topic == topic && it.is_urgent());
+            let since = urgent.filter_map(|it| it.since).min();
+            if let Some(incident) = self
+                .topics
+                .get_mut(&topic)
+                .and_then(|it| it.incident.as_mut())
+            {
+                let earliest = incident.last_ack().map_or(incident.began, |it| it.at);
+                incident.called = incident.called.or(since.map(|it| it.max(earliest)));
+            }
+        }
+    }
+
+    fn inherited_harms(&self, topic: Topic, ack: &Ack) -> Harms {
+        let is_named = |it: &Problem| it.is_acknowledged_by_name() || it.detail.is_symptom();
+        let harms = self.harms_caused_by(topic, |it| self.problem(it).is_some_and(is_named));
+        let was_there = |kind| self.spells.harm(kind).is_none_or(|it| it.since <= ack.at);
+        // A full OSD took the acknowledgement off the refused writes, but not off each quota.
+        let quotas = self
+            .reached_quotas()
+            .filter(|(_, it)| topic == Topic::Capacity && it.is_acknowledged_by_name())
+            .map(|(name, _)| (HarmKind::PoolsFull, Objects::new(1, [name])));
+        harms
+            .iter()
+            .chain(quotas)
+            .filter(|(kind, _)| was_there(*kind))
+            .collect()
+    }
+}
