@@ -183,7 +183,7 @@ fn ack_action(
         let is_reworded = |it: &Ack| only.is_empty() && (&it.why, &it.by) != (&ack.why, &ack.by);
         // Known problems may have led to new harm, which needs a new answer.
         meant.any(|(_, it)| !it.is_acknowledged_by_name())
-            || !cluster.assessment().known_harms.includes(&harms)
+            || !cluster.assessment().known_harms.has_all_of(&harms)
             || earlier.is_none_or(is_reworded)
     } else {
         meant.any(|(_, it)| it.is_acknowledged()) || (only.is_empty() && earlier.is_some())
