@@ -258,14 +258,7 @@ fn parse_entries(answer: Answer, key: &str) -> anyhow::Result<Vec<KvEntry>> {
     if is_absent && !answer.is_filtered() {
         return Ok(Vec::new());
     }
-    let is_filtered = answer.is_filtered();
-    let entries: Vec<KvEntry> = answer.require_success(&key_policy(key, "list"))?.list()?;
-    // Taken for "no key", this would end the alerts about what the keys describe.
-    anyhow::ensure!(
-        is_filtered || !entries.is_empty(),
-        "Consul: the answer for {key} is an empty list, but Consul answers 404 if there is no key"
-    );
-    Ok(entries)
+    Ok(answer.require_success(&key_policy(key, "list"))?.list()?)
 }
 
 /// Returns the rules for a token that may do only what petanotify needs: see the nodes, and read

@@ -34,7 +34,7 @@ pub struct Survey {
     /// The servers that Consul's quorum counts. One that has just returned is none at first.
     pub consul_voters: Option<usize>,
     pub iscsi: Option<Iscsi>,
-    /// OSDs that Ceph shows as up, but that neither report nor greet. Only for `ok-to-stop`.
+    /// OSDs that Ceph shows as up, but that have neither reported nor greeted. Only for `ok-to-stop`.
     pub silent_osds: Vec<OsdId>,
     /// Set if the figures may be frozen, because no OSD has reported lately. Only for `ok-to-stop`.
     pub awaits_reports: bool,

@@ -83,6 +83,8 @@ pub struct Diagnosis {
     /// Set if Rook, or another tool than cephadm, was last seen to run the daemons in containers.
     #[serde(skip_serializing_if = "is_default")]
     pub has_containers: bool,
+    #[serde(skip_serializing_if = "is_default")]
+    pub was_deployment_asked: bool,
     /// The usage of one OSD at which Ceph refuses writes, when it was last asked.
     #[serde(skip_serializing_if = "is_default")]
     pub full_percent: Option<f64>,
@@ -123,9 +125,11 @@ impl Diagnosis {
                 // The steps need the deployment most when Ceph cannot be asked.
                 deployment: self.deployment,
                 has_containers: self.has_containers,
+                was_deployment_asked: self.was_deployment_asked,
                 ..Diagnosis::default()
             };
         }
+        self.was_deployment_asked |= !inquiry.questions.metadata.is_empty();
         self.read_deployment(health, evidence);
         if inquiry.is_due || inquiry.figures.is_some() {
             // If the answers fail, the pools are unknown, and not as they were.

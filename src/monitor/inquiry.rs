@@ -1,8 +1,9 @@
 //! Decides which further questions a pass asks Ceph after its first answers.
 //!
-//! A healthy pass asks none, once it is known what starts the daemons. They are asked when something new is wrong, and then at ever longer
-//! intervals, because an answer may fail or come late. What is said about pools must describe this
-//! pass, so the maps are also asked for when they have changed.
+//! A healthy pass asks none, except that the first one asks what starts the daemons. They are asked
+//! when something new is wrong, and then at ever longer intervals, because an answer may fail or come
+//! late. What is said about pools must describe this pass, so the maps are also asked for when they
+//! have changed.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -20,7 +21,6 @@ use super::problems::usage::used_percent;
 use super::{Category, age};
 use crate::config::Checks;
 use crate::facts::{Health, HealthCheck, OsdId, OsdTree};
-use crate::monitor::memory::smart::slots_since;
 use crate::monitor::memory::unplaced;
 use crate::monitor::timing::REPORT_WAIT;
 use crate::text::fnv1a;
@@ -48,8 +48,8 @@ impl Inquiry {
     ) -> Inquiry {
         let mut inquiry = Inquiry::about_problems(answers, checks, before, now);
         // The steps need the deployment most when Ceph cannot be asked. The metadata of any OSD shows
-        // it. If that question fails, it is repeated every ten minutes.
-        let is_time = inquiry.is_due || slots_since(before.last_evaluated, now) > 0;
+        // it. If that question fails, it is repeated only while something is wrong.
+        let is_time = inquiry.is_due || !before.diagnosis.was_deployment_asked;
         if is_time
             && !before.diagnosis.is_deployment_known()
             && inquiry.questions.metadata.is_empty()

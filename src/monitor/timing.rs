@@ -154,6 +154,9 @@ pub(crate) const LAST_WARNING: Duration = minutes(30);
 /// Growth that needs longer than this to stop writes is left to the forecast.
 pub(crate) const RISE_HORIZON: Duration = days(4);
 
+/// A nightly job begins this much earlier or later, also after a change of daylight saving time.
+pub(crate) const SCHEDULE_SPREAD: Duration = minutes(90);
+
 /// Rises are remembered for this long, so that a weekly backup is known.
 pub(crate) const RISE_MEMORY: Duration = days(8);
 

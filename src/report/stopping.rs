@@ -156,7 +156,7 @@ pub(crate) fn describe(obstacle: &Obstacle, catalog: &Catalog) -> String {
             format_osd_ids(catalog, ids)
         ),
         Obstacle::OsdsUnresponsive(ids) => format!(
-            "no reports from {}, and no answer on the network, although Ceph has not marked them down",
+            "no reports from {} and no other sign of life, although Ceph's map says up",
             format_osd_ids(catalog, ids)
         ),
         Obstacle::NodesDown(names) => {

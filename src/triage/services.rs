@@ -141,7 +141,7 @@ pub(super) fn closed_file_systems(cluster: &Cluster, finding: &Finding) -> Vec<(
         .filter_map(|name| cluster.diagnosis.closures.get(&name).map(|it| (name, *it)))
         .collect();
     // The status shows that a file system is set down, but only `ceph fs dump` shows which.
-    if closed.is_empty() && finding.has_set_down {
+    if closed.is_empty() && finding.is_set_down {
         return vec![("NAME".into(), Closure::Down)];
     }
     closed

@@ -56,7 +56,6 @@ pub(super) fn of_code(step: CodeStep, names: &Names) -> Vec<Command> {
         Step::CephadmLog => vec![CephadmLog],
         Step::Certificate => vec![CheckCertificates],
         Step::CheckDisk => vec![DevicesOfOsd(osd)],
-        Step::NeverStarted => vec![OsdsDown],
         Step::Clocks => vec![TimeStatus],
         Step::Crashes => vec![ArchiveCrashes, NewCrashes],
         Step::CrushRule => vec![CrushTree],

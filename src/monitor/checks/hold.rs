@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use super::Evaluation;
-use crate::config::{HealthRules, Hold, Notify, Severity};
+use crate::config::{CheckName, HealthRules, Hold, Notify, Severity};
 use crate::facts::CheckErrorKind;
 use crate::monitor::codes::Mailed;
 use crate::monitor::effect::Effect;
@@ -12,7 +12,7 @@ use crate::monitor::problems::entity::{ContactKind, Entity, Name};
 use crate::monitor::problems::iscsi_fault::IscsiFault;
 use crate::monitor::problems::problem::{Problem, ProblemDetail, Suppression, scope};
 use crate::monitor::timing::{
-    FENCING_OFF_HOLD, FEW_PATHS_HOLD, LEADER_ELECTION_HOLD, REBOOT, STARTUP_GRACE,
+    FENCING_OFF_HOLD, FEW_PATHS_HOLD, LEADER_ELECTION_HOLD, MANAGER_DEAF, REBOOT, STARTUP_GRACE,
     UNREACHABLE_RECIPIENT_HOLD,
 };
 use crate::monitor::{Category, age};
@@ -157,6 +157,10 @@ impl Evaluation<'_> {
             Entity::IscsiDisk(_) => (to_start, Some(cluster.iscsi.hold())),
             Entity::ConsulLeader if !cluster.iscsi.running.is_empty() => {
                 (Some(blind_after.min(LEADER_ELECTION_HOLD)), None)
+            }
+            // The counters have already stood still for a part of that time.
+            Entity::Check(CheckName::Capacity) if cluster.osd_reports.check_manager().is_err() => {
+                (Some(blind_after.saturating_sub(MANAGER_DEAF)), None)
             }
             Entity::Check(_)
             | Entity::ConsulLeader

@@ -12,6 +12,7 @@ pub(crate) enum Measure {
     GroupsWithoutCopy,
     UnfoundObjects,
     FullOsds,
+    ReachedQuotas,
     HangingDaemons,
     /// File systems that are offline, and that nobody has set down.
     FailedFileSystems,
@@ -30,6 +31,11 @@ impl Measure {
 pub(crate) struct Extent(BTreeMap<Measure, u64>);
 
 impl Extent {
+    pub(crate) fn and(mut self, measure: Measure, count: u64) -> Extent {
+        self.0.insert(measure, count);
+        self
+    }
+
     /// Returns each measure that both have, with this count and that of `other`.
     fn beside<'a>(&'a self, other: &'a Extent) -> impl Iterator<Item = (Measure, u64, u64)> {
         let own = self.0.iter();

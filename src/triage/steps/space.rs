@@ -86,10 +86,17 @@ fn is_uneven(cluster: &Cluster, fault: &CauseGroup<'_>) -> bool {
             Entity::NearlyFull | Entity::BackfillFull | Entity::Full
         ) && it.detail.fullness().is_some_and(|full| !full.is_quota)
     });
+    // An alert about a device class concerns only its own OSDs. Any other concerns the fullest one.
+    let own = fault
+        .entities
+        .iter()
+        .find_map(|(entity, _)| cluster.storage_of(entity));
+    let fullest = cluster.fullest_osd(own.filter(|_| !has_full_osd).and_then(|(class, _)| class));
     cluster.storages().into_iter().any(|(class, average)| {
-        let fullest = cluster.fullest_osd(class);
-        average.percent <= MAX_BALANCED_PERCENT
-            && fullest.map_or(has_full_osd, |osd| osd.is_far_above(average))
+        let is_above = |osd: &OsdUsage| {
+            (class.is_none() || class == osd.class.as_ref()) && osd.is_far_above(average)
+        };
+        average.percent <= MAX_BALANCED_PERCENT && fullest.map_or(has_full_osd, is_above)
     })
 }
 

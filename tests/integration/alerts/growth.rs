@@ -122,15 +122,19 @@ fn each_pool_is_reported_from_85_percent() {
         (84.9, 10.0, None),
         (85.0, 10.0, Some("pool vms 85 % full")),
         (86.0, 10.0, None),
-        // The same level on a further pool waits until an hour after the last alert.
+        // The same level on a further pool waits until a day after the last mail.
         (86.0, 91.0, None),
         (86.0, 91.0, None),
         (86.0, 91.0, None),
-        (86.0, 91.0, Some("pool backup 91 % full")),
+        (86.0, 91.0, None),
+        (86.5, 91.0, Some("still: pool backup 91 % full")),
         // This is too close to the limit for an all-clear.
         (84.0, 20.0, None),
         (40.0, 20.0, Some("OSDs and pools have room again")),
     ] {
+        if vms == 86.5 {
+            cluster.advance_time(SignedDuration::from_hours(23));
+        }
         cluster.ceph.space(json!({}), pools(vms, backup));
         let subject = expected.map(|subject| format!("[prod] {subject}"));
         assert_eq!(

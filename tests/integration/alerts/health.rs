@@ -517,8 +517,8 @@ fn open_warning_is_reported_again_once_when_it_spreads() {
         cluster.run(&["ack"]).exits(0);
         for (check, expected) in [(second, mails), (first, 0), (second, 0)] {
             show(&cluster, check);
-            let sent = [30, 35].map(|minutes| mails_after(&cluster, minutes));
-            assert_eq!(sent, [0, expected], "{first:?} {check:?}");
+            let sent = [30, 35, 24 * 60].map(|minutes| mails_after(&cluster, minutes));
+            assert_eq!(sent, [0, 0, expected], "{first:?} {check:?}");
         }
     }
 }

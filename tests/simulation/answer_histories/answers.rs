@@ -19,9 +19,13 @@ pub(super) struct Answers {
 
 impl Answers {
     pub(super) fn read(urgent: &str, clients: &str, data: &str) -> Result<Self, Fault> {
-        let plain = urgent.replace(" (not counting what is already known)", "");
+        let (news, known) = urgent
+            .split_once(". Still urgent, but ")
+            .unwrap_or((urgent, ""));
+        let plain = news.replace(" (not counting what is already known)", "");
         let ((own, has_reason), is_discounted) = (read_urgency(&plain)?, plain != urgent);
         let urgency = match own {
+            _ if !known.is_empty() => Urgency::Now,
             _ if !is_discounted => own,
             Urgency::No if !clients.contains("already known: ") => Urgency::Today,
             _ => Urgency::Now,

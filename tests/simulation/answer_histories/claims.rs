@@ -177,8 +177,8 @@ pub(super) fn read_urgency(text: &str) -> Result<(Urgency, bool), Fault> {
     let (answer, reason) = text.split_once(". Reason: ").unwrap_or((text, ""));
     let urgency = match answer {
         "yes, now" => Urgency::Now,
-        "not now, but today" => Urgency::Today,
-        "no" | "no, nobody has to get up" => Urgency::No,
+        "not now, but today" | "what is new needs attention today" => Urgency::Today,
+        "no" | "no, nobody has to get up" | "what is new can wait" | "this is over" => Urgency::No,
         _ => return Err(Fault::new("this test cannot read the answer", text)),
     };
     Ok((urgency, !reason.is_empty()))

@@ -7,6 +7,7 @@
 //! 3. An acknowledgement covers no harm that a message has not reported yet.
 
 use super::site::{Post, Site};
+use super::troubles::NODES;
 use super::troubles::Trouble::{self, *};
 
 #[rustfmt::skip]
@@ -212,8 +213,7 @@ fn message_about_a_new_disk_says_who_has_taken_over_what() {
     site.begin(Osd(6));
     let posts = site.passes([0, 1]);
     let text = posts.iter().find(|it| it.is_to("phone")).unwrap().text();
-    let expected =
-        "what is new can wait. Still urgent, but alice has taken over: a file system is offline";
+    let expected = "what is new can wait. Still urgent, but alice has taken over: file system archive is offline";
     assert!(text.contains(expected) && !rings(&posts), "{text}");
 }
 
@@ -230,4 +230,60 @@ fn file_system_that_is_set_down_is_set_up_and_its_crash_is_news() {
     site.end(SetDown);
     site.begin(FileSystem("archive"));
     assert!(rings(&site.passes([0, 1, 2])));
+}
+
+#[test]
+fn further_failure_rings_while_no_manager_can_measure_it() {
+    let site = Site::new();
+    site.begin(Stuck(1));
+    site.passes([0, 1, 2]);
+    site.run("ack").exits(0);
+    site.passes([0, 1440]);
+    [Manager, Node(4), Node(5)]
+        .into_iter()
+        .for_each(|it| site.begin(it));
+    assert!(rings(&site.passes([0, 1, 2])));
+}
+
+#[test]
+fn other_full_osd_in_place_of_an_acknowledged_one_rings() {
+    let site = Site::new();
+    site.begin(FullOsd(96));
+    site.passes([0, 1, 2]);
+    site.run("ack").exits(0);
+    site.passes([0]);
+    site.end(FullOsd(96));
+    site.begin(FullOsd(97));
+    // Ceph's details, which name the OSD, are asked for at least once an hour.
+    assert!(rings(&site.passes([0, 1, 2, 61])));
+}
+
+#[test]
+fn disk_that_fails_later_is_not_called_taken_over() {
+    let site = Site::new();
+    site.begin(Stuck(1));
+    site.passes([0, 1, 2]);
+    site.run("ack --by alice").exits(0);
+    site.passes([0, 120]);
+    site.begin(Osd(6));
+    let posts = site.passes([0, 1]);
+    let text = posts.iter().find(|it| it.is_to("phone")).unwrap().text();
+    let (_, taken) = text.split_once("alice has taken over:").unwrap();
+    assert!(!taken.lines().next().unwrap().contains("osd.6"), "{text}");
+}
+
+#[test]
+fn total_outage_that_shrinks_does_not_ring() {
+    let site = Site::new();
+    (0..2 * i64::from(NODES)).for_each(|id| site.begin(Osd(id)));
+    assert!(rings(&site.passes([0, 1, 2])));
+    site.run("ack").exits(0);
+    site.passes([0, 1]);
+    (3..2 * i64::from(NODES)).for_each(|id| site.end(Osd(id)));
+    let posts = site.passes([0, 1, 2, 5]);
+    assert!(
+        !rings(&posts),
+        "{:?}",
+        posts.iter().map(Post::text).collect::<Vec<_>>()
+    );
 }

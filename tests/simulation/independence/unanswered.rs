@@ -53,6 +53,11 @@ fn lapses_that_solve(fault: Trouble) -> Vec<String> {
             .into_iter()
             .chain(bodies)
         {
+            // PetaSAN deletes the keys of a disk that somebody stops. While Consul lists the nodes,
+            // an empty folder of disks is therefore an answer, and the mail says "stopped".
+            if (path.as_str(), name) == ("/v1/kv/PetaSAN/Disks/", "[]") {
+                continue;
+            }
             consul.fault(&path, lapse);
             judge(
                 format!("{path} {name:?}"),

@@ -22,7 +22,19 @@ class Row(NamedTuple):
     reason: str
 
 
-INTENDED = []
+INTENDED = [
+    Row(
+        r"(untold: \w+ never hears of|missing: \w+ no longer gets the notice .* after) "
+        r"«\w+ \(HEALTH_WARN, can-wait\) of daemon ",
+        21,
+        "A warning that spreads is mailed at most once a day.",
+    ),
+    Row(
+        r"field: status --json no longer has \.down\.health\.\*\.what\.health\.is_mute_overruled ",
+        1,
+        "A mute that is set during an outage does not end its alert when the OSDs return.",
+    ),
+]
 
 
 class Tally:

@@ -208,7 +208,7 @@ class Judge:
         story, minute = self._story, mail.minute
         answers = [*story.acknowledgements, *(it.begin for it in story.changes if "health mute" in it.label)]
         spells = [it for harm in HARMS for it in self._spells(lambda truth, harm=harm: harm in truth.harms)]
-        return "already known" in mail.part("Urgent") and all(
+        return re.search("already known|Still urgent", mail.part("Urgent")) and all(
             any(spell[0] <= it <= minute for it in answers) for spell in spells if minute in spell[1:]
         )
 

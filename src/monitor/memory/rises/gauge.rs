@@ -13,8 +13,8 @@ use crate::monitor::age;
 use crate::monitor::harm::Urgency;
 use crate::monitor::problems::filling::{Filling, Limit};
 use crate::monitor::timing::{
-    LAST_WARNING, MAX_RISE_PAUSE, RISE_END, RISE_HORIZON, RISE_MEMORY, STOP_FAR, STOP_SOON,
-    STOP_TODAY,
+    DAY, LAST_WARNING, MAX_RISE_PAUSE, RISE_END, RISE_HORIZON, RISE_MEMORY, SCHEDULE_SPREAD,
+    STOP_FAR, STOP_SOON, STOP_TODAY,
 };
 use crate::stored::is_default;
 
@@ -102,6 +102,20 @@ struct EarlierRise {
     since: Timestamp,
     taken: i64,
     top_speed: i64,
+    /// Set if it took more room than it left.
+    #[serde(default, skip_serializing_if = "is_default")]
+    is_excessive: bool,
+}
+
+impl EarlierRise {
+    /// An excessive rise may have been a runaway writer that somebody stopped. Only a job that returns
+    /// at the same time of day shows that it was planned.
+    fn is_model_for(&self, rise: &Rise) -> bool {
+        let between = age(self.since, rise.since);
+        let is_on_schedule =
+            (between + SCHEDULE_SPREAD).as_secs() % DAY.as_secs() <= 2 * SCHEDULE_SPREAD.as_secs();
+        between <= RISE_MEMORY && (!self.is_excessive || is_on_schedule)
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -224,12 +238,10 @@ impl Gauge {
             since: it.since,
             taken: it.total.taken,
             top_speed: it.top_speed,
+            is_excessive: it.total.taken as f64 > room_left as f64,
         });
         let is_large = |it: &EarlierRise| it.taken as f64 >= MIN_REMEMBERED_SHARE * room as f64;
-        // A rise that would not fit a second time was a runaway, and is no model for usual growth.
-        let would_fit_again = |it: &EarlierRise| it.taken as f64 <= room_left as f64;
-        self.earlier
-            .extend(ended.filter(is_large).filter(would_fit_again));
+        self.earlier.extend(ended.filter(is_large));
         self.earlier.sort_by_key(|it| std::cmp::Reverse(it.taken));
         self.earlier.truncate(MAX_EARLIER_RISES);
     }
@@ -251,9 +263,8 @@ impl Gauge {
     }
 
     fn is_usual(&self, rise: &Rise, room: u64, left: Duration) -> bool {
-        let is_recent = |it: &&EarlierRise| age(it.since, rise.since) <= RISE_MEMORY;
         let (taken, room) = (rise.total.taken as f64, room as f64);
-        let mut models = self.earlier.iter().filter(is_recent);
+        let mut models = self.earlier.iter().filter(|it| it.is_model_for(rise));
         models.any(|earlier| {
             let (usual, most) = (earlier.taken as f64, USUAL_FACTOR * earlier.taken as f64);
             let has_margin = most - taken < room || left > LAST_WARNING;

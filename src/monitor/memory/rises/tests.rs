@@ -127,6 +127,29 @@ fn nightly_backup_is_known_from_the_second_night_on() {
 }
 
 #[test]
+fn runaway_is_no_model_for_one_at_another_hour() {
+    let run = |minute: i64, start: i64| {
+        let is_deleted = minute >= start + 300;
+        if is_deleted {
+            0.0
+        } else {
+            written(minute, start, 240, 10.0)
+        }
+    };
+    let again = 2 * DAY + 720;
+    let found = changes(0..again + 240, false, |it| {
+        alone(pool(40.0 + run(it, 10) + run(it, again)))
+    });
+    let (first, second): (Vec<_>, Vec<_>) =
+        found.into_iter().partition(|(minute, _)| *minute < again);
+    let delays = [
+        first_now(&first).unwrap() - 10,
+        first_now(&second).unwrap() - again,
+    ];
+    assert!(delays[1] <= delays[0] + 5, "{delays:?}");
+}
+
+#[test]
 fn known_backup_is_urgent_if_it_no_longer_fits_or_does_not_end() {
     let nights = |it: i64| backup(it.min(2 * DAY), 8.0);
     let does_not_fit = |it: i64| {
