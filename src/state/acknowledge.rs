@@ -11,6 +11,7 @@ use crate::monitor::harm::Harms;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::finding::Fullness;
 use crate::monitor::problems::incident::{Ack, Incident};
+use crate::monitor::problems::problem::Problem;
 use crate::notify::diff::ProblemRef;
 use crate::text::is_same_machine;
 
@@ -181,8 +182,11 @@ fn ack_action(
     let is_change = if let Some(ack) = &ack {
         // A check has one reason, so commands for single problems would replace each other's.
         let is_reworded = |it: &Ack| only.is_empty() && (&it.why, &it.by) != (&ack.why, &ack.by);
+        // An acknowledgement from before a problem's return would soon end.
+        let has_returned =
+            |it: &Problem| earlier.is_some_and(|known| it.unbroken_since() > known.at);
         // Known problems may have led to new harm, which needs a new answer.
-        meant.any(|(_, it)| !it.is_acknowledged_by_name())
+        meant.any(|(_, it)| !it.is_acknowledged_by_name() || has_returned(it))
             || !cluster.assessment().known_harms.has_all_of(&harms)
             || earlier.is_none_or(is_reworded)
     } else {

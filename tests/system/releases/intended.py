@@ -26,8 +26,13 @@ INTENDED = [
     Row(
         r"(untold: \w+ never hears of|missing: \w+ no longer gets the notice .* after) "
         r"«\w+ \(HEALTH_WARN, can-wait\) of daemon ",
-        21,
+        20,
         "A warning that spreads is mailed at most once a day.",
+    ),
+    Row(
+        r"missing: pager no longer gets the all-clear .* after «\w+ \(HEALTH_WARN, can-wait\) of daemon ",
+        1,
+        "A warning that spreads opens no second page, so only the first is resolved.",
     ),
     Row(
         r"field: status --json no longer has \.down\.health\.\*\.what\.health\.is_mute_overruled ",
