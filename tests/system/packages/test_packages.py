@@ -24,6 +24,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import tarfile
@@ -690,6 +691,25 @@ class Service(OnMachine):
         self.assertEqual(self.subjects(), [])
         self.ceph.kill_osd(2)
         self.assertIn(": 250", self.expect_mail("osd.2"))
+
+    def test_greeting(self):
+        """in the sandbox, a frozen OSD that Ceph shows as up is found, because it does not greet"""
+        self.put_keyring(OWN_KEYRING, self.ceph.readonly_keyring)
+        self.configure(self.settings())
+        self.drop_in("SystemCallErrorNumber=\n")
+        self.ceph.command("osd", "set", "nodown")
+        self.addCleanup(self.ceph.command, "osd", "unset", "nodown")
+        self.ceph.signal("osd.2", signal.SIGSTOP)
+        try:
+
+            def has_mail():
+                self.start()
+                return self.mail.read("ops")
+
+            wait_until(has_mail, "an alert about osd.2")
+        finally:
+            self.ceph.signal("osd.2", signal.SIGCONT)
+        self.expect_mail("stopped reporting and answering", make_pass=str)
 
     def test_ansible(self):
         """the example playbook sets a node up, changes nothing the second time, and refuses a bad configuration"""
