@@ -33,11 +33,11 @@ class HiddenOutages(Reader):
         self.check()
         self.expect_blocked()
         self.assertEqual(self.petanotify.run("ok-to-stop", "osd.0").status, 1)
-        self.wait_for_mail("or the manager hangs")
+        self.wait_for_mail("stopped reporting and answering")
         self.assertIn("yes, now", self.text)
         self.assertEqual(self.ceph.json("status")["osdmap"]["num_up_osds"], 3)
         # A new manager has no counters, which must not look like a recovery.
-        self.shell(*self.advised("ceph mgr fail"))
+        self.shell("ceph mgr fail")
         self.assertNotRegex("".join(self.check() for _ in range(5)), "up again|no longer urgent")
         self.ceph.heal()
         self.expect_working()
