@@ -11,6 +11,7 @@
 //! - [`deadlines`] is the table that gives each a deadline.
 //! - [`decide`] sends a mail at the earliest one.
 //! - [`plan`] builds the [`queue`].
+//! - [`sent`] decides what the recipient knows after a mail.
 //!
 //! The queue contains no text, because each mail is written only when it is sent.
 
@@ -28,4 +29,5 @@ pub mod outcome;
 pub(crate) mod pages;
 pub mod plan;
 pub mod queue;
+mod sent;
 pub(crate) mod wake_today;

@@ -25,27 +25,18 @@ use self::clock::ClockGap;
 use self::identity::Identity;
 use self::obstacle::Obstacles;
 use self::replica::{Leader, Replica};
-use crate::config::{Destination, Severity};
+use crate::config::Destination;
 use crate::history::History;
 use crate::history::event::MailOutcome;
 use crate::mail::{MailSource, Notification};
 use crate::monitor::Topic;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::harm::{Harm, HarmKinds};
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::incident::TopicState;
 use crate::notify::contacts::Contacts;
-use crate::notify::deadlines::Row;
-use crate::notify::diff::ProblemDiff;
-use crate::notify::extent::Extent;
-use crate::notify::log::{
-    Answers, LastNotified, NotificationLog, SentMail, StoredLog, recipient_key,
-};
-use crate::notify::news::Comparison;
-use crate::notify::on_call::Call;
+use crate::notify::log::{NotificationLog, SentMail, StoredLog, recipient_key};
 use crate::notify::open_alerts::OpenAlerts;
 use crate::notify::outcome::FailedAttempt;
-use crate::notify::pages;
 use crate::notify::plan::{MailRules, Plan, Planner, QueueExit};
 use crate::notify::queue::{MailId, MailKind, Queue, QueuedMail};
 use crate::stored::{deserialize_or_default, is_default};
@@ -280,123 +271,10 @@ impl State {
         now: Timestamp,
     ) -> SentMail {
         let revision = self.cluster.next_revision(now);
-        let nothing = TopicState::default();
-        let topic = mail.topic();
-        if let Some(topic_state) = self.cluster.topics.get_mut(&topic) {
+        if let Some(topic_state) = self.cluster.topics.get_mut(&mail.topic()) {
             topic_state.record_mail(revision);
         }
-        let topic_state = self.cluster.topic(topic).unwrap_or(&nothing);
-        let last_notified = mail
-            .address()
-            .map(recipient_key)
-            .and_then(|to| self.notified.get(&to, topic))
-            .cloned()
-            .unwrap_or_default();
-        let listed = mail.subscription.wanted_problems(topic_state);
-        let problems = listed
-            .iter()
-            .filter_map(|(entity, _)| topic_state.problems.get(entity));
-        // Use the severity of a problem that still lasts, even if one that has just ended was more
-        // severe.
-        let worst = problems.map(|problem| (problem.is_active(), problem.severity));
-        let harm = match topic {
-            Topic::Capacity => Harm::None,
-            Topic::Outage => self.cluster.assessment().harm(),
-        };
-        let diff = ProblemDiff::new(topic_state, &mail.subscription, &last_notified, mail.since);
-        let incident = topic_state
-            .incident
-            .as_ref()
-            .filter(|_| mail.to.as_ref().is_some_and(Destination::is_webhook));
-        let events =
-            incident.map(|incident| last_notified.open_alerts.events(mail, &diff, incident));
-        let harms = self.harms_known_after(mail);
-        let answers = self.answers_of(mail, &last_notified);
-        let is_relief = last_notified.was_urgent() && answers.is_calm && !answers.is_urgent;
-        // A mail that only takes back "now" leaves the thread open for the all-clear.
-        let (severity, mut listed) = match worst.max() {
-            Some((false, _)) if is_relief => (Some(Severity::Warning), listed),
-            None if mail.kind == MailKind::Updated => {
-                (Some(Severity::Warning), last_notified.listed.clone())
-            }
-            worst => (worst.map(|(_, severity)| severity), listed),
-        };
-        let found = Comparison {
-            cluster: &self.cluster,
-            topic,
-            known: &last_notified,
-            diff: &diff,
-            now,
-        };
-        let mut open_alerts = last_notified
-            .open_alerts
-            .after_events(events.unwrap_or_default());
-        if mail.is_to_pager() {
-            open_alerts.pages = pages::after_message(found, mail.row);
-            if pages::is_silent(mail.row) {
-                listed = pages::without_unpaged(found, &listed);
-            }
-        }
-        SentMail {
-            id,
-            at: now,
-            revision,
-            severity,
-            listed,
-            harm: Some(harm),
-            answers: Some(answers),
-            digest: diff.digest(),
-            is_reminder: mail.kind == MailKind::Reminder,
-            is_on_call: mail.row.is_some_and(Row::is_on_call),
-            is_good_news: found.is_good_news(),
-            extent: Extent::measure(diff.active(), &self.cluster.topology).with_harms(&harms),
-            harms: Some(harms),
-            alarm: last_notified.alarm_after_mail(topic, self.cluster.assessment()),
-            open_alerts,
-        }
-    }
-
-    /// A mail takes back no harm that this pass cannot see, unless an earlier pass saw its end.
-    fn harms_known_after(&self, mail: &QueuedMail) -> HarmKinds {
-        let assessment = self.cluster.assessment();
-        let to = mail.address().map(recipient_key).unwrap_or_default();
-        let earlier = Topic::ALL
-            .into_iter()
-            .filter_map(|it| self.notified.get(&to, it)?.harms.as_ref());
-        let unseen = earlier
-            .flatten()
-            .copied()
-            .filter(|it| !assessment.can_see(*it) && self.cluster.spells.has_harm(*it));
-        unseen.chain(assessment.implied_harms()).collect()
-    }
-
-    fn answers_of(&self, mail: &QueuedMail, before: &LastNotified) -> Answers {
-        let assessment = self.cluster.assessment();
-        let to = mail.address().map(recipient_key).unwrap_or_default();
-        // If the reason has a thread of its own, one mail there is enough to take "now" back.
-        let is_owned_elsewhere = Topic::ALL.into_iter().any(|other| {
-            let known = self.notified.get(&to, other);
-            other != mail.topic()
-                && assessment.wakes_for(other)
-                && known.is_some_and(LastNotified::was_urgent)
-        });
-        let is_takeover = mail.row == Some(Row::TakenOver);
-        let wakes =
-            assessment.wakes_for(mail.topic()) || (assessment.wakes() && !is_owned_elsewhere);
-        // Whoever was woken for an acknowledged harm hears of its end, too (promise 4).
-        let is_unrelieved = before.was_urgent()
-            && !assessment.wakes()
-            && (!before.is_alarm_over(assessment) || assessment.is_answered(mail.topic()));
-        Answers {
-            is_urgent: wakes || is_unrelieved,
-            is_calm: !(assessment.wakes() || (is_takeover && is_unrelieved)),
-            promises_repair: assessment.promises_repair(),
-            // A page does not acknowledge the earlier ones, although its text names who has.
-            taker: Call::of(&self.cluster, mail.topic())
-                .for_reader(&self.cluster, mail.topic(), &mail.subscription)
-                .taker()
-                .filter(|_| is_takeover || !mail.is_to_pager()),
-        }
+        SentMail::new(&self.cluster, &self.notified, mail, id, now)
     }
 
     /// Ends the problems of servers and recipients that accept messages again. If no mail has

@@ -131,7 +131,7 @@ impl OpenAlerts {
     }
 
     /// Returns the alerts that are open once a message with these events has arrived.
-    pub(crate) fn after_events(&self, events: Vec<CheckEvent>) -> Self {
+    pub(super) fn after_events(&self, events: Vec<CheckEvent>) -> Self {
         let mut open = self.clone();
         for event in events {
             if open

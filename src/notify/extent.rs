@@ -88,7 +88,7 @@ impl Extent {
         }
     }
 
-    pub(crate) fn with_harms(mut self, harms: &HarmKinds) -> Self {
+    pub(super) fn with_harms(mut self, harms: &HarmKinds) -> Self {
         self.services
             .extend(harms.iter().filter_map(|it| ClientService::lost_by(*it)));
         self

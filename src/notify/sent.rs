@@ -1,0 +1,147 @@
+//! Decides what a recipient knows once a mail has arrived. The [log](super::log) stores the result.
+
+use jiff::Timestamp;
+
+use super::deadlines::Row;
+use super::diff::ProblemDiff;
+use super::extent::Extent;
+use super::log::{Answers, LastNotified, NotificationLog, SentMail, recipient_key};
+use super::news::Comparison;
+use super::on_call::Call;
+use super::pages;
+use super::queue::{MailKind, QueuedMail};
+use crate::config::{Destination, Severity};
+use crate::monitor::Topic;
+use crate::monitor::cluster::Cluster;
+use crate::monitor::harm::{Harm, HarmKinds};
+use crate::monitor::problems::incident::TopicState;
+
+impl SentMail {
+    /// Returns what `mail` reports at the cluster's current revision. `id` is its `Message-ID`.
+    pub(crate) fn new(
+        cluster: &Cluster,
+        log: &NotificationLog,
+        mail: &QueuedMail,
+        id: String,
+        now: Timestamp,
+    ) -> Self {
+        let nothing = TopicState::default();
+        let topic = mail.topic();
+        let topic_state = cluster.topic(topic).unwrap_or(&nothing);
+        let last_notified = mail
+            .address()
+            .map(recipient_key)
+            .and_then(|to| log.get(&to, topic))
+            .cloned()
+            .unwrap_or_default();
+        let listed = mail.subscription.wanted_problems(topic_state);
+        let problems = listed
+            .iter()
+            .filter_map(|(entity, _)| topic_state.problems.get(entity));
+        // Use the severity of a problem that still lasts, even if one that has just ended was more
+        // severe.
+        let worst = problems.map(|problem| (problem.is_active(), problem.severity));
+        let harm = match topic {
+            Topic::Capacity => Harm::None,
+            Topic::Outage => cluster.assessment().harm(),
+        };
+        let diff = ProblemDiff::new(topic_state, &mail.subscription, &last_notified, mail.since);
+        let incident = topic_state
+            .incident
+            .as_ref()
+            .filter(|_| mail.to.as_ref().is_some_and(Destination::is_webhook));
+        let events =
+            incident.map(|incident| last_notified.open_alerts.events(mail, &diff, incident));
+        let harms = harms_known_after(cluster, log, mail);
+        let answers = answers_of(cluster, log, mail, &last_notified);
+        let is_relief = last_notified.was_urgent() && answers.is_calm && !answers.is_urgent;
+        // A mail that only takes back "now" leaves the thread open for the all-clear.
+        let (severity, mut listed) = match worst.max() {
+            Some((false, _)) if is_relief => (Some(Severity::Warning), listed),
+            None if mail.kind == MailKind::Updated => {
+                (Some(Severity::Warning), last_notified.listed.clone())
+            }
+            worst => (worst.map(|(_, severity)| severity), listed),
+        };
+        let found = Comparison {
+            cluster,
+            topic,
+            known: &last_notified,
+            diff: &diff,
+            now,
+        };
+        let mut open_alerts = last_notified
+            .open_alerts
+            .after_events(events.unwrap_or_default());
+        if mail.is_to_pager() {
+            open_alerts.pages = pages::after_message(found, mail.row);
+            if pages::is_silent(mail.row) {
+                listed = pages::without_unpaged(found, &listed);
+            }
+        }
+        SentMail {
+            id,
+            at: now,
+            revision: cluster.revision,
+            severity,
+            listed,
+            harm: Some(harm),
+            answers: Some(answers),
+            digest: diff.digest(),
+            is_reminder: mail.kind == MailKind::Reminder,
+            is_on_call: mail.row.is_some_and(Row::is_on_call),
+            is_good_news: found.is_good_news(),
+            extent: Extent::measure(diff.active(), &cluster.topology).with_harms(&harms),
+            harms: Some(harms),
+            alarm: last_notified.alarm_after_mail(topic, cluster.assessment()),
+            open_alerts,
+        }
+    }
+}
+
+/// A mail takes back no harm that this pass cannot see, unless an earlier pass saw its end.
+fn harms_known_after(cluster: &Cluster, log: &NotificationLog, mail: &QueuedMail) -> HarmKinds {
+    let assessment = cluster.assessment();
+    let to = mail.address().map(recipient_key).unwrap_or_default();
+    let earlier = Topic::ALL
+        .into_iter()
+        .filter_map(|it| log.get(&to, it)?.harms.as_ref());
+    let unseen = earlier
+        .flatten()
+        .copied()
+        .filter(|it| !assessment.can_see(*it) && cluster.spells.has_harm(*it));
+    unseen.chain(assessment.implied_harms()).collect()
+}
+
+fn answers_of(
+    cluster: &Cluster,
+    log: &NotificationLog,
+    mail: &QueuedMail,
+    before: &LastNotified,
+) -> Answers {
+    let assessment = cluster.assessment();
+    let to = mail.address().map(recipient_key).unwrap_or_default();
+    // If the reason has a thread of its own, one mail there is enough to take "now" back.
+    let is_owned_elsewhere = Topic::ALL.into_iter().any(|other| {
+        let known = log.get(&to, other);
+        other != mail.topic()
+            && assessment.wakes_for(other)
+            && known.is_some_and(LastNotified::was_urgent)
+    });
+    let is_takeover = mail.row == Some(Row::TakenOver);
+    let wakes = assessment.wakes_for(mail.topic()) || (assessment.wakes() && !is_owned_elsewhere);
+    // Whoever was woken for an acknowledged harm hears of its end, too (promise 4).
+    let is_unrelieved = before.was_urgent()
+        && !assessment.wakes()
+        && (!before.is_alarm_over(assessment) || assessment.is_answered(mail.topic()));
+    Answers {
+        is_urgent: wakes || is_unrelieved,
+        is_calm: !(assessment.wakes() || (is_takeover && is_unrelieved)),
+        promises_repair: assessment.promises_repair(),
+        // A page does not acknowledge the earlier ones, although its text names who has.
+        taker: Call::of(cluster, mail.topic())
+            .for_reader(cluster, mail.topic(), &mail.subscription)
+            .taker()
+            .filter(|_| is_takeover || !mail.is_to_pager()),
+    }
+}
