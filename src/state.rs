@@ -368,6 +368,7 @@ pub(crate) fn parse_with(
     sent: impl FnOnce() -> Vec<u8>,
 ) -> Result<State, ParseError> {
     let (mut state, notified) = migration::read(bytes, sent)?;
+    state.cluster.assess_after_load();
     for mail in &mut state.queue.0 {
         mail.subscription.reader = mail.address().map(recipient_key).unwrap_or_default().into();
     }

@@ -87,6 +87,7 @@ fn minutes_before_a_pause_of_the_harm_count_once() {
             stored["impact"]["clients"] = "pausing".into();
             stored["topics"]["health"]["problems"]["PG_AVAILABILITY"]["reported"].take();
             cluster = serde_json::from_value(stored).unwrap();
+            cluster.assess_after_load();
         }
         history.observe(&cluster, &|_| String::new());
     }

@@ -40,9 +40,9 @@ use crate::stored::{deserialize_or_default, is_default};
 use crate::text::MachineIndex;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-// `rating` wraps the derived functions, to make the assessment of a state that is loaded.
-#[serde(default, remote = "Self")]
+#[serde(default)]
 pub struct Cluster {
+    /// Empty after deserialization, until [`Cluster::assess_after_load`] has run.
     #[serde(skip)]
     pub(super) assessment: Assessment,
     /// A counter that increases with every pass and every mail ([`Cluster::next_revision`]).

@@ -70,7 +70,8 @@ impl Night {
             self.then(|it| it.told(&time.to_string()));
             // A node that loads the state must say what the pass has said.
             let cluster = &self.0.state.cluster;
-            let loaded: Cluster = serde_json::from_value(serde_json::json!(cluster)).unwrap();
+            let mut loaded: Cluster = serde_json::from_value(serde_json::json!(cluster)).unwrap();
+            loaded.assess_after_load();
             assert_eq!(loaded.assessment(), cluster.assessment());
         }
         mails
