@@ -7,9 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::pages::Pages;
 use crate::monitor::Category;
+use crate::monitor::problems::entity::Name;
 use crate::stored::is_default;
+
+/// The keys of the problems that were new in each open page, by its number. A page without any is
+/// about a harm, and ends when that does.
+pub(crate) type Pages = BTreeMap<u32, BTreeSet<Name>>;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
