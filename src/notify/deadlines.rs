@@ -1,6 +1,19 @@
 //! The table that says when a mail leaves. Each piece of [`News`] has a row, and so a deadline. The
-//! mail leaves at the earliest one, and carries all the news. Nothing else can move a deadline, so a
-//! further rule against noise is a further row.
+//! mail leaves at the earliest one, and carries all the news.
+//!
+//! A deadline is a start time plus the wait in the table. The function that finds the news chooses
+//! the start time. These functions postpone it, by waits that depend on the cluster or the settings:
+//!
+//! | function | additional wait |
+//! | --- | --- |
+//! | `news::of_new_problems` | "first failure" without a calm period before it: `FOLLOW_UP_WINDOW` after the last alert |
+//! | `news::relief` | instead of `REST`: `LONG_REST` after relapses, or `ALL_CLEAR_WAIT` if the all-clear is near |
+//! | `news::settled` | "all-clear" and "failure is over": up to `LONG_REST` while copies are missing or the recovery is unconfirmed |
+//! | `news::spread` | "reminder": a day after the last mail |
+//! | `decide::reminder` | `notify.remind_every`, doubled after each reminder |
+//! | `on_call::repeat`, `on_call::second_person` | the configured repeat interval and escalation delay |
+//!
+//! During quiet hours, [`plan`](super::plan) may also hold a mail that is due.
 //!
 //! The table keeps the five promises of the guide. petanotify-alerts(7) describes each row, and a
 //! test compares the two.
