@@ -26,7 +26,7 @@ use super::memory::spells::Spells;
 use super::memory::topology::Topology;
 use super::memory::wear::WornDisks;
 use super::problems::entity::{Entity, Name, any_of};
-use super::problems::incident::{TopicState, stored};
+use super::problems::incident::{Incident, TopicState, stored};
 use super::problems::problem::Problem;
 use super::problems::silence::{Holder, OsdRange, Silence, serialize_unplanned};
 use super::problems::usage::UsageReading;
@@ -279,6 +279,10 @@ impl Cluster {
 
     pub fn topic(&self, topic: Topic) -> Option<&TopicState> {
         self.topics.get(&topic)
+    }
+
+    pub(crate) fn incident_mut(&mut self, topic: Topic) -> Option<&mut Incident> {
+        self.topics.get_mut(&topic)?.incident.as_mut()
     }
 
     /// Returns the problems that belong to `category`, even those that mails do not report.

@@ -156,11 +156,7 @@ impl Cluster {
                 .iter()
                 .filter(|it| it.topic == topic && it.is_urgent());
             let since = urgent.filter_map(|it| it.since).min();
-            if let Some(incident) = self
-                .topics
-                .get_mut(&topic)
-                .and_then(|it| it.incident.as_mut())
-            {
+            if let Some(incident) = self.incident_mut(topic) {
                 let earliest = incident.last_ack().map_or(incident.began, |it| it.at);
                 incident.called = incident.called.or(since.map(|it| it.max(earliest)));
             }

@@ -129,7 +129,7 @@ fn missing_gateways(summary: &str) -> Option<(Measure, u64)> {
 }
 
 /// Returns whether this is a warning whose repetition is held back for [`WARNING_PAUSE`].
-pub(crate) fn can_pause(entity: &Entity, detail: &ProblemDetail) -> bool {
+fn can_pause(entity: &Entity, detail: &ProblemDetail) -> bool {
     match detail {
         ProblemDetail::Health(finding) => {
             finding.is_side_issue
