@@ -84,8 +84,8 @@
 //!   its row in the table there and its [`HarmKind`](monitor::harm::HarmKind), find it in
 //!   [`monitor::rating`], name its problems in `rating/sources.rs`, and word it in
 //!   [`wording::answers`].
-//! * **A rule for when a mail leaves**: Add a [`Row`](notify::deadlines::Row), find its news in
-//!   [`notify::news`], and describe it in petanotify-alerts(7).
+//! * **A rule for when a mail leaves**: Add a [`SendReason`](notify::deadlines::SendReason), find
+//!   its news in [`notify::news`], and describe it in petanotify-alerts(7).
 //! * **A risk**: Add its question to [`clients::ceph::survey`]. If it is about daemons of which some
 //!   must run, add a service in [`monitor::foresight::services`]; otherwise, a
 //!   [`Danger`](monitor::foresight::risks::Danger). Word it in [`wording::risks`].

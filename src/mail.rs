@@ -46,7 +46,7 @@ use crate::monitor::problems::incident::{Ack, Incident, TopicState};
 use crate::monitor::problems::silence::Holder;
 use crate::monitor::{Topic, age};
 use crate::notify::check_events::CheckEvent;
-use crate::notify::deadlines::Row;
+use crate::notify::deadlines::SendReason;
 use crate::notify::diff::{ProblemDiff, ProblemRef};
 use crate::notify::log::{LastNotified, NotificationLog, recipient_key};
 use crate::notify::news::Comparison;
@@ -178,13 +178,15 @@ impl<'a> Notification<'a> {
     fn takeover(&self) -> Option<&'a Ack> {
         self.incident
             .last_ack()
-            .filter(|_| self.queued.row == Some(Row::TakenOver))
+            .filter(|_| self.queued.row == Some(SendReason::TakenOver))
     }
 
     /// Returns whether the mail is sent because nobody has acknowledged what is urgent.
     fn is_call(&self) -> bool {
-        matches!(self.queued.row, Some(Row::Repeat | Row::SecondPerson))
-            && self.is_unanswered(self.queued.topic())
+        matches!(
+            self.queued.row,
+            Some(SendReason::Repeat | SendReason::SecondPerson)
+        ) && self.is_unanswered(self.queued.topic())
     }
 
     fn is_unanswered(&self, topic: Topic) -> bool {
@@ -355,7 +357,7 @@ impl<'a> Notification<'a> {
     }
 
     fn ends_pages(&self) -> bool {
-        self.queued.is_to_pager() && self.queued.row.is_some_and(Row::is_good_news)
+        self.queued.is_to_pager() && self.queued.row.is_some_and(SendReason::is_good_news)
     }
 
     pub(crate) fn check_events(&self) -> Vec<CheckEvent> {

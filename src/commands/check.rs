@@ -10,7 +10,7 @@ use crate::cli;
 use crate::mail::damage;
 use crate::monitor::Category;
 use crate::monitor::cluster::CheckState;
-use crate::notify::deadlines::Row;
+use crate::notify::deadlines::SendReason;
 use crate::notify::plan::recipient_name;
 use crate::pass::conclude::{have_all_checks_run, whole_milliseconds};
 use crate::pass::evaluate::evaluate;
@@ -86,7 +86,7 @@ fn dry_run(context: &Context, format: cli::OutputFormat) -> Result<Completion, C
             "would mail {}: {subject}",
             context.settings.label(&to)
         ));
-        mails.push(json!({"to": to, "subject": subject, "reason": mail.row.map(Row::name)}));
+        mails.push(json!({"to": to, "subject": subject, "reason": mail.row.map(SendReason::name)}));
         reasons.extend(mail.row);
     }
     let others = state.queue.len() - mails.len();

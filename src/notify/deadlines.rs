@@ -25,11 +25,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::monitor::timing::{FOLLOW_UP_HOLD, FOLLOW_UP_WINDOW, LONG_REST, RECOVERY_GRACE, REST};
 
-/// Of several rows that are due, the first names the mail. The aliases are rows of release 1.5,
-/// which a queued mail may have.
+/// Why a mail is sent: one row of the table. Of several rows that are due, the first names the
+/// mail. The aliases are rows of release 1.5, which a queued mail may have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Row {
+pub enum SendReason {
     SecondPerson,
     Harm,
     #[serde(alias = "critical_problem", alias = "finding")]
@@ -68,30 +68,30 @@ enum Audience {
     GoodNews,
 }
 
-impl Row {
+impl SendReason {
     #[rustfmt::skip]
     fn entry(self) -> Entry {
         use Audience::{All, GoodNews, NoPager};
         const AT_ONCE: Duration = Duration::ZERO;
         match self {
-            Row::SecondPerson   => Entry("second person",       AT_ONCE,          All),
-            Row::Harm           => Entry("new harm",            AT_ONCE,          All),
-            Row::Worse          => Entry("worse",               AT_ONCE,          All),
-            Row::LargerOutage   => Entry("larger outage",       AT_ONCE,          All),
-            Row::FirstFailure   => Entry("first failure",       AT_ONCE,          All),
-            Row::FurtherProblem => Entry("further problem",     FOLLOW_UP_HOLD,   All),
-            Row::StaysDown      => Entry("stays down",          FOLLOW_UP_HOLD,   All),
-            Row::MoreOfTheSame  => Entry("more of the same",    FOLLOW_UP_WINDOW, All),
-            Row::BrokenPromise  => Entry("repair is stuck",     FOLLOW_UP_HOLD,   NoPager),
-            Row::NotRestored    => Entry("copies stay missing", RECOVERY_GRACE,   All),
-            Row::AllClear       => Entry("all-clear",           AT_ONCE,          All),
-            Row::FailureOver    => Entry("failure is over",     AT_ONCE,          GoodNews),
-            Row::Relief         => Entry("no longer urgent",    REST,             GoodNews),
-            Row::PartSolved     => Entry("partly solved",       LONG_REST,        GoodNews),
-            Row::TakenOver      => Entry("taken over",          AT_ONCE,          All),
-            Row::Undelivered    => Entry("still queued",        AT_ONCE,          All),
-            Row::Repeat         => Entry("repeat",              AT_ONCE,          NoPager),
-            Row::Reminder       => Entry("reminder",            AT_ONCE,          NoPager),
+            SendReason::SecondPerson   => Entry("second person",       AT_ONCE,          All),
+            SendReason::Harm           => Entry("new harm",            AT_ONCE,          All),
+            SendReason::Worse          => Entry("worse",               AT_ONCE,          All),
+            SendReason::LargerOutage   => Entry("larger outage",       AT_ONCE,          All),
+            SendReason::FirstFailure   => Entry("first failure",       AT_ONCE,          All),
+            SendReason::FurtherProblem => Entry("further problem",     FOLLOW_UP_HOLD,   All),
+            SendReason::StaysDown      => Entry("stays down",          FOLLOW_UP_HOLD,   All),
+            SendReason::MoreOfTheSame  => Entry("more of the same",    FOLLOW_UP_WINDOW, All),
+            SendReason::BrokenPromise  => Entry("repair is stuck",     FOLLOW_UP_HOLD,   NoPager),
+            SendReason::NotRestored    => Entry("copies stay missing", RECOVERY_GRACE,   All),
+            SendReason::AllClear       => Entry("all-clear",           AT_ONCE,          All),
+            SendReason::FailureOver    => Entry("failure is over",     AT_ONCE,          GoodNews),
+            SendReason::Relief         => Entry("no longer urgent",    REST,             GoodNews),
+            SendReason::PartSolved     => Entry("partly solved",       LONG_REST,        GoodNews),
+            SendReason::TakenOver      => Entry("taken over",          AT_ONCE,          All),
+            SendReason::Undelivered    => Entry("still queued",        AT_ONCE,          All),
+            SendReason::Repeat         => Entry("repeat",              AT_ONCE,          NoPager),
+            SendReason::Reminder       => Entry("reminder",            AT_ONCE,          NoPager),
         }
     }
 
@@ -108,7 +108,7 @@ impl Row {
     }
 
     pub(super) fn is_relief(self) -> bool {
-        self == Row::Relief
+        self == SendReason::Relief
     }
 
     pub(crate) fn is_good_news(self) -> bool {
@@ -117,25 +117,36 @@ impl Row {
 
     /// Returns whether the news is about whether somebody has answered, and not about the cluster.
     pub(crate) fn is_on_call(self) -> bool {
-        matches!(self, Row::SecondPerson | Row::TakenOver | Row::Repeat)
+        matches!(
+            self,
+            SendReason::SecondPerson | SendReason::TakenOver | SendReason::Repeat
+        )
     }
 
     /// Returns whether a second person who was woken gets it even though nothing is unanswered.
     pub(super) fn is_release(self) -> bool {
-        self.is_relief() || matches!(self, Row::AllClear | Row::FailureOver | Row::TakenOver)
+        self.is_relief()
+            || matches!(
+                self,
+                SendReason::AllClear | SendReason::FailureOver | SendReason::TakenOver
+            )
     }
 
     /// Returns whether it wakes again although no problem is new.
     pub(super) fn renews_call(self) -> bool {
         matches!(
             self,
-            Row::SecondPerson | Row::Repeat | Row::Harm | Row::NotRestored | Row::StaysDown
+            SendReason::SecondPerson
+                | SendReason::Repeat
+                | SendReason::Harm
+                | SendReason::NotRestored
+                | SendReason::StaysDown
         )
     }
 
     /// Returns whether it completes what earlier mails, or a queued one, have begun.
     pub(super) fn finishes_thread(self) -> bool {
-        self.is_release() || matches!(self, Row::PartSolved | Row::Undelivered)
+        self.is_release() || matches!(self, SendReason::PartSolved | SendReason::Undelivered)
     }
 
     /// Returns news of this row, whose wait begins at `time`.
@@ -152,7 +163,7 @@ impl Row {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct News {
     pub deadline: Timestamp,
-    pub row: Row,
+    pub row: SendReason,
 }
 
 pub(super) fn later(time: Timestamp, by: Duration) -> Timestamp {

@@ -8,7 +8,7 @@ use std::fmt::Write as _;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::deadlines::Row;
+use super::deadlines::SendReason;
 use super::extent::Extent;
 use super::log::{LastNotified, ProblemList, recipient_key};
 use crate::config::{CheckName, Recipient, Severity, Wake};
@@ -251,7 +251,11 @@ impl<'a> ProblemDiff<'a> {
     }
 
     /// Returns a row if more machines are down than the recipient's mails have said.
-    pub(super) fn growth(&self, last_notified: &LastNotified, topology: &Topology) -> Option<Row> {
+    pub(super) fn growth(
+        &self,
+        last_notified: &LastNotified,
+        topology: &Topology,
+    ) -> Option<SendReason> {
         let last = last_notified.mails.last().copied();
         let has_returned = |problem: &Problem| Some(problem.last_onset()) > last;
         // What is silenced or acknowledged makes no outage grow. But if it has been down since the

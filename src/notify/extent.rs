@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::deadlines::Row;
+use super::deadlines::SendReason;
 use crate::facts::GatewayKind;
 use crate::monitor::harm::{HarmKind, HarmKinds};
 use crate::monitor::memory::topology::Topology;
@@ -110,14 +110,14 @@ impl Extent {
     }
 
     /// Returns the row for an outage that is larger than `reported`.
-    pub(super) fn growth_since(&self, reported: &Extent) -> Option<Row> {
+    pub(super) fn growth_since(&self, reported: &Extent) -> Option<SendReason> {
         if self.whole_machines > reported.whole_machines || self.nodes > reported.nodes {
-            return Some(Row::LargerOutage);
+            return Some(SendReason::LargerOutage);
         }
         let row = if self.machines > FEW_MACHINES {
-            Row::FurtherProblem
+            SendReason::FurtherProblem
         } else {
-            Row::LargerOutage
+            SendReason::LargerOutage
         };
         (self.machines > reported.machines).then_some(row)
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 use lettre::Address;
 
-use super::deadlines::Row;
+use super::deadlines::SendReason;
 use super::decide::{Decision, DecisionInput, Wait, WaitReason};
 use super::diff::{ProblemDiff, Subscription};
 use super::log::{
@@ -65,7 +65,13 @@ impl Plan {
         let waits = self.waits.iter().filter(|(_, of, _)| *of == topic);
         let mut rows = waits.filter_map(|(.., wait)| Some(wait.next?.row));
         rows.any(|row| {
-            !row.is_good_news() && ![Row::Reminder, Row::Repeat, Row::SecondPerson].contains(&row)
+            !row.is_good_news()
+                && ![
+                    SendReason::Reminder,
+                    SendReason::Repeat,
+                    SendReason::SecondPerson,
+                ]
+                .contains(&row)
         })
     }
 }
@@ -174,7 +180,8 @@ impl Planner<'_> {
             .filter(|it| it.topic() == Topic::Outage && it.held_until.is_none());
         let informed: HashSet<Option<String>> = leaving.map(to).collect();
         self.queue.0.retain(|it| {
-            let is_relief = it.topic() == Topic::Capacity && it.row.is_some_and(Row::is_relief);
+            let is_relief =
+                it.topic() == Topic::Capacity && it.row.is_some_and(SendReason::is_relief);
             !is_relief || it.is_to_pager() || !informed.contains(&to(it))
         });
     }
@@ -445,9 +452,10 @@ impl Planner<'_> {
         let quiet_until = may_wait.then(|| (rules.quiet_until)(recipient)).flatten();
         // A takeover passes quiet hours because it makes no sound, so no louder row may name its mail.
         let (decision, held_until) = match quiet_until {
-            Some(_) if input.has_takeover() => {
-                (Decision::Send(MailKind::Reminder, Row::TakenOver), None)
-            }
+            Some(_) if input.has_takeover() => (
+                Decision::Send(MailKind::Reminder, SendReason::TakenOver),
+                None,
+            ),
             _ => (decision, quiet_until),
         };
         let (kind, row) = match decision {
@@ -489,7 +497,7 @@ impl Planner<'_> {
         if let QueueExit::Delivered(sent) = &ending {
             // A relief that is still queued must find the "now" that it takes back.
             let is_relief = |it: &QueuedMail| {
-                it.row.is_some_and(Row::is_relief) && it.address() == mail.address()
+                it.row.is_some_and(SendReason::is_relief) && it.address() == mail.address()
             };
             let calms =
                 sent.answers.is_some_and(|it| it.is_calm) && !self.queue.iter().any(is_relief);
@@ -550,8 +558,8 @@ fn refresh_queued(queued: Option<QueuedMail>, new: QueuedMail, last_change: u64)
     mail.subscription = new.subscription;
     mail.row = new
         .row
-        .filter(|it| *it != Row::Undelivered)
-        .or(mail.row.filter(|it| *it != Row::TakenOver))
+        .filter(|it| *it != SendReason::Undelivered)
+        .or(mail.row.filter(|it| *it != SendReason::TakenOver))
         .or(new.row);
     if last_change > mail.tried {
         mail.next_attempt = None;

@@ -10,7 +10,7 @@ use lettre::Address;
 use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
 
-use super::deadlines::Row;
+use super::deadlines::SendReason;
 use super::diff::Subscription;
 use super::log::{SentMail, recipient_key};
 use super::outcome::FailedAttempt;
@@ -73,7 +73,7 @@ pub struct QueuedMail {
         deserialize_with = "deserialize_or_default",
         skip_serializing_if = "Option::is_none"
     )]
-    pub row: Option<Row>,
+    pub row: Option<SendReason>,
     /// When the recipient first needed this mail.
     pub since: Timestamp,
     pub attempts: u32,

@@ -2,7 +2,7 @@
 
 use jiff::Timestamp;
 
-use super::deadlines::Row;
+use super::deadlines::SendReason;
 use super::diff::ProblemDiff;
 use super::extent::Extent;
 use super::log::{Answers, LastNotified, NotificationLog, SentMail, recipient_key};
@@ -89,7 +89,7 @@ impl SentMail {
             answers: Some(answers),
             digest: diff.digest(),
             is_reminder: mail.kind == MailKind::Reminder,
-            is_on_call: mail.row.is_some_and(Row::is_on_call),
+            is_on_call: mail.row.is_some_and(SendReason::is_on_call),
             is_good_news: found.is_good_news(),
             extent: Extent::measure(diff.active(), &cluster.topology).with_harms(&harms),
             harms: Some(harms),
@@ -128,7 +128,7 @@ fn answers_of(
             && assessment.wakes_for(other)
             && known.is_some_and(LastNotified::was_urgent)
     });
-    let is_takeover = mail.row == Some(Row::TakenOver);
+    let is_takeover = mail.row == Some(SendReason::TakenOver);
     let wakes = assessment.wakes_for(mail.topic()) || (assessment.wakes() && !is_owned_elsewhere);
     // Whoever was woken for an acknowledged harm hears of its end, too (promise 4).
     let is_unrelieved = before.was_urgent()

@@ -3,7 +3,7 @@
 //! Such a need often lasts for days. So a message rings only if it has news of that need, and not
 //! because it is sent beside it.
 
-use super::deadlines::{News, Row};
+use super::deadlines::{News, SendReason};
 use super::diff::{ProblemRef, Subscription};
 use super::log::LastNotified;
 use super::news::Comparison;
@@ -66,7 +66,7 @@ impl Comparison<'_> {
             is_unanswered(it.1) && it.1.pressing_since.is_some() && !was_woken_by(self.known, *it)
         };
         (self.is_called_today(subscription) && self.diff.unchanged.iter().any(is_news))
-            .then(|| Row::Worse.since(self.now))
+            .then(|| SendReason::Worse.since(self.now))
     }
 
     /// Returns news if what has woken the recipient is over, and the rest of that failure can wait.
@@ -78,11 +78,11 @@ impl Comparison<'_> {
         let mut doubts = self.cluster.assessment().unacknowledged().doubts();
         let do_clients_work =
             doubts.next().is_none() && self.cluster.harm_hold.harm < Harm::Waiting;
-        (is_over && has_rest() && do_clients_work).then(|| Row::FailureOver.since(self.now))
+        (is_over && has_rest() && do_clients_work).then(|| SendReason::FailureOver.since(self.now))
     }
 
     /// Returns whether a message of this row rings, although nobody has to act now.
-    pub(crate) fn rings_for_today(self, subscription: &Subscription, row: Row) -> bool {
+    pub(crate) fn rings_for_today(self, subscription: &Subscription, row: SendReason) -> bool {
         let is_pressing =
             |(_, it): &ProblemRef<'_>| is_unanswered(it) && it.pressing_since.is_some();
         let has_news = || {

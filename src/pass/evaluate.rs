@@ -14,7 +14,7 @@ use crate::monitor::checks::EvaluationRules;
 use crate::monitor::evaluation::Observations;
 use crate::monitor::problems::incident::TopicState;
 use crate::notify::contacts::Contacts;
-use crate::notify::deadlines::Row;
+use crate::notify::deadlines::SendReason;
 use crate::notify::diff::ProblemRef;
 use crate::notify::plan::Plan;
 use crate::report::waits;
@@ -139,7 +139,7 @@ fn new_alerts(context: &Context, state: &State) -> Vec<Alert> {
                     .and_then(TopicState::severity)
                     .unwrap_or_default(),
                 subject: mail_subject(context, state, mail),
-                reason: mail.row.map(Row::name),
+                reason: mail.row.map(SendReason::name),
                 recipients: Vec::from_iter(to),
                 details: log_fields(state, mail),
             }),

@@ -8,7 +8,7 @@ use lettre::Address;
 use crate::config::Settings;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::{Topic, age};
-use crate::notify::deadlines::{News, Row};
+use crate::notify::deadlines::{News, SendReason};
 use crate::notify::decide::{Wait, WaitReason};
 use crate::text::{format_clock_time, format_duration, list_first};
 
@@ -61,7 +61,7 @@ fn describe_wait(wait: &Wait, topic: Topic, now: Timestamp, zone: &TimeZone) -> 
         WaitReason::Notified(when) => {
             let has_news = wait
                 .next
-                .is_some_and(|it| !matches!(it.row, Row::Reminder | Row::Repeat));
+                .is_some_and(|it| !matches!(it.row, SendReason::Reminder | SendReason::Repeat));
             let since = if has_news { "" } else { ", nothing new since" };
             format!("notified at {} about {about}{since}", at(*when))
         }

@@ -11,25 +11,25 @@ const GUIDE: [&str; 4] = [
     include_str!("../../../man/troubleshooting.md"),
 ];
 
-const ROWS: [Row; Row::Reminder as usize + 1] = [
-    Row::SecondPerson,
-    Row::Harm,
-    Row::Worse,
-    Row::LargerOutage,
-    Row::FirstFailure,
-    Row::FurtherProblem,
-    Row::StaysDown,
-    Row::MoreOfTheSame,
-    Row::BrokenPromise,
-    Row::NotRestored,
-    Row::AllClear,
-    Row::FailureOver,
-    Row::Relief,
-    Row::PartSolved,
-    Row::TakenOver,
-    Row::Undelivered,
-    Row::Repeat,
-    Row::Reminder,
+const ROWS: [SendReason; SendReason::Reminder as usize + 1] = [
+    SendReason::SecondPerson,
+    SendReason::Harm,
+    SendReason::Worse,
+    SendReason::LargerOutage,
+    SendReason::FirstFailure,
+    SendReason::FurtherProblem,
+    SendReason::StaysDown,
+    SendReason::MoreOfTheSame,
+    SendReason::BrokenPromise,
+    SendReason::NotRestored,
+    SendReason::AllClear,
+    SendReason::FailureOver,
+    SendReason::Relief,
+    SendReason::PartSolved,
+    SendReason::TakenOver,
+    SendReason::Undelivered,
+    SendReason::Repeat,
+    SendReason::Reminder,
 ];
 
 fn in_words(time: Duration) -> String {
@@ -131,6 +131,9 @@ fn stored_rows_of_release_1_5_parse() {
         all_clear failure_over relief relief_before_all_clear relief_after_relapses part_solved
         spread further_limit undelivered taken_over repeat reminder";
     for name in names.split_whitespace() {
-        assert!(serde_json::from_value::<Row>(name.into()).is_ok(), "{name}");
+        assert!(
+            serde_json::from_value::<SendReason>(name.into()).is_ok(),
+            "{name}"
+        );
     }
 }

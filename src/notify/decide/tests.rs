@@ -553,18 +553,21 @@ fn decision_names_its_row_or_the_earliest_deadline() {
         Decision::Send(_, row) => (row, None),
         Decision::Wait(Wait { next, .. }) => (next.unwrap().row, Some(next.unwrap().deadline)),
     };
-    assert_eq!(decide(0, "osd.11"), (Row::FirstFailure, None));
-    assert_eq!(decide(1, "osd.11 osd.21"), (Row::LargerOutage, None));
+    assert_eq!(decide(0, "osd.11"), (SendReason::FirstFailure, None));
+    assert_eq!(decide(1, "osd.11 osd.21"), (SendReason::LargerOutage, None));
     assert_eq!(
         decide(2, "osd.11 osd.21 osd.22"),
-        (Row::FurtherProblem, Some(at(12)))
+        (SendReason::FurtherProblem, Some(at(12)))
     );
     assert_eq!(
         decide(12, "osd.11 osd.21 osd.22"),
-        (Row::FurtherProblem, None)
+        (SendReason::FurtherProblem, None)
     );
-    assert_eq!(decide(13, "osd.11 osd.21"), (Row::PartSolved, Some(at(73))));
-    assert_eq!(decide(14, ""), (Row::AllClear, Some(at(17))));
+    assert_eq!(
+        decide(13, "osd.11 osd.21"),
+        (SendReason::PartSolved, Some(at(73)))
+    );
+    assert_eq!(decide(14, ""), (SendReason::AllClear, Some(at(17))));
 }
 
 #[test]
