@@ -13,7 +13,7 @@
 //! 2. Its parts: `causes`, `steps`, `evidence`, `notes`.
 //! 3. What a step consists of: `action`, `shell`.
 //! 4. What is to blame: `services`, `silences`, `suspects`, `disks`.
-//! 5. Which fault leads: `outline`, `agenda`, `headline`.
+//! 5. Which fault leads: `headline`, `outline`, `agenda`.
 //! 6. The input: `reader`, `groups`, `stages`.
 
 pub(crate) mod action;

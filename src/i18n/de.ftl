@@ -248,6 +248,9 @@ effect = { $effect ->
     [Replication] Replikationsjob fehlgeschlagen
    *[Contact] Alarme kommen vielleicht nicht an
 }
+effect-blocked = Clients blockiert
+effect-no-copy = keine brauchbare Kopie
+effect-stuck = Recovery stockt
 effect-everything = Clients erreichen keine Daten
 effect-perhaps-blocked = Clients sind vielleicht noch blockiert
 effect-stranded = Daten ohne brauchbare Kopie

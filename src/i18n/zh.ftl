@@ -218,6 +218,9 @@ effect = { $effect ->
     [Replication] 有复制任务失败
    *[Contact] 告警可能无法送达
 }
+effect-blocked = 客户端被阻塞
+effect-no-copy = 无可用副本
+effect-stuck = 恢复停滞
 effect-everything = 客户端无法访问任何数据
 effect-perhaps-blocked = 客户端可能仍被阻塞
 effect-stranded = 部分数据没有可用副本

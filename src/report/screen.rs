@@ -31,6 +31,7 @@ use crate::text::{
 use crate::tr;
 use crate::triage::brief::Brief;
 use crate::triage::groups::{CauseGroup, partition_active};
+use crate::triage::headline::Headline;
 use crate::triage::outline::Outline;
 use crate::triage::reader::Watcher;
 use crate::triage::silences::ProblemLabel;
@@ -351,12 +352,11 @@ impl<'a> Screen<'a> {
                 .collect();
             if !announced.is_empty() {
                 found.push(summarize_problems(self.catalog, cluster, &announced));
-                // A summary names the main fault and one more.
-                let named = Outline::of_problems(cluster, &announced)
-                    .summary()
+                let summary = Headline::of(&Outline::of_problems(cluster, &announced));
+                let named = summary
                     .into_iter()
-                    .flat_map(|it| [it.main].into_iter().chain(it.more_urgent).chain(it.others));
-                leading.extend(named.take(2).map(|it| it.entity));
+                    .flat_map(|it| it.next.into_iter().chain([it.lead]));
+                leading.extend(named.flat_map(|it| it.faults).map(|it| it.entity));
             }
         }
         let mut paint: Paint = Style::red;

@@ -6,8 +6,7 @@ use std::collections::BTreeSet;
 
 use jiff::Timestamp;
 
-use super::groups::{CauseGroup, is_included, partition_active};
-use super::headline::Ranking;
+use super::groups::{CauseGroup, partition_active};
 use super::reader::Reader;
 use super::stages;
 use crate::facts::Deployment;
@@ -55,9 +54,9 @@ pub(crate) struct Agenda<'a> {
     /// Everything that gets steps.
     pub items: Vec<Item<'a>>,
     /// The causes to name, in the same order. Leaves out those that only follow from another.
-    /// Ends with `main` if that gets no step.
+    /// Ends with those that get no step.
     pub faults: Vec<CauseGroup<'a>>,
-    /// The most serious news, or else the most serious problem of the mail's own thread.
+    /// The first news, or else the first fault of the mail's own thread.
     pub main: Option<CauseGroup<'a>>,
 }
 
@@ -71,61 +70,30 @@ impl<'a> Agenda<'a> {
         reader: &Reader<'a>,
         problems: Vec<ProblemRef<'a>>,
     ) -> Self {
-        let new: BTreeSet<&Entity> = reader
-            .new_problems(cluster)
-            .into_iter()
-            .map(|(it, _)| it)
-            .collect();
-        let causes = group_for_steps(cluster, problems).into_iter();
-        let mut items: Vec<Item<'a>> = causes
-            .map(|cause| {
-                let is_news = cause.entities.iter().any(|(it, _)| new.contains(it));
-                let purpose = Purpose::of(&cause, is_news, cluster);
-                Item {
-                    cause,
-                    purpose,
-                    is_news,
-                }
-            })
-            .collect();
-        // The steps for a new failure begin as they would without the old problems.
-        if items
-            .iter()
-            .any(|it| it.is_news || !it.cause.is_background())
-        {
-            for old in items
-                .iter_mut()
-                .filter(|it| !it.is_news && it.cause.is_background())
-            {
-                old.purpose = Purpose::CanWait;
-            }
-        }
-        items.sort_by_cached_key(|it| it.place(cluster));
+        let new = reader.new_problems(cluster).into_iter();
+        let new: BTreeSet<&Entity> = new.map(|(it, _)| it).collect();
+        let items = in_order(cluster, group_for_steps(cluster, problems), &new);
 
-        let main = Ranking::of(&reader.diff.new, &reader.lasting_problems(cluster))
-            .filter(|_| !reader.gets_all_clear())
-            .map(|it| it.main);
-        let is_about = |item: &Item<'_>, cause: &CauseGroup<'_>| {
-            item.cause.overlaps(cause) || is_included(cause.entity, &item.cause.entities)
-        };
-        let with_steps = items.iter().map(|item| {
-            // Of several limits of the storage, `main` has only the new ones.
-            let is_narrowed =
-                item.purpose > Purpose::Restore && !item.cause.entity.is_node_or_osd();
-            main.as_ref()
-                .filter(|it| is_narrowed && is_about(item, it))
-                .unwrap_or(&item.cause)
+        let (mut own, _) = partition_active(&reader.lasting_problems(cluster));
+        own.retain(|(_, it)| !reader.gets_all_clear() && !is_outdated(cluster, it));
+        let entities: BTreeSet<&Entity> = own.iter().map(|(it, _)| *it).collect();
+        let is_own = |item: &Item<'_>| item.cause.entities.iter().any(|it| entities.contains(it.0));
+        // A mail names what it is sent for, even if that is acknowledged or no step can help.
+        let mut stepless = in_order(cluster, CauseGroup::group(&own), &new);
+        stepless.retain(|item| {
+            (item.is_new_fault() || !items.iter().any(is_own))
+                && !items.iter().any(|it| it.cause.overlaps(&item.cause))
         });
-        let without_steps = main
-            .iter()
-            .filter(|main| !items.iter().any(|it| is_about(it, main)));
-        let faults = with_steps
-            .chain(without_steps)
-            .filter(|cause| !items.iter().any(|it| it.accounts_for(cause, cluster)));
+
+        let all = || items.iter().chain(&stepless);
+        let named = || all().filter(|item| !all().any(|it| it.accounts_for(&item.cause, cluster)));
+        let main = (named().find(|it| it.is_news))
+            .or_else(|| all().find(|it| it.is_new_fault()))
+            .or_else(|| named().find(|it| is_own(it)));
         Agenda {
-            faults: faults.cloned().collect(),
+            faults: named().map(|it| it.narrowed_to(&new)).collect(),
+            main: main.map(|it| it.narrowed_to(&new)),
             items,
-            main,
         }
     }
 
@@ -144,9 +112,57 @@ impl<'a> Agenda<'a> {
     }
 }
 
-impl Item<'_> {
+fn in_order<'a>(
+    cluster: &Cluster,
+    causes: Vec<CauseGroup<'a>>,
+    new: &BTreeSet<&Entity>,
+) -> Vec<Item<'a>> {
+    let mut items: Vec<Item<'a>> = (causes.into_iter())
+        .map(|cause| {
+            let is_news = cause.entities.iter().any(|(it, _)| new.contains(it));
+            Item {
+                purpose: Purpose::of(&cause, is_news, cluster),
+                cause,
+                is_news,
+            }
+        })
+        .collect();
+    // The steps for a new failure begin as they would without the old problems.
+    let is_old = |it: &Item<'_>| !it.is_news && it.cause.is_background();
+    if !items.iter().all(is_old) {
+        for old in items.iter_mut().filter(|it| is_old(it)) {
+            old.purpose = Purpose::CanWait;
+        }
+    }
+    items.sort_by_cached_key(|it| it.place(cluster));
+    items
+}
+
+/// Once no monitor answers, Ceph's last count of the missing ones is out of date.
+fn is_outdated(cluster: &Cluster, problem: &Problem) -> bool {
+    problem.detail.is_of_missing_monitors() && cluster.assessment().has_no_monitor()
+}
+
+impl<'a> Item<'a> {
+    fn is_new_fault(&self) -> bool {
+        self.is_news && !self.cause.is_symptom()
+    }
+
+    /// Of several limits of the storage, keeps the new ones. Nodes and OSDs stay together, or the
+    /// others would seem to be up again.
+    fn narrowed_to(&self, new: &BTreeSet<&Entity>) -> CauseGroup<'a> {
+        let may_narrow = self.purpose > Purpose::Restore && !self.cause.entity.is_node_or_osd();
+        let problems = self.cause.entities.iter().copied();
+        let news: Vec<_> = problems
+            .filter(|it| may_narrow && new.contains(it.0))
+            .collect();
+        CauseGroup::group(&news)
+            .pop()
+            .unwrap_or_else(|| self.cause.clone())
+    }
+
     fn place(&self, cluster: &Cluster) -> impl Ord + use<> {
-        let is_news = self.is_news && !self.cause.is_symptom();
+        let is_news = self.is_new_fault();
         (
             self.purpose,
             // What failed last has the newest copies.
@@ -379,9 +395,7 @@ fn group_for_steps<'a>(
     cluster: &Cluster,
     mut problems: Vec<ProblemRef<'a>>,
 ) -> Vec<CauseGroup<'a>> {
-    // These monitors are among the suspects.
-    let is_silent = cluster.assessment().has_no_monitor();
-    problems.retain(|(_, it)| !(is_silent && it.detail.is_of_missing_monitors()));
+    problems.retain(|(_, it)| !is_outdated(cluster, it));
     let groups = CauseGroup::group(&problems).into_iter();
     let mut causes: Vec<_> = groups.flat_map(|it| split_by_remedy(cluster, it)).collect();
     // A failure stands for its symptoms, unless these have a better step.

@@ -2,7 +2,6 @@
 
 use super::agenda::Agenda;
 use super::groups::{CauseGroup, is_included, partition_active, pending_problems};
-use super::headline::Headline;
 use super::reader::{Occasion, Reader};
 use crate::monitor::Topic;
 use crate::monitor::assessment::Assessment;
@@ -30,12 +29,15 @@ impl<'a> Outline<'a> {
     }
 
     /// Returns the outline for a summary of only these problems, which must be sorted. Unlike a mail, it
-    /// includes what is acknowledged, and leaves the other incident to a summary of its own.
+    /// includes what is acknowledged, though not as news, and leaves the other incident to a summary
+    /// of its own.
     pub(crate) fn of_problems(cluster: &'a Cluster, problems: &[ProblemRef<'a>]) -> Self {
+        let mut diff = ProblemDiff::default();
+        (diff.unchanged, diff.new) = problems.iter().partition(|(_, it)| it.is_acknowledged());
         let reader = Reader {
             topic: problems.first().map_or(Topic::Outage, |(it, _)| it.topic()),
             occasion: Occasion::News,
-            diff: ProblemDiff::all_new(problems.to_vec()),
+            diff,
         };
         let agenda = Agenda::among(cluster, &reader, partition_active(problems).0);
         Outline::with_agenda(cluster, agenda, reader)
@@ -90,19 +92,6 @@ impl<'a> Outline<'a> {
         });
     }
 
-    /// Returns the headline of a summary, which is about the first fault that nobody has acknowledged.
-    pub(crate) fn summary(&self) -> Option<Headline<'a>> {
-        let mut groups = CauseGroup::group(&self.reader.diff.unresolved());
-        self.sort(&mut groups);
-        let mut open = groups.into_iter().map(|group| group.entities);
-        let first = open.find(|problems| problems.iter().any(|(_, it)| !it.is_acknowledged()));
-        Headline::of(
-            self.cluster,
-            &first.unwrap_or_default(),
-            &self.reader.diff.unresolved(),
-        )
-    }
-
     /// An OSD that runs again still has the disk that made it crash.
     pub(crate) fn osds_back_after_disk_errors(&self) -> Vec<ProblemRef<'a>> {
         let resolved = self.reader.diff.resolved.iter().copied();
@@ -111,73 +100,31 @@ impl<'a> Outline<'a> {
             .collect()
     }
 
-    /// Returns the problems that a subject counts. In an urgent outage these include silenced nodes
-    /// and OSDs, which have their part in the harm.
-    pub(crate) fn counted_problems(&self) -> Vec<ProblemRef<'a>> {
-        let mut counted = self.reader.lasting_problems(self.cluster);
-        if self.urgency() == Urgency::Now && counted.iter().any(|(it, _)| it.is_node_or_osd()) {
+    /// Returns the nodes and OSDs that a subject counts, in the order of the agenda. In an urgent
+    /// outage these include the silenced ones, which have their part in the harm.
+    pub(super) fn nodes_and_osds_down(&self) -> Vec<CauseGroup<'a>> {
+        let mut down = self.active();
+        if self.urgency() == Urgency::Now && down.iter().any(|(it, _)| it.is_node_or_osd()) {
             let pending = pending_problems(self.cluster).into_iter();
-            counted
-                .extend(pending.filter(|(entity, it)| entity.is_node_or_osd() && it.is_silenced()));
-            counted.sort_by_key(|(entity, _)| *entity);
+            down.extend(pending.filter(|(_, it)| it.is_silenced()));
         }
-        counted
+        let faults = self.agenda.faults.iter();
+        down.extend(faults.flat_map(|it| it.entities.iter().chain(&it.osds)));
+        down.retain(|(it, _)| it.is_node_or_osd());
+        down.sort_by_key(|(it, _)| *it);
+        down.dedup_by_key(|(it, _)| *it);
+        let mut groups = CauseGroup::group(&down);
+        self.sort(&mut groups);
+        groups
     }
 
-    /// Returns `None` if all problems have just disappeared.
-    pub(crate) fn headline(&self) -> Option<Headline<'a>> {
-        Headline::of(
-            self.cluster,
-            &self.reader.new_problems(self.cluster),
-            &self.counted_problems(),
-        )
-    }
-
-    /// Leaves out a manager that has only just failed. If no standby takes over, that is the news of
-    /// a later mail.
-    pub(crate) fn agenda_for_subject(&self) -> Agenda<'a> {
-        let mut agenda = self.agenda.clone();
-        agenda
-            .faults
-            .retain(|it| it.problem.is_announced() || !it.problem.detail.is_of_missing_manager());
-        agenda
-    }
-
-    /// Returns what makes the other topic a reason to get up, if it is one.
-    pub(crate) fn urgent_elsewhere(&self) -> Option<UrgentElsewhere<'a>> {
+    /// Returns the outline of the other topic, if that is a reason to get up.
+    pub(crate) fn urgent_elsewhere(&self) -> Option<Self> {
         let cluster = self.cluster;
         let is_urgent =
             |topic: &Topic| *topic != self.reader.topic && cluster.assessment().wakes_for(*topic);
-        let problems: Vec<_> = cluster
-            .topic(Topic::ALL.into_iter().find(is_urgent)?)?
-            .active()
-            .collect();
-        match CauseGroup::group(&problems)
-            .into_iter()
-            .find(|it| it.gives_the_urgency(cluster))
-        {
-            Some(fault) => Some(UrgentElsewhere::Fault(fault)),
-            None => {
-                Headline::of(cluster, &[], &problems).map(|it| UrgentElsewhere::Harm(Box::new(it)))
-            }
-        }
+        let other = cluster.topic(Topic::ALL.into_iter().find(is_urgent)?)?;
+        let problems: Vec<_> = other.active().collect();
+        Some(Outline::of_problems(cluster, &problems))
     }
-
-    /// Returns whether a subject about the faults of the agenda already shows why to get up.
-    pub(crate) fn shows_the_urgency(&self) -> bool {
-        let (assessment, topic) = (self.assessment(), self.reader.topic);
-        assessment.urgency_from(topic) == Urgency::Now
-            || (topic == Topic::Outage && assessment.newest_harm_to_clients().is_some())
-            || self
-                .agenda
-                .faults
-                .iter()
-                .any(|it| it.entity.topic() != topic)
-    }
-}
-
-pub(crate) enum UrgentElsewhere<'a> {
-    /// This fault is urgent by itself.
-    Fault(CauseGroup<'a>),
-    Harm(Box<Headline<'a>>),
 }

@@ -1,17 +1,12 @@
 //! Writes the subject of a mail: the leading fault, what it means for clients, and the next fault.
 //! Each function returns alternatives, the most detailed first, and the first that fits is used.
 
-mod several;
-
-use super::filling::stop_title;
-use super::findings::{describe_file_systems, describe_gateways};
+use super::headline::{describe_briefly, describe_headline};
 use super::phrases;
 use super::recoveries::{recovery_titles, solved_titles};
-use super::selector::Selector as _;
 use super::titles::cause_titles;
 use crate::i18n::Catalog;
 use crate::monitor::Topic;
-use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::Urgency;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::incident::Ack;
@@ -19,8 +14,8 @@ use crate::notify::diff::ProblemRef;
 use crate::text::{sanitize_name, truncate};
 use crate::tr;
 use crate::triage::groups::{CauseGroup, partition_active, pending_problems};
-use crate::triage::headline::{Consequence, Headline, Link};
-use crate::triage::outline::{Outline, UrgentElsewhere};
+use crate::triage::headline::Headline;
+use crate::triage::outline::Outline;
 use crate::triage::reader::Occasion;
 
 /// The maximum length of a subject. Most mailboxes cut longer subjects, and RFC 5322 (section
@@ -32,9 +27,6 @@ const CLUSTER_CHARS: usize = 30;
 
 /// The maximum length of a label in a domain name (RFC 1035, section 2.3.4).
 const LABEL_CHARS: usize = 63;
-
-/// The marks that begin or continue a list of names, in all languages.
-const LIST_MARKS: [char; 5] = [':', ',', '：', '，', '、'];
 
 /// Returns the cluster's name in a form that a domain can contain. The ids of mails end with this
 /// domain.
@@ -86,13 +78,19 @@ pub(crate) fn name_taker(catalog: &Catalog, ack: &Ack) -> String {
 
 pub(crate) fn headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
     match outline.reader.occasion {
-        Occasion::News => news_headlines(outline, catalog),
+        Occasion::News => alert_headlines(outline, catalog),
         Occasion::Reminder => reminder_headlines(outline, catalog),
         Occasion::Relief => relief_headlines(outline, catalog),
         Occasion::FailureOver | Occasion::AllClear { .. } => all_clear_headlines(outline, catalog),
         Occasion::TakenOver(ack) => {
             let who = &name_taker(catalog, ack);
-            let titles = alert_headlines(outline, catalog).into_iter();
+            let mut taken = outline.reader.diff.unresolved();
+            taken.retain(|(_, it)| it.is_acknowledged());
+            let headline = Headline::of(&Outline::of_problems(outline.cluster, &taken))
+                .or_else(|| Headline::of(outline));
+            let titles = headline
+                .iter()
+                .flat_map(|it| describe_headline(catalog, outline.cluster, it));
             titles
                 .map(|title| tr!(catalog, "taken-over-title", who, title))
                 .collect()
@@ -100,174 +98,16 @@ pub(crate) fn headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String>
     }
 }
 
-/// If only the other topic is a reason to get up, that reason leads.
-fn news_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
-    let own = alert_headlines(outline, catalog);
-    let Some(first) = urgent_elsewhere(outline, catalog).filter(|_| !outline.shows_the_urgency())
-    else {
-        return own;
-    };
-    let both = own
-        .iter()
-        .map(|title| tr!(catalog, "title-also", first = &first, title));
-    both.chain(own.iter().cloned()).collect()
-}
-
 fn alert_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
-    let (cluster, counted) = (outline.cluster, outline.counted_problems());
-    let mut headlines =
-        several::headlines(catalog, cluster, &outline.agenda_for_subject(), &counted);
-    headlines.extend(active_headlines(
-        catalog,
-        cluster,
-        outline.headline(),
-        &counted,
-    ));
-    headlines
+    Headline::of_mail(outline).map_or(Vec::new(), |it| {
+        describe_headline(catalog, outline.cluster, &it)
+    })
 }
 
-pub(super) fn active_headlines(
-    catalog: &Catalog,
-    cluster: &Cluster,
-    headline: Option<Headline<'_>>,
-    problems: &[ProblemRef<'_>],
-) -> Vec<String> {
-    match headline {
-        Some(headline) => describe_headline(catalog, cluster, &headline),
-        None => {
-            let recovering = CauseGroup::group(&partition_active(problems).1);
-            recovering
-                .first()
-                .map_or(Vec::new(), |it| solved_titles(catalog, cluster, it))
-        }
-    }
-}
-
-/// Returns the shortest title of the other topic, if that is urgent.
+/// Returns a short title of the other topic, if that is urgent.
 fn urgent_elsewhere(outline: &Outline<'_>, catalog: &Catalog) -> Option<String> {
-    match outline.urgent_elsewhere()? {
-        UrgentElsewhere::Fault(fault) => cause_titles(catalog, outline.cluster, &fault).pop(),
-        UrgentElsewhere::Harm(headline) => {
-            describe_headline(catalog, outline.cluster, &headline).pop()
-        }
-    }
-}
-
-fn describe_headline(catalog: &Catalog, cluster: &Cluster, headline: &Headline<'_>) -> Vec<String> {
-    let Headline { main, others, .. } = headline;
-    let titles = cause_titles(catalog, cluster, main);
-    let consequence = headline
-        .consequence
-        .map(|(it, link)| (describe_consequence(catalog, cluster, it), link));
-    let full: Vec<String> = titles
-        .iter()
-        .map(|title| match &consequence {
-            Some((first, Link::Overshadows)) => tr!(catalog, "title-also", first, title),
-            Some((effect, Link::Unrelated)) => {
-                tr!(catalog, "title-also", first = title, title = effect)
-            }
-            Some((effect, link)) => with_effect(catalog, title, effect, *link == Link::Caused),
-            None => title.clone(),
-        })
-        .collect();
-
-    let mut alternatives = Vec::new();
-    if let Some(urgent) = &headline.more_urgent {
-        // That the recovery is stuck may be all the news.
-        let is_stuck = cluster.assessment().repair_stuck_since().is_some();
-        for title in if is_stuck { &full } else { &titles } {
-            let firsts = cause_titles(catalog, cluster, urgent).into_iter();
-            let pairs = firsts.map(|first| tr!(catalog, "title-also", first, title));
-            alternatives.extend(pairs.map(|it| with_count(catalog, it, others.len() - 1)));
-        }
-    }
-    // A further limit alone would sound milder than the last mail.
-    let mut fillings = others.iter().filter_map(|it| it.problem.detail.filling());
-    if let Some(first) = fillings.find_map(|it| stop_title(catalog, cluster, it))
-        && main.entity.topic() == Topic::Capacity
-        && !main.refuses_writes()
-    {
-        let limits = several::titles_of(catalog, cluster, main).into_iter();
-        alternatives.extend(limits.map(|title| tr!(catalog, "title-also", first = &first, title)));
-    }
-    alternatives.extend(
-        full.iter()
-            .flat_map(|it| with_others(catalog, cluster, it, others)),
-    );
-    alternatives.extend(full);
-    // Without its consequence, the subject of a worse mail would repeat that of the last one.
-    alternatives.extend(match consequence {
-        Some((harm, Link::Overshadows)) => {
-            vec![with_count(catalog, harm.clone(), others.len() + 1), harm]
-        }
-        Some((effect, link)) if link != Link::Unrelated || !headline.is_news => vec![effect],
-        _ => titles,
-    });
-    alternatives
-}
-
-/// Returns the title with the name of the next fault, and then only with the number of the others.
-fn with_others(
-    catalog: &Catalog,
-    cluster: &Cluster,
-    title: &str,
-    others: &[CauseGroup<'_>],
-) -> Vec<String> {
-    let Some((second, rest)) = others.split_first() else {
-        return Vec::new();
-    };
-    let separator = tr!(catalog, "note-separator");
-    let named = cause_titles(catalog, cluster, second).into_iter();
-    let named = named.map(|it| with_count(catalog, format!("{title}{separator}{it}"), rest.len()));
-    // A shortened title that is shorter than the count, such as "node down", does not say where.
-    let only_counted = with_count(catalog, title.to_owned(), others.len());
-    let least = only_counted.chars().count();
-    named
-        .enumerate()
-        .filter_map(|(place, it)| (place == 0 || it.chars().count() >= least).then_some(it))
-        .chain([only_counted])
-        .collect()
-}
-
-fn describe_consequence(
-    catalog: &Catalog,
-    cluster: &Cluster,
-    consequence: Consequence<'_>,
-) -> String {
-    match consequence {
-        Consequence::DataStranded => tr!(catalog, "effect-stranded"),
-        Consequence::NoMonitor => tr!(catalog, "no-monitor-title"),
-        Consequence::NoConsulLeader => tr!(catalog, "no-leader-title"),
-        Consequence::MonitorsDown { down, all } => {
-            tr!(catalog, "with-monitors", number = down, all)
-        }
-        Consequence::FileSystem(state) => describe_file_systems(catalog, cluster, state),
-        Consequence::NoGateway(kind) => describe_gateways(catalog, cluster, kind),
-        Consequence::IscsiUnreachable(ids) => {
-            let disks = phrases::list_iscsi_disks(catalog, ids, 0);
-            tr!(catalog, "iscsi-unserved-title", disks, number = ids.len())
-        }
-        Consequence::Paused => tr!(catalog, "health-paused"),
-        Consequence::NothingReachable => tr!(catalog, "effect-everything"),
-        Consequence::PerhapsBlocked => tr!(catalog, "effect-perhaps-blocked"),
-        Consequence::Other(harm) => tr!(catalog, "effect", effect = harm.selector()),
-    }
-}
-
-/// Adds the `number` of problems that the title leaves out.
-fn with_count(catalog: &Catalog, title: String, number: usize) -> String {
-    match number {
-        0 => title,
-        _ => tr!(catalog, "title-and-others", title, number),
-    }
-}
-
-/// A comma joins a failure and its result, but after a list it would announce one more name.
-fn with_effect(catalog: &Catalog, title: &str, effect: &str, is_result: bool) -> String {
-    if is_result && !title.contains(LIST_MARKS) {
-        return tr!(catalog, "clauses", first = title, then = effect);
-    }
-    [title, effect].join(&tr!(catalog, "note-separator"))
+    let headline = Headline::of(&outline.urgent_elsewhere()?)?;
+    describe_briefly(catalog, outline.cluster, &headline.lead)
 }
 
 /// Returns alternative headlines for a mail that reports a recovery while other problems continue.

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::fullness::describe_fullness;
+use super::headline::describe_headline;
 use super::phrases;
-use super::subjects::active_headlines;
 use super::titles::cause_titles;
 use crate::history::impact::{ClientEffect, DataEffect, PastImpact};
 use crate::i18n::Catalog;
@@ -17,6 +17,7 @@ use crate::notify::diff::ProblemRef;
 use crate::text::sanitize_name;
 use crate::tr;
 use crate::triage::groups::{CauseGroup, partition_active};
+use crate::triage::headline::Headline;
 use crate::triage::outline::Outline;
 use crate::triage::silences::ProblemLabel;
 
@@ -103,13 +104,8 @@ pub(crate) fn summarize_problems(
     cluster: &Cluster,
     problems: &[ProblemRef<'_>],
 ) -> String {
-    let headlines = active_headlines(
-        catalog,
-        cluster,
-        Outline::of_problems(cluster, problems).summary(),
-        problems,
-    );
-    let first = headlines.into_iter().next();
+    let headline = Headline::of(&Outline::of_problems(cluster, problems));
+    let first = headline.and_then(|it| describe_headline(catalog, cluster, &it).into_iter().next());
     first.unwrap_or_else(|| tr!(catalog, "all-well"))
 }
 

@@ -95,6 +95,65 @@ pub(crate) fn cause_titles(
     }
 }
 
+/// Returns titles for all nodes and OSDs that are down, such as `node3 and osd.4 down`.
+pub(super) fn outage_titles(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    groups: &[CauseGroup<'_>],
+) -> Vec<String> {
+    let title = |has_node_names: bool, has_osd_names: bool| {
+        let names = groups.iter().map(|group| match group.entity.node() {
+            Some(_) if has_node_names => phrases::list(
+                catalog,
+                group
+                    .names()
+                    .iter()
+                    .map(|it| phrases::quote_word(catalog, it)),
+            ),
+            Some(_) => tr!(catalog, "many-nodes", number = group.entities.len()),
+            None if has_osd_names => phrases::format_osd_ranges(catalog, &group.entities),
+            None => tr!(catalog, "counted-osds", number = group.entities.len()),
+        });
+        let names = names.reduce(|list, last| tr!(catalog, "list-and", list, last));
+        tr!(
+            catalog,
+            "named-down-title",
+            names = names.unwrap_or_default()
+        )
+    };
+    match groups {
+        [only] => {
+            let mut titles = cause_titles(catalog, cluster, only);
+            // A title that is only a count does not say which, so the bare names precede it.
+            let number = only.entities.len();
+            let count = match only.kind() {
+                Kind::Nodes => tr!(catalog, "nodes-down-title", number),
+                _ => tr!(catalog, "counted-osds-down-title", number),
+            };
+            titles.dedup();
+            if !may_be_isolated(cluster) {
+                titles.retain(|it| *it != count);
+                titles.extend([title(true, true), count]);
+            }
+            titles
+        }
+        _ => {
+            let titles: Vec<_> = groups
+                .iter()
+                .map(|it| cause_titles(catalog, cluster, it))
+                .collect();
+            let side_by_side = [0, 1].map(|place| {
+                let own = titles.iter().filter_map(|it| it.get(place).or(it.last()));
+                own.cloned()
+                    .collect::<Vec<_>>()
+                    .join(&tr!(catalog, "note-separator"))
+            });
+            let joint = [title(true, true), title(true, false), title(false, false)];
+            side_by_side.into_iter().chain(joint).collect()
+        }
+    }
+}
+
 /// Adds to the title what sets these OSDs apart from any that are down.
 fn with_cause(catalog: &Catalog, cause: &CauseGroup<'_>, title: String) -> String {
     let mut osds = cause.entities.iter().chain(&cause.osds);

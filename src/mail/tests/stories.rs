@@ -842,5 +842,8 @@ fn pool_without_room_stays_urgent_until_ceph_refuses_writes() {
     assert!(other.contains("pool vms has no room left"), "{other}");
     let full = play.reports(Error, "OSD_FULL", "1 full osd(s)");
     let text = super::order::mail(&full.pass("04:06"));
-    assert!(text.contains("1 OSD is full; pool vms has grown"), "{text}");
+    super::order::assert_in_order(
+        &text,
+        &["1 OSD is full", "Cause:", "Pool vms has grown", "Clients:"],
+    );
 }

@@ -68,7 +68,7 @@ fn damaged_data_are_reported_until_all_is_well_again() {
         "another number is no news"
     );
     cluster.ceph.capacity(status_with(&[POOL, more, SCRUB]));
-    let news = "[prod] data may be damaged: 3 scrub errors";
+    let news = "[prod] data may be damaged: 2 pgs inconsistent";
     assert_eq!(cluster.run_minutes(2), [news]);
 
     let status = cluster.run(&["status", "--json"]).exits(0).json();

@@ -1,0 +1,186 @@
+//! Words a headline in several lengths: for subjects, `status` and Nagios.
+
+use super::filling::stop_title;
+use super::findings::{describe_file_systems, describe_gateways};
+use super::fullness::name_full_parts;
+use super::phrases;
+use super::recoveries::solved_titles;
+use super::selector::Selector as _;
+use super::titles::{cause_titles, iscsi_disk_lists, outage_titles};
+use crate::i18n::Catalog;
+use crate::monitor::cluster::Cluster;
+use crate::monitor::harm::Harm;
+use crate::monitor::problems::finding::Fullness;
+use crate::monitor::problems::problem::ProblemDetail;
+use crate::tr;
+use crate::triage::groups::CauseGroup;
+use crate::triage::headline::{Clause, Consequence, Headline};
+
+/// The marks that begin or continue a list of names, in all languages.
+const LIST_MARKS: [char; 5] = [':', ',', '：', '，', '、'];
+
+/// Returns alternatives, the most detailed first. They drop names, then details, and then only count
+/// the next fault. Each begins with the lead.
+pub(super) fn describe_headline(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    headline: &Headline<'_>,
+) -> Vec<String> {
+    let Headline {
+        lead,
+        next,
+        omitted,
+    } = headline;
+    let leads = describe_clause(catalog, cluster, lead);
+    let mut alternatives = Vec::new();
+    if let Some(next) = next {
+        // What is already known must not cost the news more than its longest title.
+        let usable = if lead.is_news && !next.is_news {
+            2
+        } else {
+            leads.len()
+        };
+        let nexts = describe_clause(catalog, cluster, next);
+        let mut pairs = Vec::new();
+        for (cuts, first) in leads.iter().take(usable).enumerate() {
+            pairs.extend(
+                (cuts..)
+                    .zip(&nexts)
+                    .map(|(all_cuts, title)| (all_cuts, first, title)),
+            );
+        }
+        pairs.sort_by_key(|(cuts, ..)| *cuts);
+        let separator = tr!(catalog, "note-separator");
+        let also = pairs
+            .iter()
+            .map(|&(_, first, title)| tr!(catalog, "title-also", first, title));
+        let terse = pairs
+            .iter()
+            .map(|(_, first, title)| format!("{first}{separator}{title}"));
+        let both: Vec<String> = also.chain(terse).collect();
+        alternatives.extend(with_count(catalog, &both, *omitted));
+        alternatives.extend(with_count(catalog, &leads, omitted + 1));
+    }
+    alternatives.extend(leads);
+    alternatives.extend(fault_titles(catalog, cluster, &lead.faults));
+    alternatives
+}
+
+/// Adds the `number` of problems that the titles leave out: first in words, and then briefly.
+fn with_count(catalog: &Catalog, titles: &[String], number: usize) -> Vec<String> {
+    if number == 0 {
+        return titles.to_vec();
+    }
+    let long = titles
+        .iter()
+        .map(|title| tr!(catalog, "title-and-others", title, number));
+    let short = titles
+        .iter()
+        .map(|title| tr!(catalog, "title-plus", title, number));
+    long.chain(short).collect()
+}
+
+/// Returns the few words that say best why to get up.
+pub(super) fn describe_briefly(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    clause: &Clause<'_>,
+) -> Option<String> {
+    match clause.consequence.filter(|it| it.harms_clients()) {
+        Some(harm) => Some(describe_consequence(catalog, cluster, harm)),
+        None => cause_titles(catalog, cluster, clause.faults.first()?).pop(),
+    }
+}
+
+fn describe_clause(catalog: &Catalog, cluster: &Cluster, clause: &Clause<'_>) -> Vec<String> {
+    let titles = fault_titles(catalog, cluster, &clause.faults);
+    let Some(consequence) = clause.consequence else {
+        return titles;
+    };
+    let mut effects = vec![describe_consequence(catalog, cluster, consequence)];
+    effects.extend(match consequence {
+        Consequence::DataStranded => Some(tr!(catalog, "effect-no-copy")),
+        Consequence::Other(Harm::Copies) => Some(tr!(catalog, "effect-stuck")),
+        Consequence::NothingReachable | Consequence::Other(Harm::Unreachable) => {
+            Some(tr!(catalog, "effect-blocked"))
+        }
+        _ => None,
+    });
+    if titles.is_empty() {
+        return effects;
+    }
+    let is_result = consequence.harms_clients() && clause.is_of_nodes_or_osds();
+    let mut texts = Vec::new();
+    for effect in &effects {
+        texts.extend(titles.iter().map(|title| {
+            // A comma joins a failure and its result, but after a list it would announce one more name.
+            if is_result && !title.contains(LIST_MARKS) {
+                tr!(catalog, "clauses", first = title, then = effect)
+            } else {
+                format!("{title}{}{effect}", tr!(catalog, "note-separator"))
+            }
+        }));
+    }
+    texts.extend(titles.into_iter().filter(|_| !consequence.harms_clients()));
+    texts
+}
+
+/// Ends with a shorter title, if that is needed to leave room for another fault.
+fn fault_titles(catalog: &Catalog, cluster: &Cluster, faults: &[CauseGroup<'_>]) -> Vec<String> {
+    let fault = match faults.first() {
+        None => return Vec::new(),
+        Some(it) if !it.problem.is_active() => return solved_titles(catalog, cluster, it),
+        Some(it) if it.entity.is_node_or_osd() => return outage_titles(catalog, cluster, faults),
+        Some(it) => it,
+    };
+    let mut titles = cause_titles(catalog, cluster, fault);
+    titles.extend(match &fault.problem.detail {
+        _ if fault.refuses_writes() => Some(tr!(catalog, "effect", effect = "ReadOnly")),
+        _ if fault.is_of_pools() && fault.blocks_clients() => Some(tr!(catalog, "effect-blocked")),
+        ProblemDetail::Iscsi(it) if it.is_outage() => {
+            let [_, disks] = iscsi_disk_lists(catalog, fault);
+            Some(tr!(
+                catalog,
+                "iscsi-unserved-title",
+                disks,
+                number = fault.entities.len()
+            ))
+        }
+        ProblemDetail::Filling(it) => stop_title(catalog, cluster, it),
+        ProblemDetail::Full(it) if !it.is_quota => {
+            let unnamed = Fullness {
+                fullest_osd: None,
+                ..it.clone()
+            };
+            Some(name_full_parts(catalog, &unnamed))
+        }
+        _ => None,
+    });
+    titles.dedup();
+    titles
+}
+
+fn describe_consequence(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    consequence: Consequence<'_>,
+) -> String {
+    match consequence {
+        Consequence::DataStranded => tr!(catalog, "effect-stranded"),
+        Consequence::NoMonitor => tr!(catalog, "no-monitor-title"),
+        Consequence::NoConsulLeader => tr!(catalog, "no-leader-title"),
+        Consequence::MonitorsDown { down, all } => {
+            tr!(catalog, "with-monitors", number = down, all)
+        }
+        Consequence::FileSystem(state) => describe_file_systems(catalog, cluster, state),
+        Consequence::NoGateway(kind) => describe_gateways(catalog, cluster, kind),
+        Consequence::IscsiUnreachable(ids) => {
+            let disks = phrases::list_iscsi_disks(catalog, ids, 0);
+            tr!(catalog, "iscsi-unserved-title", disks, number = ids.len())
+        }
+        Consequence::Paused => tr!(catalog, "health-paused"),
+        Consequence::NothingReachable => tr!(catalog, "effect-everything"),
+        Consequence::PerhapsBlocked => tr!(catalog, "effect-perhaps-blocked"),
+        Consequence::Other(harm) => tr!(catalog, "effect", effect = harm.selector()),
+    }
+}
