@@ -62,6 +62,7 @@ use crate::triage::outline::Outline;
 use crate::triage::reader::{Occasion, Reader, Watcher, assessment_for};
 use crate::wording::maintenance::describe_holder;
 use crate::wording::selector::Selector as _;
+use crate::wording::subjects::Subject;
 use crate::wording::{phrases, subjects};
 
 /// Settings that are the same for all mails of one pass.
@@ -232,17 +233,18 @@ impl<'a> Notification<'a> {
                 was_reported: self.last_notified.has_open_alert(),
             },
             (_, Some(ack)) => Occasion::TakenOver(ack),
-            (MailKind::Raised | MailKind::Updated, _) if !self.has_only_recoveries() => {
-                Occasion::News
-            }
             (MailKind::Updated, _)
-                if self.diff.is_failure_over()
+                if self.has_only_recoveries()
+                    && self.diff.is_failure_over()
                     && !self.diff.is_all_clear()
                     && !self.cluster.assessment().wakes_for(self.queued.topic()) =>
             {
                 Occasion::FailureOver
             }
-            (MailKind::Updated, _) if self.is_relief() => Occasion::Relief,
+            _ if self.is_relief() => Occasion::Relief,
+            (MailKind::Raised | MailKind::Updated, _) if !self.has_only_recoveries() => {
+                Occasion::News
+            }
             _ => Occasion::Reminder,
         }
     }
@@ -383,11 +385,9 @@ impl<'a> Notification<'a> {
         date.min(self.now)
     }
 
-    /// Returns the subject: the cluster, the problem and the place in at most 78 characters.
+    /// Returns the subject: the cluster, the urgency, the problem and the place in at most 78 characters.
     pub fn subject(&self, catalog: &Catalog) -> String {
-        let (cluster, headline) =
-            subjects::fit_subject(self.name, subjects::headlines(&self.outline(), catalog));
-        subjects::format_subject(&cluster, &headline)
+        Subject::new(self.name, &self.outline(), catalog).with_mark()
     }
 
     /// Returns a key by which [`Composer`] finds out whether the next mail has the same text as the
@@ -503,7 +503,7 @@ impl<'a> Composer<'a> {
             let (plain, html) = render_alert(&alert, notification, self.sender);
             RenderedMail {
                 key,
-                subject: alert.subject,
+                subject: alert.subject.with_mark(),
                 body: Body::new(plain, html),
             }
         }));
@@ -553,8 +553,8 @@ fn render_alert(
     sender: &SenderSettings,
 ) -> (String, Option<String>) {
     let head = Banner {
-        subject: &alert.subject,
-        headline: &alert.headline,
+        subject: &alert.subject.with_mark(),
+        headline: &alert.subject.headline,
         cluster: &sanitize_name(notification.name),
         tone: notification.tone(),
     };

@@ -223,6 +223,9 @@ pub(crate) struct Alert<'a> {
     pub cluster: &'a str,
     pub incident: &'a str,
     pub subject: &'a str,
+    /// Lacks `URGENT:`, for services that show such a priority themselves. It keeps `Today:`, which
+    /// they cannot tell from what can wait.
+    pub subject_beside_priority: &'a str,
     /// The text in lines of 72 columns, for a font of fixed width.
     pub text: &'a str,
     /// The text with one line for each paragraph, for phones.

@@ -9,7 +9,7 @@ pub(crate) mod down;
 pub(crate) mod filling;
 pub(crate) mod findings;
 pub(crate) mod fullness;
-mod headline;
+pub(crate) mod headline;
 pub(crate) mod lines;
 pub(crate) mod maintenance;
 pub(crate) mod osd_causes;

@@ -152,6 +152,8 @@ filling-line = { $grown } { $urgent ->
 
 ## Betreffzeilen. Mit dem Namen des Clusters haben sie höchstens 78 Zeichen; mehrere werden versucht, die längste zuerst.
 
+subject-mark-now = DRINGEND:
+subject-mark-today = Heute:
 title-names = { $what }: { $names }
 title-and-others = { $title }; { $number ->
     [one] { $number } weiteres Problem
@@ -330,9 +332,9 @@ solved-title = behoben: { $title }
 solved-effect = { $effect ->
     [Paused] der Cluster ist nicht mehr angehalten
     [FileSystem] das Dateisystem arbeitet wieder
-    [Unreachable] Clients sind nicht mehr blockiert
+    [Unreachable] blockierte Daten sind wieder verfügbar
     [ReadOnly] Clients können wieder schreiben
-    [Waiting] Clients warten nicht mehr
+    [Waiting] Anfragen hängen nicht mehr
     [Copies] die Wiederherstellung steht nicht mehr still
    *[Damaged] Ceph meldet keine beschädigten Daten mehr
 }
@@ -926,7 +928,7 @@ step-quota-reached = Pool { $pool } hat seine Quota erreicht. Sie erhöhen (LIMI
 step-quota = Daten im Pool löschen oder seine Quota erhöhen ({ $command }). { $command2 } zeigt, welcher Pool es ist.
 step-ask-ceph = Prüfen, ob Ceph die Clients bedient: { $command }
 step-health-detail = Nachsehen, was Ceph meldet: { $command }
-step-config-check = Den Fehler auf { $node } suchen: { $command }
+step-config-check = Einstellungen und Zugangsdaten von petanotify auf { $node } prüfen: { $command }
 step-missing-osds = Die OSDs starten, auf die die Daten warten: siehe { $command }, dann { $command2 }
 step-repair = Die Platten { $number ->
     [0] der beschädigten Placement Group
@@ -1009,7 +1011,7 @@ health-slow-requests = Anfragen sind langsam
 health-osd-unreachable = Clients erreichen manche OSDs vielleicht nicht
 health-repair-failed = Reparatur beschädigter Daten fehlgeschlagen
 health-snaptrim = Ceph konnte einen Snapshot nicht löschen
-health-mds-damage = ein Dateisystem ist beschädigt
+health-mds-damage = CephFS-Metadaten sind beschädigt
 health-backfill-full = OSDs sind zu voll, um Daten zu verschieben
 health-stretch = der Stretch-Cluster läuft an nur einem Standort
 health-fs-offline = ein Dateisystem ist offline

@@ -136,6 +136,8 @@ filling-line = { $grown }{ $urgent ->
 
 ## 主题。连同集群名称最多 78 个字符，从最长的写法开始依次尝试。
 
+subject-mark-now = 紧急：
+subject-mark-today = 今天处理：
 title-names = { $what }：{ $names }
 title-and-others = { $title }；另有 { $number } 个问题
 title-and-rest = { $title }；还剩 { $number } 个问题
@@ -295,9 +297,9 @@ solved-title = 已解决：{ $title }
 solved-effect = { $effect ->
     [Paused] 集群不再暂停
     [FileSystem] 文件系统已恢复工作
-    [Unreachable] 客户端不再被阻塞
+    [Unreachable] 被阻塞的数据已恢复可用
     [ReadOnly] 客户端又可以写入
-    [Waiting] 客户端不再等待
+    [Waiting] 请求不再挂起
     [Copies] 副本恢复不再停滞
    *[Damaged] Ceph 不再报告数据损坏
 }
@@ -854,7 +856,7 @@ step-quota-reached = Pool { $pool } 已达到配额。请提高配额（LIMIT �
 step-quota = 删除该 Pool 的数据，或提高其配额（{ $command }）。{ $command2 } 会显示是哪个 Pool。
 step-ask-ceph = 查看 Ceph 是否仍在为客户端服务：{ $command }
 step-health-detail = 查看 Ceph 报告的内容：{ $command }
-step-config-check = 在 { $node } 上查找故障：{ $command }
+step-config-check = 在 { $node } 上检查 petanotify 的设置和凭据：{ $command }
 step-missing-osds = 启动数据所等待的 OSD：先看 { $command }，再看 { $command2 }
 step-repair = 检查{ $number ->
     [0] 受损归置组
@@ -937,7 +939,7 @@ health-slow-requests = 请求缓慢
 health-osd-unreachable = 客户端可能无法访问部分 OSD
 health-repair-failed = 损坏数据的修复失败
 health-snaptrim = Ceph 无法删除快照
-health-mds-damage = 有文件系统已损坏
+health-mds-damage = CephFS 元数据已损坏
 health-backfill-full = OSD 太满，Ceph 无法迁移数据
 health-stretch = 延伸集群仅在一个站点运行
 health-fs-offline = 有文件系统离线

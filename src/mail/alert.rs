@@ -36,20 +36,17 @@ use crate::wording::maintenance::{describe_maintenance, describe_silence};
 use crate::wording::osd_causes::{describe_suspect_briefly, describe_suspects};
 use crate::wording::phrases::{self, MAX_LISTED};
 use crate::wording::steps::{StepText, describe_steps};
-use crate::wording::subjects::{fit_subject, format_subject, headlines, name_taker};
+use crate::wording::subjects::{Subject, name_taker};
 
 pub(super) struct Alert {
-    pub subject: String,
-    /// The subject without the cluster's name.
-    pub headline: String,
+    pub subject: Subject,
     pub content: Content,
 }
 
 impl Alert {
     pub(super) fn new(notification: &Notification<'_>, sender: &SenderSettings) -> Self {
         let (catalog, brief) = (&*sender.catalog, &notification.brief(sender.watcher()));
-        let (cluster, headline) =
-            fit_subject(notification.name, headlines(&brief.outline, catalog));
+        let subject = Subject::new(notification.name, &brief.outline, catalog);
         let lines = LineWriter {
             cluster: notification.cluster,
             catalog,
@@ -64,9 +61,8 @@ impl Alert {
             lines,
         };
         Alert {
-            subject: format_subject(&cluster, &headline),
-            content: layout.content(&headline),
-            headline,
+            content: layout.content(&subject.headline),
+            subject,
         }
     }
 }
@@ -430,7 +426,8 @@ impl WebhookMessage {
             incident: sanitize_name(notification.incident_id()),
             kind: Some(notification.queued.kind),
             severity: notification.severity(),
-            subject: alert.subject,
+            subject: alert.subject.with_mark(),
+            unmarked_subject: Some(alert.subject.without_mark()),
             text,
             flowing_text,
             id: notification.message_id(),

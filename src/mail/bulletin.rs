@@ -71,6 +71,7 @@ impl Bulletin<'_> {
             kind: None,
             severity: Severity::Warning,
             subject: self.subject(),
+            unmarked_subject: None,
             text,
             flowing_text,
             id: self.ids[0].clone(),

@@ -19,7 +19,7 @@ use crate::notify::log::recipient_key;
 use crate::text::{fnv1a, format_time, sanitize_name};
 use crate::tr;
 use crate::wording::phrases;
-use crate::wording::subjects::{fit_subject, format_subject};
+use crate::wording::subjects::{fit_subject, format_subject, mark};
 
 /// A test mail. Each mail server, sendmail command and webhook is tested with its own mail.
 #[derive(Debug, Clone, Copy)]
@@ -42,7 +42,8 @@ impl TestMail<'_> {
         let catalog = &self.sender.catalog;
         let number = self.number;
         let title = match self.transports {
-            _ if self.is_urgent => tr!(catalog, "test-urgent-title"),
+            // The test must pass the same mail filters as an alert.
+            _ if self.is_urgent => mark(catalog, Urgency::Now) + &tr!(catalog, "test-urgent-title"),
             1 => tr!(catalog, "test-title"),
             transports => tr!(catalog, "test-one-of-ways-title", number, transports),
         };
@@ -64,6 +65,7 @@ impl TestMail<'_> {
             kind: None,
             severity,
             subject: self.subject(),
+            unmarked_subject: None,
             text,
             flowing_text,
             id: self.id(),

@@ -9,6 +9,7 @@ mod outside;
 mod overlaps;
 pub(crate) mod play;
 pub(crate) mod stories;
+mod subjects;
 pub(crate) mod suspects;
 mod weekly;
 
@@ -276,7 +277,7 @@ fn nodes_of_a_cluster_that_is_switched_on_have_ten_minutes_to_return() {
         .with(|play| play.has_just_started = false)
         .pass("02:24")
         .pass("02:25");
-    assert_eq!(subjects(&on), ["[prod] node down: node5"]);
+    assert_eq!(subjects(&on), ["[prod] Today: node down: node5"]);
 }
 
 #[test]
@@ -304,7 +305,7 @@ fn machine_may_be_a_crush_host_for_each_class_of_its_disks() {
         }
     });
     let down = play.told("02:00").down("node5 osd.48-59").pass("02:14");
-    assert_eq!(subjects(&down), ["[prod] node down: node5"]);
+    assert_eq!(subjects(&down), ["[prod] Today: node down: node5"]);
 }
 
 #[test]
@@ -369,7 +370,7 @@ fn mail_about_more_harm_is_no_good_news() {
     let better = down.up("osd.27").told("02:30").told("02:34");
     let stuck = |play: &mut Play| _ = play.health.pg_states.insert("undersized+peered".into(), 1);
     let worse = better.with(stuck).pass("02:40").pass("02:41");
-    let subject = "[prod] 1 OSD down on node3: osd.24; clients cannot reach part of the data";
+    let subject = "[prod] URGENT: 1 OSD down on node3, clients cannot reach part of the data";
     assert_eq!(subjects(&worse), [subject]);
 }
 

@@ -223,7 +223,7 @@ impl<'a> CauseGroup<'a> {
     }
 
     /// Returns a group for each key, in the order of the keys. OSDs stay with their nodes.
-    pub(super) fn split_by<K: Ord>(&self, key: impl Fn(&Problem) -> K) -> Vec<Self> {
+    pub(crate) fn split_by<K: Ord>(&self, key: impl Fn(&Problem) -> K) -> Vec<Self> {
         let mut parts: BTreeMap<K, Vec<ProblemRef<'a>>> = BTreeMap::new();
         for it in &self.entities {
             parts.entry(key(it.1)).or_default().push(*it);
@@ -513,6 +513,33 @@ impl<'a> CauseGroup<'a> {
                 (Entity::ConsulAgent(name) | Entity::IscsiDisk(name), _) => vec![name.to_string()],
                 _ => vec![entity.to_string()],
             })
+            .collect()
+    }
+
+    /// Returns whether these are nodes, or include OSDs that went down with their whole host.
+    pub(crate) fn has_whole_hosts(&self) -> bool {
+        self.entity.node().is_some()
+            || self
+                .entities
+                .iter()
+                .any(|(_, it)| it.whole_host().is_some())
+    }
+
+    /// Returns the [`Self::names`], in which a whole host replaces its OSDs.
+    pub(crate) fn names_by_host(&self) -> Vec<String> {
+        let hosts: BTreeSet<&Name> = self
+            .entities
+            .iter()
+            .filter_map(|(_, it)| it.whole_host())
+            .collect();
+        let mut others = self.clone();
+        others
+            .entities
+            .retain(|(_, osd)| osd.machine.as_ref().is_none_or(|it| !hosts.contains(it)));
+        hosts
+            .into_iter()
+            .map(Name::to_string)
+            .chain(others.names())
             .collect()
     }
 

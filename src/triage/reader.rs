@@ -21,7 +21,7 @@ pub(crate) enum Occasion<'a> {
     News,
     /// Problems last, and nothing is new but perhaps a recovery.
     Reminder,
-    /// The incident goes on, but nobody has to get up any more.
+    /// The incident goes on, perhaps with a new problem, but nobody has to get up any more.
     Relief,
     /// A failure has ended, and only problems remain that predate it.
     FailureOver,

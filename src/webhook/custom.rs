@@ -192,6 +192,7 @@ impl Alert<'_> {
             cluster: "prod",
             incident: "outage-1",
             subject: "[prod] 1 OSD down",
+            subject_beside_priority: "[prod] 1 OSD down",
             text: "osd.1 is down.\n",
             flowing_text: "osd.1 is down.\n",
             kind: "raised",

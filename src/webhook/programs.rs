@@ -64,7 +64,7 @@ fn pagerduty_event(alert: &Alert<'_>, target: &Target<'_>, page: &str, action: &
         "dedup_key": page,
         "client": "petanotify",
         "payload": {
-            "summary": alert.subject,
+            "summary": alert.subject_beside_priority,
             "source": alert.cluster,
             "severity": severity,
             "custom_details": {"text": alert.text},

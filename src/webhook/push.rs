@@ -37,11 +37,12 @@ fn ntfy_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
         Mood::Critical => "rotating_light",
         Mood::Warning => "warning",
     };
-    let title = if alert.subject.is_ascii() {
-        alert.subject.to_owned()
+    let subject = alert.subject_beside_priority;
+    let title = if subject.is_ascii() {
+        subject.to_owned()
     } else {
         // Headers must be ASCII, so encode the title as in mails (RFC 2047).
-        format!("=?UTF-8?B?{}?=", STANDARD.encode(alert.subject))
+        format!("=?UTF-8?B?{}?=", STANDARD.encode(subject))
     };
     // ntfy turns a longer text into an attachment.
     let request = Request::post(

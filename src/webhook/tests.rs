@@ -223,6 +223,7 @@ fn names_from_the_cluster_mention_nobody_and_link_nowhere() {
     let text = format!("pools {} and ops@allianz.example", names.join(", "));
     let alert = Alert {
         subject: &text,
+        subject_beside_priority: &text,
         ..with_text(&text)
     };
     for service in [
@@ -291,6 +292,7 @@ fn robots_sign_each_in_its_own_way() {
 fn header_has_ascii_alone() {
     let alert = Alert {
         subject: "größer",
+        subject_beside_priority: "größer",
         ..Alert::example()
     };
     let sent = request("ntfy", "https://h/", Some("tk_1"), &alert);
@@ -302,6 +304,7 @@ fn header_has_ascii_alone() {
 fn placeholders_are_escaped_for_their_place() {
     let alert = Alert {
         subject: "a \"b\" & {{key}}",
+        subject_beside_priority: "a \"b\" & {{key}}",
         ..with_text("one\r\ntwo")
     };
     let of_json = json!({"t": "a \"b\" & {{key}}", "n": {"m": "one\r\ntwo"}});
@@ -408,6 +411,7 @@ fn new_id_of_a_chat_replaces_the_old_one_wherever_that_is() {
 fn text_stays_text_in_xml_and_html() {
     let alert = Alert {
         subject: "<a> & 'b\"",
+        subject_beside_priority: "<a> & 'b\"",
         ..with_text("x]]>--\u{1b} y")
     };
     let subject = "&lt;a&gt; &amp; &#39;b&quot;";
@@ -463,6 +467,7 @@ fn text_stays_text_in_xml_and_html() {
 fn angle_brackets_of_chats_are_no_html() {
     let alert = Alert {
         subject: "'a'",
+        subject_beside_priority: "'a'",
         ..with_text("")
     };
     for (written, is_html) in [
@@ -554,6 +559,7 @@ fn text_from_outside_mentions_nobody() {
     let text = "@ann (@bob) <@U024BE7LH> <!channel> <users/1> <at>ann</at>";
     let alert = Alert {
         subject: text,
+        subject_beside_priority: text,
         priority: Priority::Now,
         ..with_text(text)
     };

@@ -21,7 +21,7 @@ const LIST_MARKS: [char; 5] = [':', ',', '：', '，', '、'];
 
 /// Returns alternatives, the most detailed first. They drop names, then details, and then only count
 /// the next fault. Each begins with the lead.
-pub(super) fn describe_headline(
+pub(crate) fn describe_headline(
     catalog: &Catalog,
     cluster: &Cluster,
     headline: &Headline<'_>,

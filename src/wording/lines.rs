@@ -236,7 +236,7 @@ impl LineWriter<'_> {
     pub(crate) fn name_problems(&self, problems: &[ProblemRef<'_>]) -> String {
         let causes = CauseGroup::group(problems);
         let names = causes.iter().flat_map(|cause| match cause.entity {
-            Entity::Node(_) | Entity::Osd(_) => cause.names(),
+            Entity::Node(_) | Entity::Osd(_) => cause.names_by_host(),
             _ => Vec::from_iter(cause_titles(self.catalog, self.cluster, cause).pop()),
         });
         phrases::list_first(self.catalog, names, MAX_LISTED)

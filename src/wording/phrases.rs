@@ -369,6 +369,16 @@ pub(crate) fn list_checks(catalog: &Catalog, entities: &[ProblemRef<'_>]) -> Str
     )
 }
 
+/// Returns, for example, `a, b or c`.
+pub(super) fn list_alternatives(catalog: &Catalog, names: &[String]) -> String {
+    match names.split_last() {
+        Some((last, others @ [_, ..])) => {
+            tr!(catalog, "list-or", list = list(catalog, others), last)
+        }
+        _ => names.concat(),
+    }
+}
+
 /// Returns the number of these names, and a list of the `most` first ones for use in a sentence.
 pub(crate) fn count_and_list(
     catalog: &Catalog,

@@ -349,13 +349,7 @@ fn name_trigger(catalog: &Catalog, trigger: &Trigger) -> String {
         .iter()
         .map(|it| quote_word(catalog, it))
         .collect();
-    let one_of = match names.split_last() {
-        Some((last, others @ [_, ..])) => {
-            let list = phrases::list(catalog, others);
-            tr!(catalog, "list-or", list, last)
-        }
-        _ => names.concat(),
-    };
+    let one_of = phrases::list_alternatives(catalog, &names);
     let (list, number) = (phrases::list(catalog, &names), trigger.count);
     match trigger.site.as_ref().map(ToString::to_string) {
         None if trigger.is_any => tr!(catalog, "risk-any-host"),

@@ -6,8 +6,8 @@ use super::commands::split_final_command;
 use super::findings::list_gateways;
 use super::osd_causes::describe_role;
 use super::phrases::{
-    self, MAX_LISTED, count_and_list, format_osd_ids, format_threshold, list_domains, list_first,
-    list_osds_on_hosts, quote_word,
+    self, MAX_LISTED, count_and_list, format_osd_ids, format_threshold, list_alternatives,
+    list_domains, list_first, list_osds_on_hosts, quote_word,
 };
 use super::risks::advise_more_osds;
 use super::selector::Selector as _;
@@ -282,7 +282,15 @@ fn keep_monitors_up(catalog: &Catalog, remaining: &[Name], missing: &[Name]) -> 
         return tr!(catalog, "step-restart-none", number, names);
     }
     let (gone, down) = (missing.len(), name_monitors(catalog, missing));
-    tr!(catalog, "step-restart-no-other", number, names, gone, down)
+    let hosts: Vec<String> = remaining.iter().map(|it| quote_word(catalog, it)).collect();
+    tr!(
+        catalog,
+        "step-restart-no-other",
+        number,
+        names = list_alternatives(catalog, &hosts),
+        gone,
+        down
+    )
 }
 
 fn start_osds(catalog: &Catalog, on: &[(Name, Vec<OsdId>)], case: StartCase) -> String {

@@ -5,6 +5,7 @@ use super::headline::{describe_briefly, describe_headline};
 use super::phrases;
 use super::recoveries::{recovery_titles, solved_titles};
 use super::titles::cause_titles;
+use crate::config::CheckName;
 use crate::i18n::Catalog;
 use crate::monitor::Topic;
 use crate::monitor::harm::Urgency;
@@ -24,6 +25,9 @@ const SUBJECT_CHARS: usize = 78;
 
 /// Longer names of clusters are cut. Their beginning is enough to recognize them.
 const CLUSTER_CHARS: usize = 30;
+
+/// An administrator's longer mark is cut, so that the fault keeps some room.
+const MARK_CHARS: usize = 16;
 
 /// The maximum length of a label in a domain name (RFC 1035, section 2.3.4).
 const LABEL_CHARS: usize = 63;
@@ -57,8 +61,16 @@ pub(crate) fn fit_subject(
     cluster: &str,
     headlines: impl IntoIterator<Item = String>,
 ) -> (String, String) {
+    fit_beside_mark(cluster, "", headlines)
+}
+
+fn fit_beside_mark(
+    cluster: &str,
+    mark: &str,
+    headlines: impl IntoIterator<Item = String>,
+) -> (String, String) {
     let cluster = truncate(&sanitize_name(cluster), CLUSTER_CHARS);
-    let room = SUBJECT_CHARS - "[] ".len() - cluster.chars().count();
+    let room = SUBJECT_CHARS - "[] ".len() - cluster.chars().count() - mark.chars().count();
     let mut last = String::new();
     for headline in headlines {
         last = headline;
@@ -76,7 +88,54 @@ pub(crate) fn name_taker(catalog: &Catalog, ack: &Ack) -> String {
         .map_or_else(|| tr!(catalog, "somebody"), sanitize_name)
 }
 
-pub(crate) fn headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
+/// The subject of an alert, such as `[prod] URGENT: a file system is offline`.
+pub(crate) struct Subject {
+    cluster: String,
+    mark: String,
+    pub headline: String,
+}
+
+impl Subject {
+    pub(crate) fn new(cluster: &str, outline: &Outline<'_>, catalog: &Catalog) -> Self {
+        // Mail filters make phones ring for the mark, so good news and takeovers have none.
+        let mark = match outline.reader.occasion {
+            Occasion::News | Occasion::Reminder => mark(catalog, outline.urgency()),
+            _ => String::new(),
+        };
+        let (cluster, headline) = fit_beside_mark(cluster, &mark, headlines(outline, catalog));
+        Subject {
+            cluster,
+            mark,
+            headline,
+        }
+    }
+
+    pub(crate) fn with_mark(&self) -> String {
+        format_subject(&self.cluster, &format!("{}{}", self.mark, self.headline))
+    }
+
+    pub(crate) fn without_mark(&self) -> String {
+        format_subject(&self.cluster, &self.headline)
+    }
+}
+
+/// Returns the word that says whether to get up, and the space after it.
+pub(crate) fn mark(catalog: &Catalog, urgency: Urgency) -> String {
+    let word = match urgency {
+        Urgency::Now => tr!(catalog, "subject-mark-now"),
+        Urgency::Today => tr!(catalog, "subject-mark-today"),
+        Urgency::No => String::new(),
+    };
+    let word = truncate(word.trim(), MARK_CHARS);
+    // A full-width colon includes its space.
+    if word.is_empty() || word.ends_with('：') {
+        word
+    } else {
+        word + " "
+    }
+}
+
+fn headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
     match outline.reader.occasion {
         Occasion::News => alert_headlines(outline, catalog),
         Occasion::Reminder => reminder_headlines(outline, catalog),
@@ -116,7 +175,7 @@ fn reminder_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
     let over = CauseGroup::group(&outline.reader.diff.resolved);
     // While it is urgent, a subject that ends with good news would send the reader back to bed.
     let up = recovered_cause(&over).filter(|_| outline.urgency() < Urgency::Now);
-    let names = up.map(|up| phrases::list_first(catalog, up.names(), 2));
+    let names = up.map(|up| phrases::list_first(catalog, up.names_by_host(), 2));
     let still = alert_headlines(outline, catalog).into_iter();
     let still: Vec<String> = still
         .map(|title| tr!(catalog, "title-still", title))
@@ -133,6 +192,10 @@ fn reminder_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
 
 /// Returns alternative headlines for a mail that takes back "now" while the incident goes on.
 fn relief_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
+    let solved = beside_known_harm(outline, catalog);
+    if !solved.is_empty() {
+        return solved;
+    }
     let is_any_left = outline.reader.diff.active().next().is_some();
     let left = alert_headlines(outline, catalog)
         .into_iter()
@@ -146,17 +209,15 @@ fn relief_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
         .filter(|_| !has_had_full);
     let stopped = stopped.flat_map(|it| recovery_titles(catalog, outline.cluster, &it));
     let what = tr!(catalog, "relief-title");
-    beside_known_harm(outline, catalog)
-        .into_iter()
-        .chain(stopped.map(|names| tr!(catalog, "title-names", what = what.as_str(), names)))
+    let bare = if outline.cluster.assessment().are_clients_served() == Some(true) {
+        tr!(catalog, "relief-title-served")
+    } else {
+        what.clone()
+    };
+    stopped
+        .map(|names| tr!(catalog, "title-names", what = what.as_str(), names))
         .chain(left.map(|title| tr!(catalog, "relief-title-still", title)))
-        .chain([
-            if outline.cluster.assessment().are_clients_served() == Some(true) {
-                tr!(catalog, "relief-title-served")
-            } else {
-                what.clone()
-            },
-        ])
+        .chain((!is_any_left).then_some(bare))
         .collect()
 }
 
@@ -218,7 +279,14 @@ fn all_clear_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> 
                     was_reported: false,
                 }
     });
-    let all = up.map(|up| phrases::check_name(catalog, up.entity.check()));
+    let check = up.map(|it| {
+        if it.has_whole_hosts() {
+            CheckName::Nodes
+        } else {
+            CheckName::Osds
+        }
+    });
+    let all = check.map(|it| phrases::check_name(catalog, it));
     let all = all.map(|what| tr!(catalog, "all-again", what)).into_iter();
     let first = CauseGroup::leading(&over).into_iter();
     let titles = all.chain(first.flat_map(|cause| solved_titles(catalog, cluster, cause)));

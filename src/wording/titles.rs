@@ -1,6 +1,7 @@
 //! Gives each fault its titles: short names for subjects and summaries, in several lengths.
 
-use std::cmp::Reverse;
+use std::cmp::{Reverse, min_by_key};
+use std::collections::BTreeSet;
 
 use super::filling::filling_titles;
 use super::findings::finding_titles;
@@ -11,7 +12,7 @@ use crate::config::CheckName;
 use crate::facts::{CheckError, CheckErrorKind};
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::problems::entity::Entity;
+use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::iscsi_fault::IscsiFault;
 use crate::monitor::problems::problem::{MaintenanceStage, ProblemDetail};
 use crate::notify::diff::ProblemRef;
@@ -29,16 +30,19 @@ pub(crate) fn cause_titles(
     cause: &CauseGroup<'_>,
 ) -> Vec<String> {
     match cause.kind() {
-        Kind::Nodes => {
-            let title = nodes_down_title(catalog, cluster, cause);
-            let titles = with_names(catalog, title, cause).into_iter();
-            titles.map(|it| with_cause(catalog, cause, it)).collect()
+        Kind::Osds if hosts_apart(cause).len() > 1 => {
+            outage_titles(catalog, cluster, std::slice::from_ref(cause))
         }
-        Kind::Osds => {
+        Kind::Osds if !cause.has_whole_hosts() => {
             let titles = osds_down_titles(catalog, cluster, cause);
             let shortest = titles.last().cloned();
             let titles = titles.into_iter().map(|it| with_cause(catalog, cause, it));
             titles.chain(shortest).collect()
+        }
+        Kind::Nodes | Kind::Osds => {
+            let title = nodes_down_title(catalog, cluster, cause);
+            let titles = with_names(catalog, title, cause).into_iter();
+            titles.map(|it| with_cause(catalog, cause, it)).collect()
         }
         Kind::Space => full_titles(catalog, cluster, cause),
         Kind::Growth(filling) => {
@@ -95,24 +99,34 @@ pub(crate) fn cause_titles(
     }
 }
 
+/// Returns a group of the OSDs whose whole hosts are down, and then one of the others.
+fn hosts_apart<'a>(group: &CauseGroup<'a>) -> Vec<CauseGroup<'a>> {
+    let hosts: BTreeSet<&Name> = group
+        .entities
+        .iter()
+        .filter_map(|(_, it)| it.whole_host())
+        .collect();
+    group.split_by(|osd| osd.machine.as_ref().is_none_or(|it| !hosts.contains(it)))
+}
+
 /// Returns titles for all nodes and OSDs that are down, such as `node3 and osd.4 down`.
 pub(super) fn outage_titles(
     catalog: &Catalog,
     cluster: &Cluster,
     groups: &[CauseGroup<'_>],
 ) -> Vec<String> {
+    let groups: Vec<_> = groups.iter().flat_map(hosts_apart).collect();
     let title = |has_node_names: bool, has_osd_names: bool| {
-        let names = groups.iter().map(|group| match group.entity.node() {
-            Some(_) if has_node_names => phrases::list(
-                catalog,
-                group
-                    .names()
-                    .iter()
-                    .map(|it| phrases::quote_word(catalog, it)),
-            ),
-            Some(_) => tr!(catalog, "many-nodes", number = group.entities.len()),
-            None if has_osd_names => phrases::format_osd_ranges(catalog, &group.entities),
-            None => tr!(catalog, "counted-osds", number = group.entities.len()),
+        let names = groups.iter().map(|group| {
+            match group.has_whole_hosts().then(|| group.names_by_host()) {
+                Some(nodes) if has_node_names => phrases::list(
+                    catalog,
+                    nodes.iter().map(|it| phrases::quote_word(catalog, it)),
+                ),
+                Some(nodes) => tr!(catalog, "many-nodes", number = nodes.len()),
+                None if has_osd_names => phrases::format_osd_ranges(catalog, &group.entities),
+                None => tr!(catalog, "counted-osds", number = group.entities.len()),
+            }
         });
         let names = names.reduce(|list, last| tr!(catalog, "list-and", list, last));
         tr!(
@@ -121,14 +135,15 @@ pub(super) fn outage_titles(
             names = names.unwrap_or_default()
         )
     };
-    match groups {
+    match &groups[..] {
         [only] => {
             let mut titles = cause_titles(catalog, cluster, only);
             // A title that is only a count does not say which, so the bare names precede it.
-            let number = only.entities.len();
-            let count = match only.kind() {
-                Kind::Nodes => tr!(catalog, "nodes-down-title", number),
-                _ => tr!(catalog, "counted-osds-down-title", number),
+            let number = only.names_by_host().len();
+            let count = if only.has_whole_hosts() {
+                tr!(catalog, "nodes-down-title", number)
+            } else {
+                tr!(catalog, "counted-osds-down-title", number)
             };
             titles.dedup();
             if !may_be_isolated(cluster) {
@@ -158,7 +173,8 @@ pub(super) fn outage_titles(
 fn with_cause(catalog: &Catalog, cause: &CauseGroup<'_>, title: String) -> String {
     let mut osds = cause.entities.iter().chain(&cause.osds);
     // A node does not fail because one of its disks has.
-    let is_of_disk = |(_, osd): &&ProblemRef<'_>| osd.cause.disk_error.is_some();
+    let is_of_disk =
+        |(_, osd): &&ProblemRef<'_>| osd.cause.disk_error.is_some() && osd.whole_host().is_none();
     let number = cause.entities.iter().filter(is_of_disk).count();
     if number == cause.entities.len() {
         tr!(catalog, "title-disk-error", title)
@@ -173,13 +189,17 @@ fn with_cause(catalog: &Catalog, cause: &CauseGroup<'_>, title: String) -> Strin
 
 /// Returns the names in a long and a short form, for example `a, b, c` and `a and 2 more`.
 pub(super) fn name_lists(catalog: &Catalog, cause: &CauseGroup<'_>) -> [String; 2] {
-    let names = cause.names();
+    let names = cause.names_by_host();
     let most = if names.len() > MAX_NAMES {
         1
     } else {
         MAX_NAMES
     };
-    [most, 1].map(|most| phrases::list_first(catalog, &names, most))
+    let [long, short] = [most, 1].map(|most| phrases::list_first(catalog, &names, most));
+    [
+        long.clone(),
+        min_by_key(long, short, |it| it.chars().count()),
+    ]
 }
 
 fn with_names(catalog: &Catalog, what: String, cause: &CauseGroup<'_>) -> Vec<String> {
@@ -196,7 +216,7 @@ pub(super) fn iscsi_disk_lists(catalog: &Catalog, cause: &CauseGroup<'_>) -> [St
 }
 
 fn nodes_down_title(catalog: &Catalog, cluster: &Cluster, cause: &CauseGroup<'_>) -> String {
-    let number = cause.entities.len();
+    let number = cause.names_by_host().len();
     let total = cluster
         .checks
         .get(&CheckName::Nodes)

@@ -18,7 +18,7 @@ use crate::support::consul::{self, MEMBERS, NODES};
 use crate::support::odd_names::{prints_safely, steers_a_terminal, try_odd_names};
 use crate::support::relay::{Fault, Stage, Tls, fault_reply};
 
-const NODE_DOWN: &str = "[prod] node down: node5";
+const NODE_DOWN: &str = "[prod] Today: node down: node5";
 
 fn node_down(cluster: &Cluster) {
     cluster
@@ -437,7 +437,12 @@ fn bad_ceph_answers_are_reported() {
                 1,
                 "the other check and its mail are unaffected"
             );
-            assert!(mails[0].subject().starts_with(NODE_DOWN));
+            let subject = mails[0].subject();
+            let lead = subject.split(';').next().unwrap();
+            assert!(
+                lead.ends_with("node down: node5") || lead.ends_with("node5 down"),
+                "{subject}"
+            );
             assert_eq!(cluster.ceph.processes(), Vec::<String>::new());
         },
     );

@@ -24,7 +24,7 @@ pub(crate) const MAX_BYTES: usize = 100_000;
 pub(crate) struct Banner<'a> {
     pub(crate) subject: &'a str,
     pub(crate) cluster: &'a str,
-    /// The subject without the name of the cluster.
+    /// The subject without the name of the cluster and the mark of urgency.
     pub(crate) headline: &'a str,
     pub(crate) tone: Tone,
 }

@@ -27,6 +27,9 @@ pub struct WebhookMessage {
     pub kind: Option<MailKind>,
     pub severity: Severity,
     pub subject: String,
+    /// The subject of an alert without its mark of urgency.
+    #[serde(skip)]
+    pub unmarked_subject: Option<String>,
     /// The message as plain text, wrapped at 72 columns.
     pub text: String,
     #[serde(skip)]
@@ -83,6 +86,9 @@ impl WebhookMessage {
             cluster: &self.cluster,
             incident: &self.incident,
             subject: &self.subject,
+            subject_beside_priority: (self.unmarked_subject.as_ref())
+                .filter(|_| self.urgency == Urgency::Now)
+                .unwrap_or(&self.subject),
             text: &self.text,
             flowing_text: &self.flowing_text,
             kind: match self.kind {

@@ -92,7 +92,7 @@ fn three_faults_are_named_above_the_steps() {
         ))
     };
     let expected = [
-        "] node5 and osd.4 down",
+        "] URGENT: node5 and osd.4 down",
         "Cause: node5 is down",
         "osd.4",
         "monitor node2",
@@ -136,7 +136,7 @@ fn node_without_a_monitor_is_not_blamed_for_the_lost_quorum() {
     assert_in_order(
         &text,
         &[
-            "] no monitor",
+            "] URGENT: no monitor",
             "Also: node5",
             "1. On each monitor host",
             "Check node5",
@@ -175,7 +175,7 @@ fn laggy_server_names_its_file_system_and_where_ceph_shows_it() {
     assert_in_order(
         &text,
         &[
-            "] file system projects is degraded",
+            "] URGENT: file system projects is degraded",
             "yes, now",
             "1. Start",
             "ceph mds stat",
@@ -218,7 +218,7 @@ fn read_only_file_system_has_the_name_that_its_server_serves() {
     assert_in_order(
         &text,
         &[
-            "] file system projects is read-only",
+            "] URGENT: file system projects is read-only",
             "cannot write to file system projects",
         ],
     );
@@ -316,7 +316,11 @@ fn subject_names_the_newest_of_three_harms() {
     };
     assert_in_order(
         &mail_after(before, hang),
-        &["] clients cannot write", "also clients wait", "Urgent:"],
+        &[
+            "] URGENT: clients cannot write",
+            "also clients wait",
+            "Urgent:",
+        ],
     );
 }
 
@@ -325,7 +329,7 @@ fn known_fault_with_a_long_title_does_not_push_the_news_out_of_the_subject() {
     let very_full = |it: Play| it.reports(Warning, "OSD_BACKFILLFULL", "1 backfillfull osd(s)");
     assert_in_order(
         &mail_after(with_full_monitor_disk, very_full),
-        &["] a monitor's disk", "is backfillfull", "Urgent:"],
+        &["] URGENT: a monitor's disk", "is backfillfull", "Urgent:"],
     );
 }
 
@@ -336,8 +340,8 @@ fn damage_is_the_cause_of_a_file_system_that_is_offline() {
     assert_in_order(
         &mail_after(|it| it, damaged),
         &[
-            "] a file system is damaged",
-            "Cause: a file system is damaged",
+            "] URGENT: CephFS metadata is damaged",
+            "Cause: CephFS metadata is damaged",
         ],
     );
 }
@@ -359,7 +363,11 @@ fn node_lives_while_ceph_could_not_answer_without_its_monitor() {
     let later = mail(&lost.blind(&OF_CEPH, NO_MONITOR).pass("02:07"));
     assert_in_order(
         &later,
-        &["] 2 of 3 nodes down", "yes, now", "1. Check node3, node2"],
+        &[
+            "] URGENT: 2 of 3 nodes down",
+            "yes, now",
+            "1. Check node3, node2",
+        ],
     );
 }
 

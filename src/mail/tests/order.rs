@@ -260,7 +260,7 @@ fn fault_of_the_cluster_is_not_presented_as_ours() {
         (
             lost,
             [
-                "] Consul no longer lists",
+                "] Today: Consul no longer lists",
                 "First:",
                 "consul kv get -recurse N/",
             ],
@@ -429,7 +429,7 @@ fn mail_names_the_other_problem_that_makes_it_urgent() {
         .told("02:00");
     let down = full.stopped("osd.1", Stop::Ended);
     let expected = [
-        "] Ceph refuses writes: 1 OSD is full; also 1 OSD down on node1: osd.1 Urgent",
+        "] URGENT: Ceph refuses writes: 1 OSD is full; also 1 OSD down on node1 Urgent",
         "Cause: the fullest OSD has been at",
         "osd.1 ended",
     ];

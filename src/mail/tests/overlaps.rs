@@ -21,7 +21,7 @@ pub(super) fn without_node5(play: Play) -> Play {
 #[test]
 fn node_is_blamed_for_a_file_system_only_if_that_did_not_fail_earlier() {
     let expected = [
-        "] a file system is offline; also node down: node5",
+        "] URGENT: a file system is offline; also node down: node5",
         "Also: node5 is down",
         "1. Start the metadata",
         "2. Check node5",
@@ -39,7 +39,7 @@ fn node_is_blamed_for_a_file_system_only_if_that_did_not_fail_earlier() {
 fn reason_for_the_urgency_leads_the_subject_and_the_cause() {
     let osd = |it: Play| it.stopped("osd.50", Stop::Ended);
     let expected = [
-        "] a monitor's disk is almost full: node1; also 1 OSD down",
+        "] URGENT: a monitor's disk is almost full: node1; also osd.50 down",
         "Cause: monitor node1 may stop",
     ];
     assert_in_order(&mail_after(with_full_monitor_disk, osd), &expected);
@@ -63,7 +63,7 @@ fn step_for_the_other_topic_is_there_and_making_room_comes_last() {
     assert_in_order(
         &of_osd,
         &[
-            "] 1 OSD down",
+            "] Today: 1 OSD down",
             "Also: storage 86 % full",
             "1. Start osd.50",
             "2. Delete data",
@@ -163,7 +163,7 @@ fn mail_about_space_names_the_urgent_one_of_two_other_problems() {
     );
     assert_in_order(
         &text,
-        &["] a monitor's disk is almost full: node1; also storage"],
+        &["] URGENT: a monitor's disk is almost full: node1; also storage"],
     );
 }
 
@@ -193,7 +193,7 @@ fn lost_leader_that_will_stop_iscsi_leads_from_its_first_mail() {
     assert_in_order(
         &text,
         &[
-            "] Consul has no leader; also 1 OSD down",
+            "] URGENT: Consul has no leader; also 1 OSD down",
             "1. Restart Consul",
         ],
     );
@@ -203,7 +203,7 @@ fn lost_leader_that_will_stop_iscsi_leads_from_its_first_mail() {
 fn dead_nodes_stay_the_cause_when_consul_loses_its_leader_too() {
     let dead = |it: Play| it.down("node2 node3 osd.12-35").blind(&OF_CEPH, NO_MONITOR);
     let text = mail_after(dead, |play| play.with(|it| it.is_leaderless = true));
-    assert_in_order(&text, &["] 2 nodes down"]);
+    assert_in_order(&text, &["] URGENT: 2 nodes down"]);
     assert_lacks(&text, &["Cause: Consul", "Call anyone"]);
 }
 
@@ -355,7 +355,7 @@ fn most_monitors_are_not_called_down_while_ceph_answers() {
         .pass("02:01")
         .pass("02:02");
     let text = mail(&play);
-    assert_in_order(&text, &["] 2 nodes down"]);
+    assert_in_order(&text, &["] URGENT: node1, node2 down"]);
     assert_lacks(&text, &["monitors down", "2 monitors"]);
 }
 
@@ -385,7 +385,7 @@ fn subject_names_a_lost_gateway_and_does_not_call_it_unreachable_data() {
     );
     assert_in_order(
         &text,
-        &["] no S3 gateway is running: s3.a on node2; also 1 OSD down"],
+        &["] URGENT: no S3 gateway is running; also 1 OSD down"],
     );
     assert_lacks(&text, &["part of the data", "more problem"]);
     let elsewhere = mail_after(|it| without_node5(with_gateway(it)), without_gateway);

@@ -92,9 +92,9 @@ fn missing_monitor_is_named_and_the_subject_does_not_frighten() {
         .reports(Warning, "MON_DOWN", "1/3 mons down, quorum node1,node3");
     let down = down.pass("02:05").pass("02:06").pass("02:07");
     let expected = [
-        "] 1 of 3 monitors down (node2) Urgent: not now",
+        "] Today: 1 of 3 monitors down (node2) Urgent: not now",
         "monitor node2 is down. Ceph still runs with 2 monitors, which is the minimum",
-        "Do not reboot any of node1, node3",
+        "Do not reboot node1 or node3",
     ];
     assert_in_order(&mail(&down), &expected);
     assert_in_order(
@@ -340,12 +340,15 @@ fn failure_that_blocks_no_client_is_not_blamed_for_a_harm() {
         ] {
             let harm = |play: Play| play.reports(Warning, code, summary);
             let text = mail_after(bystander, harm);
-            assert!(text.starts_with(&format!("[prod] {title}")), "{text}");
+            assert!(
+                text.starts_with(&format!("[prod] URGENT: {title}")),
+                "{text}"
+            );
             assert_lacks(&text, &["Cause: a monitor", "Cause: monitor"]);
             let reverse = mail_after(harm, bystander);
             assert_in_order(
                 &reverse,
-                &[&format!("] {title}; also "), "monitor", "Urgent: yes"],
+                &[&format!("] URGENT: {title}; "), "monitor", "Urgent: yes"],
             );
             assert_lacks(&reverse, &["Cause: a monitor", "Cause: monitor"]);
         }

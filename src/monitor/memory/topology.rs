@@ -35,8 +35,8 @@ pub struct Topology {
     /// Ids that were created, but that Ceph's map shows to have never been up.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub never_started: BTreeSet<OsdId>,
-    /// The host of each manager and metadata server, by names such as `mds.a`. Ceph stops listing a
-    /// daemon that has failed.
+    /// The host of each monitor, manager and metadata server, by names such as `mds.a`. Ceph stops
+    /// listing a manager or metadata server that has failed.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub daemons: BTreeMap<Name, KnownDaemon>,
 }
@@ -49,7 +49,7 @@ pub struct KnownDaemon {
     pub is_missing: bool,
 }
 
-/// No cluster has more managers and metadata servers.
+/// No cluster has more monitors, managers and metadata servers.
 const MAX_DAEMONS: usize = 200;
 
 /// A summary names at most this many ids.
@@ -157,9 +157,11 @@ impl Topology {
             it.is_missing = true;
             !is_healthy
         });
-        let wanted = places
-            .iter()
-            .filter(|(name, _)| name.starts_with("mds.") || name.starts_with("mgr."));
+        let wanted = places.iter().filter(|(name, _)| {
+            ["mds.", "mgr.", "mon."]
+                .iter()
+                .any(|kind| name.starts_with(kind))
+        });
         for (name, host) in wanted {
             let name = Name::from(sanitize_name(name));
             if self.daemons.len() < MAX_DAEMONS || self.daemons.contains_key(&name) {

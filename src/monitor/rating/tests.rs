@@ -149,7 +149,7 @@ fn urgent_problem_of_the_other_topic_leads_the_mail() {
     let mail = night.then(|it| it.used(612)).only_mail(1);
     let said = [
         "61 % full",
-        "] a monitor's disk is almost full: node1; also storage",
+        "] URGENT: a monitor's disk is almost full: node1; also storage",
         "Urgent: yes, now. Cause: monitor node1 may stop soon",
         "1. Make room for monitor node1",
     ];

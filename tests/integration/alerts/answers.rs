@@ -146,7 +146,10 @@ fn failed_repair_is_news_although_cephs_message_stays() {
     cluster
         .ceph
         .capacity(damaged("active+clean+inconsistent+failed_repair"));
-    let said = ["[prod] the repair of damaged data has failed", "yes, now"];
+    let said = [
+        "[prod] URGENT: the repair of damaged data has failed",
+        "yes, now",
+    ];
     assert_says(&cluster.only_mail_within(3), &said, &["ceph pg repair"]);
 }
 
@@ -195,7 +198,7 @@ fn osd_that_stays_away_after_noout_is_reported_once_more() {
     cluster.ceph.capacity(noout.into());
     assert_eq!(
         cluster.run_minutes(3),
-        ["[prod] 1 OSD down on node1: osd.0"]
+        ["[prod] Today: 1 OSD down on node1: osd.0"]
     );
     cluster.ceph.capacity(degraded().into());
     let again = "[prod] 1 OSD down on node1: osd.0, not back after maintenance";
@@ -232,7 +235,10 @@ fn missing_gateways_are_reported_until_they_return_or_are_acknowledged() {
     assert!(cluster.run_minutes(5).is_empty());
     assert_says(&cluster.run(&["status"]).stdout, &["all is well"], &[]);
     show(&[]);
-    let none = ["[prod] no S3 gateway is running: s3 on node1", "yes, now"];
+    let none = [
+        "[prod] URGENT: no S3 gateway is running: s3 on node1",
+        "yes, now",
+    ];
     assert_says(&cluster.only_mail_within(3), &none, &[ALL_IS_SERVED]);
     show(&["node3"]);
     assert_eq!(
@@ -257,7 +263,7 @@ fn last_gateway_of_a_zone_is_urgent_although_another_zone_has_one() {
     assert!(cluster.run_minutes(1).is_empty());
     show(&[("node1", "east"), ("node3", "east")]);
     let lost = [
-        "[prod] no S3 gateway of zone west is running: s3 on node2",
+        "[prod] URGENT: no S3 gateway of zone west is running: s3 on node2",
         "yes, now",
     ];
     assert_says(&cluster.only_mail_within(3), &lost, &[ALL_IS_SERVED]);
@@ -318,7 +324,7 @@ fn clients_line_says_who_is_affected_and_how() {
             "1 MDSs are read only",
             "",
             [
-                "[prod] a file system is read-only",
+                "[prod] URGENT: a file system is read-only",
                 "cannot write to a file system",
             ],
         ),
@@ -327,7 +333,7 @@ fn clients_line_says_who_is_affected_and_how() {
             "1 filesystem is degraded",
             "fs home is degraded",
             [
-                "[prod] file system home is degraded",
+                "[prod] URGENT: file system home is degraded",
                 "some or all of file system home",
             ],
         ),
@@ -336,7 +342,7 @@ fn clients_line_says_who_is_affected_and_how() {
             "1 filesystem is offline",
             "fs home is offline because no MDS is active for it.",
             [
-                "[prod] file system home is offline",
+                "[prod] URGENT: file system home is offline",
                 "cannot use file system home",
             ],
         ),
@@ -399,7 +405,7 @@ fn waiting_clients_lead_the_mail_beside_old_warnings() {
         .warning("MDS_TRIM", "1 MDSs behind on trimming");
     cluster.ceph.capacity(status.into());
     let said = [
-        "[prod] clients wait for I/O",
+        "[prod] URGENT: clients wait for I/O",
         slow,
         "behind on trimming",
         "moving the data of 12",

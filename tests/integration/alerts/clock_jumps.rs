@@ -137,7 +137,11 @@ fn blind_alert_keeps_its_delay_across_a_clock_jump() {
         assert!(cluster.pass(1).is_empty(), "{name}: at once");
         cluster.advance_time(SignedDuration::from_mins(5));
         let subjects = cluster.run_minutes(1);
-        assert_eq!(subjects, ["[prod] petanotify cannot check OSDs"], "{name}");
+        assert_eq!(
+            subjects,
+            ["[prod] Today: petanotify cannot check OSDs"],
+            "{name}"
+        );
         assert!(cluster.pass(1).is_empty(), "{name}: once");
         cluster.ceph.healthy();
         assert_eq!(cluster.run_minutes(4).len(), 1, "{name}: it is over");

@@ -174,8 +174,9 @@ fn play(stories: &[&[Line<'_>]]) {
 
 #[test]
 fn greater_harm_is_reported_despite_earlier_suppression() {
-    let waits = "boss, ops, sleeper: clients wait for I/O: requests are blocked for 300 sec";
-    let critical = "boss, ops, sleeper: storage 90 % full (critical threshold 85 %)";
+    let waits =
+        "boss, ops, sleeper: URGENT: clients wait for I/O: requests are blocked for 300 sec";
+    let critical = "boss, ops, sleeper: Today: storage 90 % full (critical threshold 85 %)";
     play(&[
         &[
             ("deaf; health A", ""),
@@ -200,7 +201,7 @@ fn greater_harm_is_reported_despite_earlier_suppression() {
             // The last mail to the others said that it was not urgent.
             (
                 "after 30; full 99",
-                "boss, ops, sleeper: storage 99 % full (critical threshold 85 %)",
+                "boss, ops, sleeper: URGENT: storage 99 % full (critical threshold 85 %)",
             ),
         ],
         &[
@@ -211,11 +212,11 @@ fn greater_harm_is_reported_despite_earlier_suppression() {
             ("ack; deaf; night; full 90", ""),
             (
                 "hears",
-                "boss, ops: storage 90 % full (critical threshold 85 %)",
+                "boss, ops: Today: storage 90 % full (critical threshold 85 %)",
             ),
             (
                 "day",
-                "sleeper: storage 90 % full (critical threshold 85 %)",
+                "sleeper: Today: storage 90 % full (critical threshold 85 %)",
             ),
         ],
         &[
@@ -243,13 +244,13 @@ fn silences_acknowledgements_and_quiet_hours_hold_mails_back() {
         ],
         &[
             ("silence add --node node5 --for 9h; nodes 5", ""),
-            ("night; nodes 4 5", "ops: node down: node4"),
+            ("night; nodes 4 5", "ops: Today: node down: node4"),
         ],
         // Quiet hours hold back even critical reminders. An acknowledgement ends them.
         &[
             (
                 "set notify.remind_every \"1h\"; full 90",
-                "boss, ops, sleeper: storage 90 % full (critical threshold 85 %)",
+                "boss, ops, sleeper: Today: storage 90 % full (critical threshold 85 %)",
             ),
             (
                 "night; after 60",
@@ -268,15 +269,15 @@ fn silences_acknowledgements_and_quiet_hours_hold_mails_back() {
 fn mail_is_up_to_date_when_sent() {
     play(&[
         &[
-            ("nodes 5", "ops, sleeper: node down: node5"),
+            ("nodes 5", "ops, sleeper: Today: node down: node5"),
             ("silence add --node node6 --for 9h; nodes 5 6", ""),
             ("nodes 6", "ops, sleeper: node5 is up again; 1 problem left"),
         ],
         &[
-            ("nodes 5", "ops, sleeper: node down: node5"),
+            ("nodes 5", "ops, sleeper: Today: node down: node5"),
             ("night; well", "ops: all nodes are up again"),
-            ("nodes 5", "ops: node down: node5"),
-            ("day", "sleeper: node down: node5"),
+            ("nodes 5", "ops: Today: node down: node5"),
+            ("day", "sleeper: Today: node down: node5"),
             // It has come back once, so it rests for an hour.
             ("well", ""),
             ("after 60", "ops, sleeper: all nodes are up again"),
@@ -386,8 +387,7 @@ fn names_with_numbers_are_in_the_order_of_the_numbers() {
     let mut story = Story::new();
     story.happens("nodes 2 10");
     story.happens("osds 9 10");
-    let subject =
-        "ops, sleeper: 2 nodes down: node2, node10; 2 OSDs down on node5, node6: osd.9, osd.10";
+    let subject = "ops, sleeper: Today: 2 nodes down: node2, node10; 2 OSDs down on node5, node6";
     assert_eq!(story.minutes(), subject);
     story.happens("silence add --for 1h --node node10 --node node2");
     for (look, names) in [

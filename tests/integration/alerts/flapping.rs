@@ -95,7 +95,7 @@ fn intermittent_ceph_is_one_alert() {
         told.extend(cluster.run_minutes(2));
     }
     assert_eq!(told.len(), 1, "{told:?}");
-    assert!(told[0].starts_with("[prod] no monitor of Ceph answers"));
+    assert!(told[0].starts_with("[prod] URGENT: no monitor of Ceph answers"));
 }
 
 #[test]

@@ -95,13 +95,13 @@ fn each_class_of_disks_is_reported_by_its_name() {
         (
             30,
             87,
-            Some("[prod] ssd storage 87 % full (critical threshold 85 %)"),
+            Some("[prod] Today: ssd storage 87 % full (critical threshold 85 %)"),
         ),
         // A second class is reported after ten minutes over its limit.
         (
             69,
             87,
-            Some("[prod] hdd storage 69 % full (warning threshold 60 %)"),
+            Some("[prod] Today: hdd storage 69 % full (warning threshold 60 %)"),
         ),
         (56, 40, Some("[prod] hdd storage back to 56 % (below 60 %)")),
     ] {

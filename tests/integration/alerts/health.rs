@@ -45,7 +45,7 @@ fn damaged_data_are_reported_until_all_is_well_again() {
     assert_eq!(asked, 3, "those for the storage and the OSDs are enough");
     assert_eq!(
         raised[0].subject(),
-        "[prod] data may be damaged: 1 pg inconsistent"
+        "[prod] Today: data may be damaged: 1 pg inconsistent"
     );
     let text = raised[0].text();
     for words in [
@@ -68,7 +68,7 @@ fn damaged_data_are_reported_until_all_is_well_again() {
         "another number is no news"
     );
     cluster.ceph.capacity(status_with(&[POOL, more, SCRUB]));
-    let news = "[prod] data may be damaged: 2 pgs inconsistent";
+    let news = "[prod] Today: data may be damaged: 2 pgs inconsistent";
     assert_eq!(cluster.run_minutes(2), [news]);
 
     let status = cluster.run(&["status", "--json"]).exits(0).json();
@@ -106,7 +106,7 @@ fn errors_and_client_outages_are_reported_by_default() {
     assert!(cluster.pass(0).is_empty());
     assert!(cluster.run_minutes(4).is_empty());
     cluster.ceph.capacity(status_with(&[POOL, DAMAGED, paused]));
-    let subject = "[prod] the cluster is paused; also data may be damaged: 1 pg inconsistent";
+    let subject = "[prod] URGENT: the cluster is paused; also data may be damaged";
     assert_eq!(cluster.run_minutes(5), [subject]);
 }
 
@@ -119,7 +119,7 @@ fn full_osds_are_reported_however_full_the_storage_is() {
     cluster.ceph.capacity(status_with(&[nearly]));
     assert_eq!(cluster.subjects(), ["[prod] 1 OSD is nearfull"]);
     cluster.ceph.capacity(status_with(&[full, pools]));
-    let refuses = "[prod] Ceph refuses writes: 1 OSD is full";
+    let refuses = "[prod] URGENT: Ceph refuses writes: 1 OSD is full";
     assert_eq!(cluster.run_minutes(5), [refuses]);
     cluster.ceph.capacity(status_used(30.0));
     let room = "[prod] OSDs and pools have room again";
@@ -146,7 +146,7 @@ fn health_checks_that_are_muted_ignored_or_covered_are_left_out() {
     reported(false);
     let told = cluster.run_minutes(2);
     assert_eq!(told.len(), 1, "{told:?}");
-    assert_eq!(told[0], "[prod] 1 of 3 monitors down");
+    assert_eq!(told[0], "[prod] Today: 1 of 3 monitors down");
     reported(true);
     assert_eq!(cluster.run_minutes(4).len(), 1, "it is over");
 
@@ -165,7 +165,7 @@ fn health_is_checked_without_a_manager_and_without_the_capacity() {
     let mails = cluster.pass(1);
     assert_eq!(
         mails[0].subject(),
-        "[prod] data may be damaged: 1 pg inconsistent"
+        "[prod] Today: data may be damaged: 1 pg inconsistent"
     );
 
     cluster.set("checks.capacity.enabled", "false");
@@ -199,7 +199,7 @@ fn health_problem_shorter_than_two_passes_is_not_reported_by_default() {
     assert!(cluster.pass(0).is_empty());
     assert_eq!(
         cluster.subjects(),
-        ["[prod] clients cannot reach part of the data: 3 pgs peering"]
+        ["[prod] URGENT: clients cannot reach part of the data: 3 pgs peering"]
     );
 }
 
@@ -255,7 +255,7 @@ fn missing_manager_suppresses_stale_figures_but_not_full_osds() {
     assert!(cluster.run_minutes(4).is_empty());
     cluster.ceph.capacity(without_manager(&[inactive, full]));
     let mails = cluster.pass(1);
-    let subject = "[prod] Ceph refuses writes: 1 OSD is full";
+    let subject = "[prod] URGENT: Ceph refuses writes: 1 OSD is full";
     assert_eq!(mails[0].subject(), subject);
     assert_eq!(mails.len(), 1);
     let text = mails[0].text();
@@ -289,7 +289,7 @@ fn manager_that_has_just_taken_over_knows_only_some_of_the_storage() {
     cluster.advance_time(SignedDuration::from_mins(2));
     assert_eq!(
         cluster.subjects(),
-        ["[prod] storage 90 % full (critical threshold 85 %)"]
+        ["[prod] Today: storage 90 % full (critical threshold 85 %)"]
     );
 }
 
@@ -331,10 +331,10 @@ fn effect_on_clients_is_reported_as_soon_as_ceph_knows_it() {
     };
     let inactive = ("PG_AVAILABILITY", "HEALTH_WARN", "97 pgs inactive", false);
     osds(&[1], "active+undersized+degraded", &[]);
-    assert_eq!(cluster.subjects(), ["[prod] 1 OSD down on b: osd.1"]);
+    assert_eq!(cluster.subjects(), ["[prod] Today: 1 OSD down on b: osd.1"]);
     // Ceph's figures are some seconds old.
     osds(&[1, 2], "active+undersized+degraded", &[]);
-    let grown = "[prod] 2 OSDs down on b, c: osd.1, osd.2";
+    let grown = "[prod] Today: 2 OSDs down on b, c: osd.1, osd.2";
     assert_eq!(cluster.run_minutes(1), [grown]);
     osds(&[1, 2], "undersized+degraded+peered", &[inactive]);
     let told = cluster.run_minutes(2);

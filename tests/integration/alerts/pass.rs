@@ -220,7 +220,7 @@ fn node_that_fails_leaves_or_vanishes_is_down_until_it_is_back() {
         }
         assert_eq!(
             cluster.subjects(),
-            [format!("[prod] node down: {subject}")],
+            [format!("[prod] Today: node down: {subject}")],
             "{case}"
         );
         assert!(cluster.pass(0).is_empty());
@@ -240,7 +240,7 @@ fn second_node_is_an_update_that_lists_both() {
     cluster
         .consul
         .members(&alive(&["node1", "node2", "node3", "node4"]));
-    assert_eq!(cluster.subjects(), ["[prod] node down: node5"]);
+    assert_eq!(cluster.subjects(), ["[prod] Today: node down: node5"]);
     cluster.consul.members(&alive(&["node1", "node2", "node3"]));
     let mails = cluster.pass(0);
     assert_eq!(mails.len(), 1);
@@ -293,20 +293,20 @@ fn capacity_has_two_levels_and_a_margin_below_each() {
         (85.0, None),
         (
             86.0,
-            Some("[prod] storage 86 % full (critical threshold 85 %)"),
+            Some("[prod] Today: storage 86 % full (critical threshold 85 %)"),
         ),
         (84.0, None),
         (86.0, None),
         (82.9, None),
         (
             86.0,
-            Some("[prod] storage 86 % full (critical threshold 85 %)"),
+            Some("[prod] Today: storage 86 % full (critical threshold 85 %)"),
         ),
         (57.0, Some("[prod] storage back to 57 % (below 60 %)")),
         (59.0, None),
         (
             90.0,
-            Some("[prod] storage 90 % full (critical threshold 85 %)"),
+            Some("[prod] Today: storage 90 % full (critical threshold 85 %)"),
         ),
         (40.0, Some("[prod] storage back to 40 % (below 60 %)")),
     ] {
@@ -332,7 +332,7 @@ fn thresholds_and_margin_are_as_configured() {
     cluster.ceph.capacity(recorded("18.2.7/status.used-50"));
     assert_eq!(
         cluster.subjects(),
-        ["[prod] storage 53 % full (critical threshold 50 %)"]
+        ["[prod] Today: storage 53 % full (critical threshold 50 %)"]
     );
     cluster.ceph.capacity(status_used(25.1));
     cluster.calms_down();
@@ -446,8 +446,8 @@ fn one_check_that_fails_does_not_stop_the_others() {
     assert_eq!(
         subjects,
         [
-            "[prod] node down: node5",
-            "[prod] storage 61 % full (warning threshold 60 %); also node down: node5"
+            "[prod] Today: node down: node5",
+            "[prod] Today: storage 61 % full (warning threshold 60 %); also node5 down"
         ]
     );
     cluster
@@ -482,7 +482,7 @@ fn problem_fires_only_after_enough_consecutive_passes() {
     ));
     assert!(cluster.pass(0).is_empty());
     cluster.advance_time(SignedDuration::from_mins(10));
-    assert!(cluster.subjects()[0].starts_with("[prod] node down: node5"));
+    assert!(cluster.subjects()[0].starts_with("[prod] Today: node down: node5"));
 }
 
 #[test]
@@ -613,12 +613,15 @@ fn each_recipient_gets_a_separate_mail_for_subscribed_checks() {
         .collect();
     received.sort();
     let expected = [
-        ("disks@example.org", "[prod] 1 OSD down on node2: osd.1"),
+        (
+            "disks@example.org",
+            "[prod] Today: 1 OSD down on node2: osd.1",
+        ),
         (
             "ops@example.org",
-            "[prod] node down: node5; 1 OSD down on node2: osd.1",
+            "[prod] Today: node down: node5; 1 OSD down on node2: osd.1",
         ),
-        ("rooms@example.org", "[prod] node down: node5"),
+        ("rooms@example.org", "[prod] Today: node down: node5"),
     ];
     assert_eq!(
         received,
@@ -696,7 +699,7 @@ fn consul_is_read_stale_without_a_leader() {
     cluster.check().exits(0).logs(&["leader"]);
     assert_eq!(
         cluster.relay.take_mails()[0].subject(),
-        "[prod] node down: node5"
+        "[prod] Today: node down: node5"
     );
     let requests = cluster.consul.requests();
     let stale: Vec<bool> = requests
@@ -736,7 +739,7 @@ fn node_whose_entry_is_broken_is_named_and_the_others_still_count() {
         cluster.check().exits(1).logs(&["PetaSAN/Nodes/node2"]);
         assert_eq!(
             cluster.relay.take_mails()[0].subject(),
-            "[prod] node down: node5",
+            "[prod] Today: node down: node5",
             "{broken}"
         );
     }

@@ -153,8 +153,8 @@ fn failure_that_comes_back_continues_its_thread() {
         let [one, other] = [&first, &second].map(|it| it.header("References"));
         assert_eq!(one == other, is_continued, "{pause} min, osd.{osd}");
         assert_ne!(first.header("Message-ID"), second.header("Message-ID"));
-        let is_back = one_line(&second.text())
-            .contains("The problem is back: osd.4: there was an earlier failure, until");
+        let is_back =
+            one_line(&second.text()).contains("The problem is back: osd.4 (last recovered at");
         assert_eq!(is_back, osd == 4, "{}", second.text());
     }
 }

@@ -139,7 +139,7 @@ fn critical_escalation_overrides_quiet_hours() {
     cluster.consul.nodes(5, &[5]);
     assert_eq!(
         told(&cluster.pass(0)),
-        ["day@example.org: [prod] node down: node5"]
+        ["day@example.org: [prod] Today: node down: node5"]
     );
     let paused = (
         "OSDMAP_FLAGS",

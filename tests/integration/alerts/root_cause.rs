@@ -50,7 +50,7 @@ fn dead_machine_is_one_mail_and_one_more_when_it_is_back() {
     let cluster = Cluster::for_story();
     down(&cluster, HOSTS, &[3], &[4, 5]);
     let mail = only(cluster.pass(0));
-    assert_eq!(mail.subject(), "[prod] node down: node3");
+    assert_eq!(mail.subject(), "[prod] Today: node down: node3");
     let text = in_one_line(&mail);
     assert!(
         text.contains("the whole node, including osd.4, osd.5"),
@@ -77,7 +77,7 @@ fn node_that_is_reported_after_its_osds_is_the_same_failure() {
     assert!(cluster.run_minutes(15).is_empty());
     // An OSD of another machine makes the outage larger.
     down(&cluster, HOSTS, &[3], &[1, 4, 5]);
-    let one_more = "[prod] node down: node3; 1 OSD down on node1: osd.1";
+    let one_more = "[prod] Today: node down: node3; 1 OSD down on node1: osd.1";
     assert_eq!(cluster.run_minutes(1), [one_more]);
 }
 
@@ -93,10 +93,10 @@ fn osd_only_recipients_get_the_osds_of_a_dead_machine() {
         .collect();
     told.sort();
     let expected = [
-        ("ops@example.org", "[prod] node down: node3"),
+        ("ops@example.org", "[prod] Today: node down: node3"),
         (
             "osds@example.org",
-            "[prod] 2 OSDs down on node3: osd.4, osd.5",
+            "[prod] Today: 2 OSDs down on node3: osd.4, osd.5",
         ),
     ];
     assert_eq!(
@@ -120,7 +120,7 @@ fn monitor_that_dies_with_its_machine_is_in_the_same_mail() {
     });
     cluster.ceph.capacity(status.to_string().into_bytes());
     down(&cluster, HOSTS, &[3], &[4, 5]);
-    let subject = "[prod] node down: node3; 1 of 3 monitors down";
+    let subject = "[prod] Today: node down: node3; 1 of 3 monitors down";
     assert_eq!(cluster.run_minutes(20), [subject]);
 }
 
@@ -154,7 +154,7 @@ fn ceph_hosts_map_to_nodes_as_configured() {
         ),
         (
             "{ ceph-c = \"node3\" }",
-            "[prod] 2 nodes down: node2, node3",
+            "[prod] Today: 2 nodes down: node2, node3",
         ),
     ] {
         let mut cluster = Cluster::for_story();
@@ -168,7 +168,7 @@ fn ceph_hosts_map_to_nodes_as_configured() {
 fn failure_of_most_nodes_is_named_as_such() {
     let cluster = Cluster::for_story();
     down(&cluster, HOSTS, &[1, 2, 3], &[0, 1, 2, 3, 4, 5]);
-    let subject = "[prod] 3 of 5 nodes down: node1, node2, node3";
+    let subject = "[prod] Today: 3 of 5 nodes down: node1, node2, node3";
     assert_eq!(cluster.subjects(), [subject]);
 }
 
@@ -184,11 +184,14 @@ fn consul_without_a_leader_is_reported() {
         ("node5", Member::Alive),
     ];
     cluster.consul.members(&members);
-    assert_eq!(cluster.subjects(), ["[prod] 2 nodes down: node2, node3"]);
+    assert_eq!(
+        cluster.subjects(),
+        ["[prod] Today: 2 nodes down: node2, node3"]
+    );
     assert!(cluster.run_minutes(4).is_empty());
     cluster.advance_time(SignedDuration::from_mins(1));
     let mail = only(cluster.pass(0));
-    let subject = "[prod] Consul has no leader; also 2 nodes down: node2, node3";
+    let subject = "[prod] Today: Consul has no leader; also 2 nodes down: node2, node3";
     assert_eq!(mail.subject(), subject);
     let text = in_one_line(&mail);
     assert!(text.contains("node2, node3"), "{text}");
@@ -234,7 +237,7 @@ fn one_pass_without_an_answer_of_ceph_is_no_outage() {
     assert_eq!(cluster.pass(0).len(), 1);
     cluster.ceph.fails(1, "timed out");
     assert!(cluster.run_minutes(1).is_empty());
-    let subject = "[prod] node down: node3; no monitor of Ceph answers";
+    let subject = "[prod] URGENT: node down: node3; no monitor of Ceph answers";
     assert_eq!(cluster.run_minutes(10), [subject]);
 }
 
@@ -260,7 +263,7 @@ fn node_that_consul_alone_has_lost_is_not_down() {
     ] {
         let lives = "[prod] the Consul agent on node3 does not answer";
         assert_eq!(lost(members, &[]), [lives]);
-        assert_eq!(lost(members, &[4, 5]), ["[prod] node down: node3"]);
+        assert_eq!(lost(members, &[4, 5]), ["[prod] Today: node down: node3"]);
     }
 }
 
@@ -270,11 +273,11 @@ fn node_unknown_to_ceph_is_down_by_consul_alone() {
     let nodown = ("OSDMAP_FLAGS", "HEALTH_WARN", "nodown flag(s) set", false);
     down(&flagged, HOSTS, &[3], &[]);
     flagged.ceph.capacity(status_with(&[nodown]));
-    assert_eq!(flagged.subjects(), ["[prod] node down: node3"]);
+    assert_eq!(flagged.subjects(), ["[prod] Today: node down: node3"]);
     // Ceph marks an OSD down when OSDs on two other hosts report it. Here is only one other host.
     let small = Cluster::for_story();
     down(&small, &HOSTS[..2], &[2], &[]);
-    assert_eq!(small.subjects(), ["[prod] node down: node2"]);
+    assert_eq!(small.subjects(), ["[prod] Today: node down: node2"]);
 }
 
 #[test]
@@ -324,13 +327,13 @@ fn live_node_is_not_down_because_another_one_dies() {
     assert_eq!(cluster.run_minutes(6), [lost]);
     down(&cluster, HOSTS, &[2], &[2, 3]);
     cluster.consul.nodes(5, &[2, 3]);
-    let subject = "[prod] node down: node2; also the Consul agent on node3 does not answer";
+    let subject = "[prod] Today: node down: node2; also the Consul agent on node3 does not answer";
     assert_eq!(cluster.run_minutes(12), [subject]);
     // Now node3 really fails.
     down(&cluster, HOSTS, &[2, 3], &[2, 3, 4, 5]);
     assert_eq!(
         cluster.run_minutes(12),
-        ["[prod] 2 nodes down: node2, node3"]
+        ["[prod] Today: 2 nodes down: node2, node3"]
     );
 }
 
@@ -355,7 +358,7 @@ fn iscsi_disk_that_no_node_serves_is_an_outage() {
     }
     assert_eq!(
         cluster.run_minutes(5),
-        ["[prod] iSCSI disk 00001 is offline"]
+        ["[prod] URGENT: iSCSI disk 00001 is offline"]
     );
     for path in &paths {
         cluster.consul.servers().give_lock(path, "node3");

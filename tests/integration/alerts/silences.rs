@@ -451,7 +451,7 @@ fn noout_delays_osd_alerts_as_configured() {
     cluster.consul.recorded_members(failed);
     assert_eq!(
         cluster.subjects(),
-        ["[prod] node down: node5"],
+        ["[prod] Today: node down: node5"],
         "nodes do not wait"
     );
     let check = cluster.run(&["check", "--json"]).exits(0).json();
@@ -674,8 +674,9 @@ fn machine_with_another_domain_in_consul_than_in_crush_is_one() {
             silence(&cluster, &["--node", hosts[3], "--for", "1h"]);
         }
         show(&cluster, Member::Failed, &[3]);
-        let expected =
-            Vec::from_iter((!is_silenced).then_some("[prod] node down: node4.mgmt.example.org"));
+        let expected = Vec::from_iter(
+            (!is_silenced).then_some("[prod] Today: node down: node4.mgmt.example.org"),
+        );
         assert_eq!(cluster.run_minutes(5), expected);
     }
 }

@@ -41,7 +41,7 @@ fn standby_reports_the_loss_of_all_osds_of_its_primary_and_its_end() {
     assert_says(
         &site.play(1, stop([7])),
         &[
-            "2 OSDs down on node4",
+            "node down: node4",
             "but today",
             "node1, the standby for Node4",
         ],
@@ -101,7 +101,11 @@ fn standby_sends_no_report_and_no_heartbeat_while_its_primary_is_up() {
     site.cluster.set("notify.report", "\"wed 12:05\"");
     assert_eq!(site.play(5, |_| {}), "");
     assert_says(&site.cluster.check().stderr, &[], &["heartbeat"]);
-    assert_says(&site.play(3, stop([6, 7])), &["OSDs down"], &["weekly"]);
+    assert_says(
+        &site.play(3, stop([6, 7])),
+        &["node down: node4"],
+        &["weekly"],
+    );
     site.cluster.check().logs(&["no heartbeat was sent"]);
 }
 

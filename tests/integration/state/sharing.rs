@@ -337,7 +337,7 @@ fn consul_that_accepts_no_writes_is_reported() {
             node.consul.fault_for(path, Reads::Default, fault.clone());
             let mail = node.only_mail_within(7);
             assert!(
-                mail.starts_with("[prod] Consul accepts no writes"),
+                mail.starts_with("[prod] Today: Consul accepts no writes"),
                 "{mail}"
             );
             (node, mail)

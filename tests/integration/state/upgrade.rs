@@ -184,7 +184,7 @@ const STORIES: [(&str, Story, Mails, Mails); 6] = [
             (0..3).for_each(|_| pass(cluster));
         },
         &[
-            "boss: data may be damaged: 1 wrong; also node down: node5; 1 OSD down on node2",
+            "boss: Today: data may be damaged: 1 wrong; also node5 and osd.4 down",
             "boss: data may be damaged: 1 wrong; also storage 61 % full",
         ],
         &[

@@ -26,7 +26,7 @@ const NAMES: &[(&str, &[Thing])] = &[
     ("pauserd", &[Thing::Pause]),
     ("paused", &[Thing::Pause]),
     ("OSDMAP_FLAGS", &[Thing::Pause]),
-    ("no longer blocked", &[Thing::Availability]),
+    ("blocked data is available again", &[Thing::Availability]),
     ("no longer stuck", &[Thing::Copies]),
     ("MON_DOWN", &[Thing::OneMonitor]),
     ("all monitors of Ceph", &[Thing::OneMonitor]),
@@ -45,7 +45,7 @@ const NAMES: &[(&str, &[Thing])] = &[
     ("slow ops", &[Thing::Requests]),
     ("SLOW_OPS", &[Thing::Requests]),
     (
-        "no longer wait",
+        "no longer hang",
         &[
             Thing::Requests,
             Thing::Code(1),

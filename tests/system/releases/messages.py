@@ -13,6 +13,8 @@ from .servers import Delivery
 # tampering.py lets the judges read the same story many times.
 CACHED_TEXTS = 4096
 
+URGENT_MARK = re.compile(r"(?<=\] )(URGENT: |DRINGEND: |紧急：)")
+
 
 @dataclass
 class Message:
@@ -62,12 +64,21 @@ def _read(delivery, witnessed, subjects):
         fields = dict(urllib.parse.parse_qsl(delivery.body))
     text = "\n".join(_texts(fields)) if fields else delivery.headers.get("title", "") + delivery.body
     letters = _letters(text)
-    title = max((it for it in subjects if _letters(it) in letters), key=len, default=" ".join(text.split())[:120])
+    # ntfy and PagerDuty get an urgent subject without its mark.
+    is_urgent = _is_urgent(delivery.headers, fields)
+    lacks_mark = delivery.headers.get("x-priority") == "urgent" or "event_action" in fields
+    unmarked = [
+        it["subject"]
+        for it in witnessed
+        if lacks_mark and _letters(URGENT_MARK.sub("", it.get("subject", "?"))) in letters
+    ]
+    found = unmarked + [it for it in subjects if _letters(it) in letters]
+    title = max(found, key=len, default=" ".join(text.split())[:120])
     same = [fields] if "kind" in fields else [it for it in witnessed if it.get("subject") == title]
     is_all_clear = bool(same) and all(it.get("kind") == "cleared" for it in same)
     if "event_action" in fields:
         is_all_clear = fields["event_action"] == "resolve"
-    is_urgent, checks = _is_urgent(delivery.headers, fields), {it.get("check") for it in same}
+    checks = {it.get("check") for it in same}
     return Message(delivery.minute, title, plain(text), fields, is_urgent, checks, is_all_clear, delivery)
 
 

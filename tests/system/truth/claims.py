@@ -111,7 +111,7 @@ def judge_summary(text, truth):
         yield Verdict("summary", true_if(truth.blocked, ALARM), text)
     if "no longer urgent" in text:
         yield Verdict("summary", true_if(not truth.blocked, COMFORT), text)
-    if "clients are no longer blocked" in text:
+    if "the blocked data is available again" in text:
         yield Verdict("summary", true_if(not truth.unread, COMFORT), text)
     if "all OSDs are up again" in text:
         yield Verdict("summary", true_if(not truth.down, COMFORT), text)
