@@ -151,7 +151,8 @@ impl LineWriter<'_> {
                 let (quotas, stages) = cause.entities.into_iter().partition(is_of_quota);
                 vec![stages, quotas]
             } else {
-                let by_end = group_by_time(cause.entities, end).into_iter();
+                let by_end =
+                    group_by_time(one_for_each_whole_host(cause.entities), end).into_iter();
                 by_end
                     .flat_map(|it| group_by_time(it, |(_, it)| it.since))
                     .collect()
@@ -440,4 +441,16 @@ impl LineWriter<'_> {
         let number = not_back.len();
         (number > 0).then(|| tr!(self.catalog, "not-back-line", ids, number))
     }
+}
+
+/// A host gets one line, with the times of the OSD that failed last. Another may have died long before.
+fn one_for_each_whole_host(mut problems: Vec<ProblemRef<'_>>) -> Vec<ProblemRef<'_>> {
+    let mut by_time = problems.clone();
+    by_time.sort_by_key(|(_, it)| it.since);
+    let hosts = by_time
+        .into_iter()
+        .filter_map(|(entity, it)| Some((it.whole_host()?, entity)));
+    let last: BTreeMap<_, _> = hosts.collect();
+    problems.retain(|(entity, it)| it.whole_host().is_none_or(|host| last[host] == *entity));
+    problems
 }

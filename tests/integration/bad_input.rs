@@ -18,8 +18,6 @@ use crate::support::consul::{self, MEMBERS, NODES};
 use crate::support::odd_names::{prints_safely, steers_a_terminal, try_odd_names};
 use crate::support::relay::{Fault, Stage, Tls, fault_reply};
 
-const NODE_DOWN: &str = "[prod] Today: node down: node5";
-
 fn node_down(cluster: &Cluster) {
     cluster
         .consul

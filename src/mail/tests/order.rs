@@ -268,7 +268,7 @@ fn fault_of_the_cluster_is_not_presented_as_ours() {
         (
             deaf,
             [
-                "] Ceph's manager hears of no OSD",
+                "] Today: Ceph's manager hears of no OSD",
                 "First:",
                 "ceph mgr fail",
             ],

@@ -30,7 +30,10 @@ fn node_is_blamed_for_a_file_system_only_if_that_did_not_fail_earlier() {
     let together = mail_after(|it| it, |it| without_file_system(without_node5(it)));
     assert_in_order(
         &together,
-        &["] node down: node5; a file system", "1. Check node5"],
+        &[
+            "] URGENT: node down: node5; a file system",
+            "1. Check node5",
+        ],
     );
     assert_lacks(&together, &["; also", "more problem"]);
 }
@@ -293,7 +296,7 @@ fn osd_is_started_before_damage_is_repaired() {
         assert_in_order(
             &text,
             &[
-                "] 1 OSD down",
+                "] Today: 1 OSD down",
                 "Cause: The process of osd.50",
                 "1. Start osd.50",
                 "ceph pg repair",
@@ -398,7 +401,7 @@ fn scrub_error_is_not_blamed_for_a_file_system() {
     assert_in_order(
         &text,
         &[
-            "] a file system is offline; also data may be damaged",
+            "] URGENT: a file system is offline; also data may be damaged",
             "Also: data may be damaged",
         ],
     );

@@ -454,7 +454,7 @@ fn without_north() -> Night {
     let mut night = Night::of(s3(THREE_ZONES)(Play::small()));
     let mail = night.then(s3("node1@r/east node2@r/west")).only_mail(20);
     let said = [
-        "02:02 [prod] no S3 gateway of zone north is running: node3",
+        "02:02 [prod] URGENT: no S3 gateway of zone north is running: node3",
         "Urgent: yes, now.",
         "Clients: cannot use S3 in zone north, because",
     ];
@@ -469,7 +469,7 @@ fn each_zone_that_loses_its_gateways_is_new_harm() {
     let mail = night.then(s3("node1@r/east node3@r/north")).only_mail(2);
     assert_says(
         &mail,
-        &["] no S3 gateway of zone west", "yes, now"],
+        &["] URGENT: no S3 gateway of zone west", "yes, now"],
         &["north"],
     );
     let mail = night.then(s3("node3@r/north")).only_mail(2);

@@ -254,11 +254,11 @@ fn silences_acknowledgements_and_quiet_hours_hold_mails_back() {
             ),
             (
                 "night; after 60",
-                "boss, ops: still* storage 90 % full (critical threshold 85 %)",
+                "boss, ops: Today: still* storage 90 % full (critical threshold 85 %)",
             ),
             (
                 "day",
-                "sleeper: still* storage 90 % full (critical threshold 85 %)",
+                "sleeper: Today: still* storage 90 % full (critical threshold 85 %)",
             ),
             ("ack; after 600", ""),
         ],
@@ -302,7 +302,7 @@ fn mail_is_up_to_date_when_sent() {
             ("unseen; osds", ""),
             (
                 "",
-                "boss: petanotify cannot check * | ops, sleeper: petanotify cannot check *; also osd.4 down",
+                "boss: URGENT: petanotify cannot check * | ops, sleeper: URGENT: petanotify cannot check *; also osd.4 down",
             ),
             (
                 "well",

@@ -104,11 +104,11 @@ fn each_step_of_a_growing_outage_is_mailed_by_the_pass_that_finds_it() {
     let steps: [(&[u32], &[u32], &str); 4] = [
         (&[], &[4], "1 OSD down on node2: osd.4"),
         (&[], &[4, 9], "2 OSDs down on *: osd.4, osd.9"),
-        (&[5], &[4, 9, 12, 13, 14], "node down: node5*"),
+        (&[5], &[4, 9, 12, 13, 14], "Today: node down: node5*"),
         (
             &[1, 3, 5],
             &[0, 1, 2, 4, 6, 7, 8, 9, 12, 13, 14],
-            "3 of 5 nodes down*",
+            "Today: 3 of 5 nodes down*",
         ),
     ];
     for (nodes, down, subject) in steps {

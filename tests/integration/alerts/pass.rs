@@ -1004,6 +1004,9 @@ fn many_osds_at_once_make_one_mail() {
     let mails = cluster.pass(0);
     assert_eq!(mails.len(), 1);
     let subject = mails[0].subject();
-    assert!(subject.starts_with("[prod] 250 OSDs down on "), "{subject}");
+    assert!(
+        subject.starts_with("[prod] Today: 250 OSDs down on "),
+        "{subject}"
+    );
     assert!(subject.len() < 120, "{subject}");
 }

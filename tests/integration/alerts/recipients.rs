@@ -41,7 +41,7 @@ fn night() -> Cluster {
     cluster
 }
 
-const MORNING: &str = "ops@example.org: [prod] node down: node5; 1 OSD down on node2: osd.1";
+const MORNING: &str = "ops@example.org: [prod] Today: node down: node5; 1 OSD down on node2: osd.1";
 
 #[test]
 fn quiet_hours_hold_one_mail_back_until_the_morning() {
@@ -151,7 +151,7 @@ fn critical_escalation_overrides_quiet_hours() {
     let everybody = |subject: &str| {
         ["boss", "day", "ops"].map(|who| format!("{who}@example.org: [prod] {subject}"))
     };
-    let subject = "the cluster is paused; also node down: node5";
+    let subject = "URGENT: the cluster is paused; also node down: node5";
     assert_eq!(told(&cluster.pass(0)), everybody(subject));
     cluster.consul.nodes(5, &[]);
     cluster.ceph.healthy();

@@ -150,7 +150,7 @@ fn ceph_hosts_map_to_nodes_as_configured() {
     for (names, subject) in [
         (
             "{}",
-            "[prod] 2 nodes down: node2, node3; 2 OSDs down on ceph-c: osd.4, osd.5",
+            "[prod] Today: 2 nodes down: node2, node3; 2 OSDs down on ceph-c: osd.4, osd.5",
         ),
         (
             "{ ceph-c = \"node3\" }",

@@ -461,7 +461,10 @@ fn noout_delays_osd_alerts_as_configured() {
     assert_eq!(cluster.subjects(), Vec::<String>::new());
     cluster.advance_time(SignedDuration::from_mins(1));
     let (subject, text) = mail(&cluster);
-    assert!(subject.starts_with(DOWN), "{subject}");
+    assert!(
+        subject.starts_with("[prod] Today: 1 OSD down on node2: osd.1"),
+        "{subject}"
+    );
     assert!(text.contains("noout since "), "{text}");
 
     // Now the flag is removed before the four hours are over.

@@ -49,8 +49,8 @@ fn standby_reports_the_loss_of_all_osds_of_its_primary_and_its_end() {
     );
     assert_says(
         &site.play(5, start([6, 7])),
-        &["all OSDs are up again"],
-        &[],
+        &["all nodes are up again", "after 1 min: node4 is up again"],
+        &["after 4 min"],
     );
     assert_eq!(site.play(3, stop([2, 4])), "");
 }

@@ -397,7 +397,7 @@ fn service() -> Cluster {
     }
     let members = include_str!("../../fixtures/consul/members.node5-failed.json");
     cluster.consul.recorded_members(members);
-    assert_eq!(cluster.subjects(), ["[prod] node down: node5"]);
+    assert_eq!(cluster.subjects(), ["[prod] Today: node down: node5"]);
     assert!(cluster.pass(0).is_empty());
     cluster
 }

@@ -184,8 +184,8 @@ const STORIES: [(&str, Story, Mails, Mails); 6] = [
             (0..3).for_each(|_| pass(cluster));
         },
         &[
-            "boss: Today: data may be damaged: 1 wrong; also node5 and osd.4 down",
-            "boss: data may be damaged: 1 wrong; also storage 61 % full",
+            "boss: URGENT: data may be damaged: 1 wrong; also node5 and osd.4 down",
+            "boss: URGENT: data may be damaged: 1 wrong; also storage 61 % full",
         ],
         &[
             "Ops: all nodes are up again",
