@@ -75,6 +75,14 @@ fn commands_of_the_readme_and_of_daily_work_succeed() {
     let mut commands = shell_commands(&daily_work.map(page).concat());
     commands.retain(|it| it.starts_with("petanotify "));
     commands.extend(shell_commands(&page("README.md")));
+    for (name, end) in [
+        ("man/setup-ceph.md", "## Add a standby"),
+        ("man/setup-petasan.md", "## Replace PetaSAN's"),
+    ] {
+        let setup = page(name);
+        let (quick_start, _) = setup.split_once(end).unwrap();
+        commands.extend(shell_commands(quick_start));
+    }
     for command in commands {
         let words = shell_words(&command);
         match words[0] {
