@@ -13,7 +13,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from tests.bench.measure import in_turn, machine, spread
+from tests.bench.measure import in_turn, machine, peak_mib, spread
 from tests.system.parts.cluster import Cluster
 from tests.system.parts.petanotify import Petanotify
 from tests.system.parts.processes import end_orderly_on_signals, private_folder
@@ -51,12 +51,14 @@ def commands(folder, cluster):
 def main():
     end_orderly_on_signals()
     with private_folder("petanotify-bench") as folder, Cluster(folder / "cluster", mailboxes=("ops",)) as cluster:
-        costs = in_turn(commands(folder, cluster), ROUNDS)
+        programs = commands(folder, cluster)
+        costs = in_turn(programs, ROUNDS)
+        peaks = {name: peak_mib(command) for name, command in programs.items()}
     print(f"{ROUNDS} rounds, {machine()}")
     for name, runs in costs.items():
         wall = spread([run.wall * 1000 for run in runs], "ms")
         processor = spread([run.whole * 1000 for run in runs], "ms")
-        print(f"  {name:<14} wall {wall}, processor {processor}")
+        print(f"  {name:<14} wall {wall}, processor {processor}, largest process {peaks[name]:.0f} MiB")
     for other in ("C program", "Python", "ceph commands", *sys.argv[1:]):
         pairs = list(zip(costs["petanotify"], costs[other]))
         wall = statistics.median(ours.wall / theirs.wall for ours, theirs in pairs)
