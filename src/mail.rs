@@ -241,7 +241,13 @@ impl<'a> Notification<'a> {
             {
                 Occasion::FailureOver
             }
-            _ if self.is_relief() => Occasion::Relief,
+            // Before a new problem, "no longer urgent" would seem to include an acknowledged harm.
+            _ if self.is_relief()
+                && (self.has_only_recoveries()
+                    || self.cluster.assessment().urgency() < Urgency::Now) =>
+            {
+                Occasion::Relief
+            }
             (MailKind::Raised | MailKind::Updated, _) if !self.has_only_recoveries() => {
                 Occasion::News
             }

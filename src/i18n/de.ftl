@@ -252,6 +252,9 @@ effect = { $effect ->
 }
 effect-blocked = Clients blockiert
 effect-no-copy = keine brauchbare Kopie
+effect-no-monitor = kein Monitor
+effect-no-gateway = kein Gateway
+effect-no-iscsi = iSCSI-Disks offline
 effect-stuck = Recovery stockt
 effect-everything = Clients erreichen keine Daten
 effect-perhaps-blocked = Clients sind vielleicht noch blockiert

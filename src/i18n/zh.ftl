@@ -222,6 +222,9 @@ effect = { $effect ->
 }
 effect-blocked = 客户端被阻塞
 effect-no-copy = 无可用副本
+effect-no-monitor = Monitor 无响应
+effect-no-gateway = 无网关
+effect-no-iscsi = iSCSI 磁盘离线
 effect-stuck = 恢复停滞
 effect-everything = 客户端无法访问任何数据
 effect-perhaps-blocked = 客户端可能仍被阻塞

@@ -38,16 +38,23 @@ pub(crate) struct TestMail<'a> {
 }
 
 impl TestMail<'_> {
+    /// An urgent test must pass the same mail filters as an alert.
     pub(crate) fn subject(&self) -> String {
+        let urgent = self
+            .is_urgent
+            .then(|| mark(&self.sender.catalog, Urgency::Now));
+        self.subject_with(&urgent.unwrap_or_default())
+    }
+
+    fn subject_with(&self, mark: &str) -> String {
         let catalog = &self.sender.catalog;
         let number = self.number;
         let title = match self.transports {
-            // The test must pass the same mail filters as an alert.
-            _ if self.is_urgent => mark(catalog, Urgency::Now) + &tr!(catalog, "test-urgent-title"),
+            _ if self.is_urgent => tr!(catalog, "test-urgent-title"),
             1 => tr!(catalog, "test-title"),
             transports => tr!(catalog, "test-one-of-ways-title", number, transports),
         };
-        let (cluster, title) = fit_subject(self.cluster, [title]);
+        let (cluster, title) = fit_subject(self.cluster, [format!("{mark}{title}")]);
         format_subject(&cluster, &title)
     }
 
@@ -65,7 +72,7 @@ impl TestMail<'_> {
             kind: None,
             severity,
             subject: self.subject(),
-            unmarked_subject: None,
+            unmarked_subject: Some(self.subject_with("")),
             text,
             flowing_text,
             id: self.id(),

@@ -516,6 +516,11 @@ impl<'a> CauseGroup<'a> {
             .collect()
     }
 
+    pub(crate) fn whole_hosts(&self) -> BTreeSet<&'a Name> {
+        let problems = self.entities.iter();
+        problems.filter_map(|(_, it)| it.whole_host()).collect()
+    }
+
     /// Returns whether these are nodes, or include OSDs that went down with their whole host.
     pub(crate) fn has_whole_hosts(&self) -> bool {
         self.entity.node().is_some()
@@ -527,11 +532,7 @@ impl<'a> CauseGroup<'a> {
 
     /// Returns the [`Self::names`], in which a whole host replaces its OSDs.
     pub(crate) fn names_by_host(&self) -> Vec<String> {
-        let hosts: BTreeSet<&Name> = self
-            .entities
-            .iter()
-            .filter_map(|(_, it)| it.whole_host())
-            .collect();
+        let hosts = self.whole_hosts();
         let mut others = self.clone();
         others
             .entities

@@ -9,6 +9,7 @@ use super::selector::Selector as _;
 use super::titles::{cause_titles, iscsi_disk_lists, outage_titles};
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
+use crate::monitor::effect::Restriction;
 use crate::monitor::harm::Harm;
 use crate::monitor::problems::finding::Fullness;
 use crate::monitor::problems::problem::ProblemDetail;
@@ -16,8 +17,8 @@ use crate::tr;
 use crate::triage::groups::CauseGroup;
 use crate::triage::headline::{Clause, Consequence, Headline};
 
-/// The marks that begin or continue a list of names, in all languages.
-const LIST_MARKS: [char; 5] = [':', ',', '：', '，', '、'];
+/// What begins or continues a list of names, in all languages.
+const LIST_PUNCTUATION: [char; 5] = [':', ',', '：', '，', '、'];
 
 /// Returns alternatives, the most detailed first. They drop names, then details, and then only count
 /// the next fault. Each begins with the lead.
@@ -34,7 +35,7 @@ pub(crate) fn describe_headline(
     let leads = describe_clause(catalog, cluster, lead);
     let mut alternatives = Vec::new();
     if let Some(next) = next {
-        // What is already known must not cost the news more than its longest title.
+        // To make room for a known fault, a new lead is shortened by one step at most.
         let usable = if lead.is_news && !next.is_news {
             2
         } else {
@@ -59,6 +60,7 @@ pub(crate) fn describe_headline(
             .map(|(_, first, title)| format!("{first}{separator}{title}"));
         let both: Vec<String> = also.chain(terse).collect();
         alternatives.extend(with_count(catalog, &both, *omitted));
+        alternatives.extend(both.into_iter().filter(|_| next.is_news && !lead.is_news));
         alternatives.extend(with_count(catalog, &leads, omitted + 1));
     }
     alternatives.extend(leads);
@@ -98,14 +100,7 @@ fn describe_clause(catalog: &Catalog, cluster: &Cluster, clause: &Clause<'_>) ->
         return titles;
     };
     let mut effects = vec![describe_consequence(catalog, cluster, consequence)];
-    effects.extend(match consequence {
-        Consequence::DataStranded => Some(tr!(catalog, "effect-no-copy")),
-        Consequence::Other(Harm::Copies) => Some(tr!(catalog, "effect-stuck")),
-        Consequence::NothingReachable | Consequence::Other(Harm::Unreachable) => {
-            Some(tr!(catalog, "effect-blocked"))
-        }
-        _ => None,
-    });
+    effects.extend(abbreviate(catalog, consequence));
     if titles.is_empty() {
         return effects;
     }
@@ -114,7 +109,7 @@ fn describe_clause(catalog: &Catalog, cluster: &Cluster, clause: &Clause<'_>) ->
     for effect in &effects {
         texts.extend(titles.iter().map(|title| {
             // A comma joins a failure and its result, but after a list it would announce one more name.
-            if is_result && !title.contains(LIST_MARKS) {
+            if is_result && !title.contains(LIST_PUNCTUATION) {
                 tr!(catalog, "clauses", first = title, then = effect)
             } else {
                 format!("{title}{}{effect}", tr!(catalog, "note-separator"))
@@ -154,7 +149,9 @@ fn fault_titles(catalog: &Catalog, cluster: &Cluster, faults: &[CauseGroup<'_>])
             };
             Some(name_full_parts(catalog, &unnamed))
         }
-        _ => None,
+        _ => (fault.restriction())
+            .filter(|it| Restriction::OF_FILE_SYSTEMS.contains(it))
+            .and_then(|it| abbreviate(catalog, Consequence::FileSystem(it))),
     });
     titles.dedup();
     titles
@@ -183,4 +180,26 @@ fn describe_consequence(
         Consequence::PerhapsBlocked => tr!(catalog, "effect-perhaps-blocked"),
         Consequence::Other(harm) => tr!(catalog, "effect", effect = harm.selector()),
     }
+}
+
+/// Returns a shorter text than [`describe_consequence`], if there is one.
+fn abbreviate(catalog: &Catalog, consequence: Consequence<'_>) -> Option<String> {
+    Some(match consequence {
+        Consequence::DataStranded => tr!(catalog, "effect-no-copy"),
+        Consequence::NoMonitor => tr!(catalog, "effect-no-monitor"),
+        Consequence::FileSystem(state) => tr!(
+            catalog,
+            "file-system-title",
+            what = "CephFS",
+            number = 1,
+            state = state.selector()
+        ),
+        Consequence::NoGateway(_) => tr!(catalog, "effect-no-gateway"),
+        Consequence::IscsiUnreachable(_) => tr!(catalog, "effect-no-iscsi"),
+        Consequence::Other(Harm::Copies) => tr!(catalog, "effect-stuck"),
+        Consequence::NothingReachable | Consequence::Other(Harm::Unreachable) => {
+            tr!(catalog, "effect-blocked")
+        }
+        _ => return None,
+    })
 }

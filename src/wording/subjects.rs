@@ -1,4 +1,4 @@
-//! Writes the subject of a mail: the leading fault, what it means for clients, and the next fault.
+//! Writes the subject of a mail: the cluster, the mark of urgency, and a headline.
 //! Each function returns alternatives, the most detailed first, and the first that fits is used.
 
 use super::headline::{describe_briefly, describe_headline};

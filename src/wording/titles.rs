@@ -1,7 +1,6 @@
 //! Gives each fault its titles: short names for subjects and summaries, in several lengths.
 
 use std::cmp::{Reverse, min_by_key};
-use std::collections::BTreeSet;
 
 use super::filling::filling_titles;
 use super::findings::finding_titles;
@@ -12,7 +11,7 @@ use crate::config::CheckName;
 use crate::facts::{CheckError, CheckErrorKind};
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::iscsi_fault::IscsiFault;
 use crate::monitor::problems::problem::{MaintenanceStage, ProblemDetail};
 use crate::notify::diff::ProblemRef;
@@ -30,7 +29,7 @@ pub(crate) fn cause_titles(
     cause: &CauseGroup<'_>,
 ) -> Vec<String> {
     match cause.kind() {
-        Kind::Osds if hosts_apart(cause).len() > 1 => {
+        Kind::Osds if split_off_whole_hosts(cause).len() > 1 => {
             outage_titles(catalog, cluster, std::slice::from_ref(cause))
         }
         Kind::Osds if !cause.has_whole_hosts() => {
@@ -100,12 +99,8 @@ pub(crate) fn cause_titles(
 }
 
 /// Returns a group of the OSDs whose whole hosts are down, and then one of the others.
-fn hosts_apart<'a>(group: &CauseGroup<'a>) -> Vec<CauseGroup<'a>> {
-    let hosts: BTreeSet<&Name> = group
-        .entities
-        .iter()
-        .filter_map(|(_, it)| it.whole_host())
-        .collect();
+fn split_off_whole_hosts<'a>(group: &CauseGroup<'a>) -> Vec<CauseGroup<'a>> {
+    let hosts = group.whole_hosts();
     group.split_by(|osd| osd.machine.as_ref().is_none_or(|it| !hosts.contains(it)))
 }
 
@@ -115,7 +110,7 @@ pub(super) fn outage_titles(
     cluster: &Cluster,
     groups: &[CauseGroup<'_>],
 ) -> Vec<String> {
-    let groups: Vec<_> = groups.iter().flat_map(hosts_apart).collect();
+    let groups: Vec<_> = groups.iter().flat_map(split_off_whole_hosts).collect();
     let title = |has_node_names: bool, has_osd_names: bool| {
         let names = groups.iter().map(|group| {
             match group.has_whole_hosts().then(|| group.names_by_host()) {

@@ -7,9 +7,9 @@ use super::order::{assert_in_order, mail};
 use super::overlaps::{with_gateway, without_file_system};
 use super::play::{Play, sender};
 use super::subjects;
-use super::suspects::{with_monitors, without_monitor_of_node2};
+use super::suspects::{OF_CEPH, with_monitors, without_monitor_of_node2};
 use crate::config::Language;
-use crate::facts::Stop;
+use crate::facts::{NO_MONITOR, Stop};
 use crate::i18n::Catalog;
 use crate::mail::render::webhook_message::WebhookMessage;
 use crate::monitor::harm::Urgency;
@@ -64,6 +64,13 @@ fn mark_and_leading_fault_do_not_depend_on_the_name_of_the_cluster() {
         }
     }
     assert!(seen.len() == 3 && has_seen_several, "{seen:?}");
+}
+
+#[test]
+fn long_name_leaves_room_for_the_harm() {
+    let named = with_monitors(3).with(|it| it.state.name = Some("x".repeat(30)));
+    let subject = first_subject(without_file_system(named.down("node5")));
+    assert_in_order(&subject, &["] URGENT: node down: node5; CephFS is offline"]);
 }
 
 fn offline() -> Play {
@@ -134,6 +141,9 @@ fn dead_host_is_named_from_alert_to_all_clear_without_consul() {
     let dead = dead.told("02:02").told("02:10");
     let further = first_subject(dead.clone().down("osd.50"));
     assert_in_order(&further, &["node down: node2; 1 OSD down on node5"]);
+
+    let blind = first_subject(dead.clone().blind(&OF_CEPH, NO_MONITOR));
+    assert_in_order(&blind, &["no monitor", "node2"]);
 
     // The monitor returns first, and then the OSDs, one after the other.
     let booting = dead

@@ -1,4 +1,7 @@
 //! Finds the hosts that are down as a whole, in a cluster without Consul.
+//!
+//! Titles call such a host down, so this asks for more evidence than [`HostCondition::Lost`], which
+//! only sends the reader to check the host.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -75,7 +78,7 @@ impl Cluster {
             }
             Some(None) => true,
             None => {
-                // Only this node misses such an OSD.
+                // Ceph still shows an unresponsive OSD as up, so the fault may be in this node's network.
                 host.osds.iter().any(|(_, it)| it.cause.is_unresponsive)
                     || daemons("mgr")
                         .chain(daemons("mds"))

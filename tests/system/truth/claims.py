@@ -105,7 +105,7 @@ def judge_blocked_pools(named, number, truth, is_sure=True):
 
 def judge_summary(text, truth):
     """Judges a subject, the headline of `status`, or the line for Nagios."""
-    if re.search("clients cannot reach|clients wait", text):
+    if re.search("clients cannot reach|clients blocked|clients wait", text):
         yield Verdict("summary", true_if(truth.out_of_reach, ALARM), text)
     if re.search("clients cannot write|refuses writes", text):
         yield Verdict("summary", true_if(truth.blocked, ALARM), text)
@@ -113,7 +113,7 @@ def judge_summary(text, truth):
         yield Verdict("summary", true_if(not truth.blocked, COMFORT), text)
     if "the blocked data is available again" in text:
         yield Verdict("summary", true_if(not truth.unread, COMFORT), text)
-    if "all OSDs are up again" in text:
+    if re.search("all (OSDs|nodes) are up again", text):
         yield Verdict("summary", true_if(not truth.down, COMFORT), text)
 
 
