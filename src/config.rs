@@ -24,6 +24,7 @@ mod raw;
 mod request_parts;
 pub(crate) mod secret;
 mod sections;
+mod switch;
 pub mod transports;
 mod value;
 pub(crate) mod webhook;

@@ -10,6 +10,7 @@ use ureq::http::Uri;
 use ureq::http::uri::Authority;
 
 use super::keys::Key;
+use super::switch::is_never_a_name;
 use super::value::{RawValue, ValueKind, is_host, split_port, split_scheme};
 use crate::text::quote;
 
@@ -28,6 +29,14 @@ pub(super) fn likely_mistake(key: &Key, given: &RawValue, value: &Json) -> Optio
         RawValue::Nothing => return None,
     };
     match key.name {
+        "ceph.command" | "consul.address" | "consul.nodes_prefix" | "state.file"
+            if matches!(given, RawValue::One(_)) && is_never_a_name(written) =>
+        {
+            Some(format!(
+                "this cannot be switched on or off, so {} is taken as a name; remove the line for the default",
+                quote(written)
+            ))
+        }
         "checks.health.ignore" => {
             let invalid = value
                 .as_array()?

@@ -69,6 +69,15 @@ fn check(table: &str, result: impl Fn(&str, &str) -> String) {
 }
 
 const UNDERSTOOD: &str = r#"
+checks.capacity.growth = true => checks.capacity.growth = "now"
+checks.capacity.growth = "on" => checks.capacity.growth = "now"
+checks.capacity.growth = "never" => checks.capacity.growth = "off"
+checks.capacity.growth = "" => checks.capacity.growth = "off"
+ceph.settle_timeout = true => ceph.settle_timeout = "15s"
+smtp.security = "" => smtp.security = "starttls"
+smtp.verify = "" => smtp.verify = true
+cluster.name = "no" => cluster.name = "no"
+ha.standby_for = "f" => ha.standby_for = "f"
 smtp.host = ["mail"] => smtp.host = "mail"
 mail.language = "de_DE.UTF-8" => mail.language = "de"
 cluster.name = 7 => cluster.name = "7"
@@ -247,6 +256,11 @@ cluster] / name = "lab" => line 1: this is taken for the heading of a section; w
 "#;
 
 const LIKELY_MISTAKES: &str = r#"
+[[recipient]] / address = "a@b.c" / quiet_hours = false / webhook = false / mention = "off" => none
+[[maintenance]] / hours = "sat 2-4" / nodes = false => line 1, maintenance[0]: silences nothing, for its list of nodes is empty
+ha.mode = "" => line 1, ha.mode: the value is empty, which means off; write "off", or remove the line
+checks.osds.enabled = "" => line 1, checks.osds.enabled: the value is empty, so it stays on; write true or false
+consul.address = false => line 1, consul.address: this cannot be switched on or off, so "false" is taken as a name; remove the line for the default
 [checks.capacity] / warn_percent = 0.7 / clear_margin_percent = 0.02 => line 2, checks.capacity.warn_percent: 0.7 means 0.7 %, not 70 %; write 70, or "0.7%"
 [checks.capacity] / warn_percent = "0.7%" / clear_margin_percent = 0.5 => none
 [checks.capacity] / warn_percent = 0 / clear_margin_percent = 0 => line 2, checks.capacity.warn_percent: with 0, any data in the cluster is above the limit
@@ -989,4 +1003,47 @@ fn webhook_and_its_key_stand_in_files_of_their_own() {
     let webhook = |settings: Settings| settings.recipients[0].webhook.clone().unwrap();
     let found = webhook(folder.load(&[]));
     assert_eq!(found.secrets(), ["https://ntfy.sh/t", "tk_1"]);
+}
+
+#[test]
+fn off_is_no_name() {
+    for key in [
+        "ha.standby_for",
+        "cluster.name",
+        "mail.link",
+        "mail.template_dir",
+        "metrics.textfile",
+        "metrics.labels",
+        "heartbeat.url",
+        "heartbeat.url_file",
+        "fallback.command",
+        "smtp.username",
+        "checks.health.ignore",
+        "checks.capacity.pools",
+        "checks.osds.hold",
+        "notify.report",
+    ] {
+        for off in ["false", "\"off\"", "Off", "\"\""] {
+            let found = settings(&format!("{key} = {off}"));
+            assert_eq!(
+                shown(&found, key).0,
+                shown(&settings(""), key).0,
+                "{key} = {off}"
+            );
+            assert_eq!(found.warnings, [""; 0]);
+        }
+        let on = settings_with(&format!("{key} = true"), &[]);
+        assert!(bare(&on.errors).contains("needs a value"), "{key}");
+    }
+}
+
+#[test]
+fn off_overrides_a_credential_and_a_blank_does_not() {
+    for (value, is_on) in [("false", false), ("\"\"", true)] {
+        let folder = Folder::new(
+            &format!("heartbeat.url = {value}"),
+            &[("heartbeat-url", b"https://a/1")],
+        );
+        assert_eq!(folder.load_as_service().heartbeat.url.is_some(), is_on);
+    }
 }

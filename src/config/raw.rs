@@ -17,6 +17,7 @@ use super::keys::{
 };
 use super::locate::state_file;
 use super::request_parts::{redact_body, redact_header};
+use super::switch::{self, Switch};
 use super::value::{RawValue, ValueKind, parse_flag};
 use super::{KeyName, Origin, SECRET_SHOWN, Secret, ShownSetting, doubt, key};
 use crate::text::one_line;
@@ -41,8 +42,8 @@ pub(super) struct RawSettings {
     pub(super) unread: BTreeSet<String>,
     /// Keys in the configuration file that no longer have an effect. Earlier releases used them.
     pub(super) obsolete_keys: BTreeSet<String>,
-    /// Keys that the configuration file leaves blank, as templates do with unused settings, or
-    /// without a value.
+    /// Keys that the configuration file leaves blank or sets to `false`, as templates do with unused
+    /// settings, or leaves without a value.
     pub(super) empty: BTreeMap<String, RawValue>,
     /// Set if a misspelt section stands in for `[smtp]`.
     pub(super) is_smtp_guessed: bool,
@@ -53,7 +54,18 @@ pub(super) struct RawSettings {
 impl RawSettings {
     pub(super) fn read_setting(&mut self, name: &str, given: &RawValue, line: usize) {
         let origin = Origin::File { line };
-        if given.is_empty() {
+        let switch = find_key(name).and_then(|key| switch::read(key, given));
+        if given.is_blank() && find_key(name).is_some_and(switch::is_on_by_default) {
+            // A template that lacks a variable must not turn a check or a verification off.
+            let message = match switch {
+                Some(_) => "the value is empty, which means off; write \"off\", or remove the line",
+                None => "the value is empty, so it stays on; write true or false",
+            };
+            self.warn_at(name, &origin, message);
+        } else if given.is_blank() || switch == Some(Switch::Unset) {
+            return self.read_empty(name, given, &origin);
+        }
+        if given.is_empty() && switch.is_none() {
             return self.read_empty(name, given, &origin);
         }
         let plain = without_index(name);
@@ -79,7 +91,7 @@ impl RawSettings {
         if *given == RawValue::Nothing {
             let message = "the value is missing, so the line is ignored and the default counts";
             self.warn_at(name, origin, message);
-        } else if !given.is_blank() && name != "checks.health.ignore" {
+        } else if matches!(given, RawValue::Many(_)) && name != "checks.health.ignore" {
             // Only for `checks.health.ignore` is an empty list the same as the default.
             let message = "the list is empty, so it is ignored and the default counts";
             self.warn_at(name, origin, message);
@@ -128,7 +140,16 @@ impl RawSettings {
         {
             return self.read_value(known, name, given, origin);
         }
-        let mut value = key.kind.read(given).unwrap_or_else(|(what, rest)| {
+        let read = match switch::read(key, given) {
+            Some(Switch::Off) => Ok(json!("off")),
+            Some(Switch::Default | Switch::Unset) => Ok(Json::Null),
+            Some(Switch::Incomplete) => Err((
+                "this needs a value, and cannot just be switched on".to_owned(),
+                Json::Null,
+            )),
+            None => key.kind.read(given),
+        };
+        let mut value = read.unwrap_or_else(|(what, rest)| {
             let message = format!("{what}; write {}", key.kind.describe_allowed());
             self.report_mistake(key, name, &origin, &message);
             rest
@@ -169,6 +190,7 @@ impl RawSettings {
         ] {
             if let (Some(text), Some(key)) = (environment.text(variable), find_key(name))
                 && !self.is_in_file(name)
+                && !self.is_declined(name)
             {
                 self.read_value(key, name, &RawValue::One(text), from(variable));
             }
@@ -183,6 +205,7 @@ impl RawSettings {
         }
         if let Some(token) = environment.text("CONSUL_HTTP_TOKEN")
             && !self.is_set(key!("consul.token_file"))
+            && !self.is_declined(key!("consul.token_file"))
         {
             self.set_secret(key!("consul.token_file"), &token, from("CONSUL_HTTP_TOKEN"));
         }
@@ -249,6 +272,15 @@ impl RawSettings {
     /// Returns whether the configuration file sets this key, even if the value is invalid.
     pub(super) fn is_configured(&self, name: &KeyName) -> bool {
         matches!(self.values.get(&**name), Some((_, Origin::File { .. })))
+    }
+
+    /// Returns whether the file sets an optional key, with or without `_file`, to a word such as
+    /// `false`. Unlike a blank, the word also overrides the environment and systemd's credentials.
+    pub(super) fn is_declined(&self, name: &KeyName) -> bool {
+        [&**name, name.trim_end_matches("_file")]
+            .iter()
+            .filter_map(|it| self.empty.get(*it))
+            .any(|given| !given.is_empty())
     }
 
     pub(super) fn is_in_file(&self, name: &KeyName) -> bool {

@@ -170,6 +170,7 @@ fn read_secret(raw: &mut RawSettings, key: &KeyName, name: &str, environment: &E
         .and_then(|it| access::explain_unreadable(it, environment));
     let path = match file {
         Some(ref file) if kept.is_none() => file.clone(),
+        None if raw.is_declined(key) => return,
         _ => {
             let Some((path, origin)) = find_credential(environment, name) else {
                 // Report an unreadable file only in the service, which needs all secrets. Most

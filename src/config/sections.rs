@@ -11,7 +11,7 @@ use serde_json::json;
 
 use super::hours::Hours;
 use super::raw::RawSettings;
-use super::value::split_scheme;
+use super::value::{RawValue, split_scheme};
 use super::{
     Checks, Consul, Heartbeat, KeyName, Labels, Mail, MaintenanceWindow, Metrics, Notify, Origin,
     Recipient, Settings, duration, key, lint, webhook, zone,
@@ -193,7 +193,7 @@ fn build_recipients(raw: &mut RawSettings) -> Vec<Recipient> {
                 .iter()
                 .filter_map(|name| raw.empty.get(&**name))
                 .collect();
-            if !empty.is_empty() && empty.iter().all(|given| given.is_blank()) {
+            if !empty.is_empty() && empty.iter().all(|given| matches!(given, RawValue::One(_))) {
                 raw.warn_at(&section, &origin, message);
             } else {
                 raw.error(&section, &origin, message);
