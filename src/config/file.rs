@@ -11,7 +11,7 @@ use std::path::Path;
 
 use self::document::{Document, Section, Setting, dotted_name};
 use self::misspelt::{has_main_key, stand_in};
-use super::keys::{REPEATED, find_key, is_section, keys_of, table_of};
+use super::keys::{REPEATED, find_key, is_section, keys_of, misplaced_in, table_of};
 use super::raw::RawSettings;
 use super::value::{RawValue, ValueKind};
 use super::{KeyName, Origin, key};
@@ -38,6 +38,10 @@ pub(super) fn read(path: &Path, text: &str, raw: &mut RawSettings) {
     for &line in &document.broken_headings {
         let message = "this is taken for the heading of a section; write [NAME]";
         raw.error("", &Origin::File { line }, message);
+    }
+    for &line in &document.unclear_values {
+        let message = "it is unclear what belongs to this value, which is read up to the first # or the end of the line; write NAME = \"VALUE\"";
+        raw.warn_at("", &Origin::File { line }, message);
     }
     let mut unknown = Vec::new();
     for section in in_file_order(&document) {
@@ -194,6 +198,12 @@ fn read_settings<'a>(
         if let Some(table) = table_of(&key)
             && let RawValue::One(entry) = &setting.given
         {
+            if let Some(meant) = misplaced_in(table, &key[table.len() + 1..]) {
+                let message = format!(
+                    "this is read as a name in {table}, not as the setting {meant}; move the line to the section of that setting"
+                );
+                raw.warn_at(&key, &Origin::File { line: setting.line }, &message);
+            }
             if !setting.given.is_blank() {
                 // Unlike a key, the name of a host or a pool keeps its case and its hyphens.
                 let pair = vec![written[table.len() + 1..].to_owned(), entry.clone()];

@@ -454,6 +454,21 @@ pub(super) fn synonym(name: &str) -> &str {
     known.map_or(name, |(_, meant)| meant)
 }
 
+/// What people call a key that holds a URL.
+const URL_WORDS: [&str; 6] = ["url", "uri", "link", "runbook", "dashboard", "wiki"];
+
+/// Returns the key for the URL that people mean in a section. The most similar name is a bad hint:
+/// as `heartbeat.url`, a wiki would count as a heartbeat.
+fn url_key(section: &str) -> Option<&'static str> {
+    match section {
+        "mail" | "cluster" | "notify" => Some("mail.link"),
+        "consul" => Some("consul.address"),
+        "smtp" | "smtp.relay" => Some("smtp.host"),
+        "smtp.oauth2" | "smtp.relay.oauth2" => Some("smtp.oauth2.token_url"),
+        _ => None,
+    }
+}
+
 /// Names that are less similar than this, from 0 to 1, are not a typing mistake.
 const MIN_SIMILARITY: f64 = 0.6;
 
@@ -470,6 +485,11 @@ pub(super) fn suggest_key(name: &str) -> String {
             "it belongs in its own section: write {last} = ... below the heading {}",
             heading(own)
         );
+    }
+    if let Some(key) =
+        url_key(section).filter(|_| last.split('_').all(|it| URL_WORDS.contains(&it)))
+    {
+        return format!("did you mean {key}?");
     }
     let similarity = |key: &Key| {
         let own_last = key.name.rsplit('.').next().unwrap_or(key.name);
@@ -505,6 +525,18 @@ pub(super) fn table_of(entry: &str) -> Option<&'static str> {
             .strip_prefix(it)
             .is_some_and(|rest| rest.starts_with('.'))
     })
+}
+
+/// Returns the key that an entry of a table is named after. In TOML, every line below the heading
+/// of a table is an entry.
+pub(super) fn misplaced_in(table: &str, entry: &str) -> Option<&'static str> {
+    let (section, _) = table.rsplit_once('.')?;
+    // A single word of another section, such as `file`, may well be the name of a pool.
+    let is_elsewhere = |key: &&Key| {
+        entry.contains(['_', '.']) && format!(".{}", key.name).ends_with(&format!(".{entry}"))
+    };
+    let key = find_key(&format!("{section}.{entry}")).or_else(|| KEYS.iter().find(is_elsewhere))?;
+    Some(key.name)
 }
 
 /// Returns `[smtp]` or `[[recipient]]`.

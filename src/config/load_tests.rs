@@ -69,6 +69,13 @@ fn check(table: &str, result: impl Fn(&str, &str) -> String) {
 }
 
 const UNDERSTOOD: &str = r#"
+checks.capacity.pools = { vms: 75 } => checks.capacity.pools."vms" = 75.0
+checks.capacity.pools = {"a":70,"vms":75} => checks.capacity.pools."vms" = 75.0
+checks.capacity.pools = { vms = 82,5, b = 70 } => checks.capacity.pools."vms" = 82.5
+checks.capacity.pools = { a = 70 %; .mgr = 75 % } => checks.capacity.pools.".mgr" = 75.0
+checks.capacity = { pools = { a = 70 vms = 75 } } => checks.capacity.pools."vms" = 75.0
+recipient = [ / { address = a@b.c }, / { address = d@e.f, g@h.i, checks = [osds] }, / ] => recipient[1].address = ["d@e.f", "g@h.i"]
+recipient = { address = "a@b.c" severity = critical => recipient[0].address = "a@b.c"
 checks.capacity.growth = true => checks.capacity.growth = "now"
 checks.capacity.growth = "on" => checks.capacity.growth = "now"
 checks.capacity.growth = "never" => checks.capacity.growth = "off"
@@ -203,6 +210,8 @@ checks.osds.hosts = { ceph-a = node1 } => checks.osds.hosts."ceph-a" = "node1"
 "#;
 
 const MISTAKES: &str = r#"
+checks.capacity.pools = { vms 75 } => line 1: this is no setting and left out; write NAME = "VALUE", or # in front of a comment
+mail.url = "https://a" => line 1, mail.url: unknown key, ignored; did you mean mail.link?
 [smtp] / host mail => line 2: this is no setting and left out; write NAME = "VALUE", or # in front of a comment
 [smtp] / ] / host = "mail" => line 2: this is no setting and left out; write NAME = "VALUE", or # in front of a comment
 [smtp] /  / port = 70000 => line 3, smtp.port: "70000" cannot be used; write a whole number from 1 to 65535
@@ -256,6 +265,10 @@ cluster] / name = "lab" => line 1: this is taken for the heading of a section; w
 "#;
 
 const LIKELY_MISTAKES: &str = r#"
+[checks.capacity.pools] / warn_percent = 70 => line 2, checks.capacity.pools.warn_percent: this is read as a name in checks.capacity.pools, not as the setting checks.capacity.warn_percent; move the line to the section of that setting
+[checks.osds.hosts] / hold = "5m" => line 2, checks.osds.hosts.hold: this is read as a name in checks.osds.hosts, not as the setting checks.osds.hold; move the line to the section of that setting
+checks.capacity.pools = { a = 70, a = 80 } => line 1, checks.capacity.pools: this name is there twice; the last one counts
+mail.link = https://a/b # ours => none
 [[recipient]] / address = "a@b.c" / quiet_hours = false / webhook = false / mention = "off" => none
 [[maintenance]] / hours = "sat 2-4" / nodes = false => line 1, maintenance[0]: silences nothing, for its list of nodes is empty
 ha.mode = "" => line 1, ha.mode: the value is empty, which means off; write "off", or remove the line
@@ -1045,5 +1058,22 @@ fn off_overrides_a_credential_and_a_blank_does_not() {
             &[("heartbeat-url", b"https://a/1")],
         );
         assert_eq!(folder.load_as_service().heartbeat.url.is_some(), is_on);
+    }
+}
+
+#[test]
+fn value_with_unclear_bounds_is_a_warning() {
+    for line in [
+        "mail.link = https://a/#/osd",
+        "mail = { link = https://a/#/osd }",
+        "cluster.name = lab #2",
+        "cluster.name = lab // ours",
+        "cluster.name = lab;",
+        "cluster.name == lab",
+    ] {
+        assert!(
+            bare(&settings(line).warnings).contains("it is unclear"),
+            "{line}"
+        );
     }
 }

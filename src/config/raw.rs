@@ -172,7 +172,17 @@ impl RawSettings {
         }
         match (self.values.get_mut(name), &mut value) {
             (Some((Json::Array(known), _)), Json::Array(more)) => known.append(more),
-            (Some((Json::Object(known), _)), Json::Object(more)) => known.append(more),
+            (Some((Json::Object(known), _)), Json::Object(more)) => {
+                let is_repeated = more.keys().any(|it| known.contains_key(it));
+                known.append(more);
+                if is_repeated {
+                    self.warn_at(
+                        name,
+                        &origin,
+                        "this name is there twice; the last one counts",
+                    );
+                }
+            }
             (Some(_), Json::Null) => {}
             _ => self.set(&KeyName::unchecked(name), value, origin),
         }

@@ -15,6 +15,8 @@ pub(super) struct Document {
     pub(super) invalid_lines: Vec<usize>,
     /// The numbers of the lines that count as a heading although they do not begin with `[`.
     pub(super) broken_headings: Vec<usize>,
+    /// The numbers of the lines whose value lacks quotes, and may begin or end elsewhere.
+    pub(super) unclear_values: Vec<usize>,
 }
 
 /// A table of TOML, whether it is written with a heading, in braces or with dotted keys.
@@ -46,6 +48,7 @@ impl Document {
             sections: Vec::new(),
             invalid_lines: Vec::new(),
             broken_headings: Vec::new(),
+            unclear_values: Vec::new(),
         };
         document.begin(String::new(), 1);
         document

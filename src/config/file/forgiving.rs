@@ -7,7 +7,7 @@ use std::iter;
 
 use toml::de::{DeTable, DeValue};
 
-use super::document::{Document, ROOT, Setting, Source};
+use super::document::{Document, ROOT, Setting, Source, dotted_name};
 use crate::config::value::{INVISIBLE, QUOTES, RawValue, unquote};
 
 /// No setting nests brackets deeper. The limit keeps a file full of open brackets from being
@@ -46,32 +46,158 @@ pub(super) fn read(text: &str) -> Document {
             continue;
         };
         let below = &lines[number..];
-        let (value, more_lines) =
-            toml_value(start, below).unwrap_or_else(|| loose_value(start, below));
+        let (value, more_lines) = toml_value(start, below).unwrap_or_else(|| {
+            let (loose, count) = loose_value(start, below);
+            let mut written = iter::once(&start).chain(&below[..count]);
+            if !is_toml(&loose) && written.any(|it| has_unclear_bounds(it)) {
+                document.unclear_values.push(number);
+            }
+            (loose, count)
+        });
         add(&mut document, section, key_name(name), &value, number);
         number += more_lines;
     }
     document
 }
 
+/// Returns whether a mark may or may not belong to a value without quotes, as in `a.org/#/osd`,
+/// `ticket #12`, `lab // ours`, `lab;` or `name == lab`.
+fn has_unclear_bounds(line: &str) -> bool {
+    let value = strip_comment(line);
+    let comment = line.trim_start().strip_prefix(value).unwrap_or_default();
+    let is_enclosed =
+        value.is_empty() || value.ends_with(QUOTES) || value.ends_with([']', '}', ',']);
+    let is_number = comment
+        .trim_start()
+        .chars()
+        .nth(1)
+        .is_some_and(|c| c.is_ascii_digit());
+    let has_other_comment = outside_quotes(value)
+        .any(|(at, _)| [" //", " ;"].iter().any(|it| value[at..].starts_with(it)));
+    (!is_enclosed && (comment.starts_with('#') || is_number))
+        || has_other_comment
+        || value.starts_with(['=', '>'])
+        || value.ends_with(';')
+}
+
 fn add(document: &mut Document, section: usize, name: String, value: &str, line: usize) {
     let text = format!("x = {value}");
-    let (table, errors) = DeTable::parse_recoverable(&text);
-    // In braces, the `toml` crate's own recovery finds the values without quotes.
-    let has_braces = value
-        .trim_start_matches(['[', ' ', '\t', '\n'])
-        .starts_with('{');
-    match table.get_ref().get("x") {
-        Some(parsed) if errors.is_empty() || has_braces => {
-            document.add(section, &name, line, parsed, &Source::new(&text, line));
-        }
-        _ => document.sections[section].settings.push(Setting {
-            name,
-            given: guess_value(value),
-            verbatim: None,
-            line,
-        }),
+    if let Ok(table) = DeTable::parse(&text)
+        && let Some(parsed) = table.get_ref().get("x")
+    {
+        return document.add(section, &name, line, parsed, &Source::new(&text, line));
     }
+    let given = if !has_braces(value) {
+        guess_value(value)
+    } else if let Some(parts) = split_outside_brackets(without_brackets(value), |_, rest| {
+        rest.starts_with([',', '\n', '{'])
+    })
+    .filter(|_| value.starts_with('['))
+    {
+        for part in parts {
+            add(document, section, name.clone(), part, line);
+        }
+        return;
+    } else if let Some(entries) = table_entries(value) {
+        return add_table(document, section, &name, &entries, line);
+    } else {
+        document.invalid_lines.push(line);
+        RawValue::Nothing
+    };
+    document.sections[section].settings.push(Setting {
+        name,
+        given,
+        verbatim: None,
+        line,
+    });
+}
+
+fn add_table(
+    document: &mut Document,
+    parent: usize,
+    name: &str,
+    entries: &[(&str, &str)],
+    line: usize,
+) {
+    // `recipient = { ops = { ... } }` is not a recipient itself.
+    let (section, prefix) = if entries.iter().all(|(_, value)| has_braces(value)) {
+        (parent, name)
+    } else {
+        let full = dotted_name(&document.sections[parent].name, name);
+        (document.begin(full, line), "")
+    };
+    for (key, value) in entries {
+        add(
+            document,
+            section,
+            dotted_name(prefix, &key_name(key)),
+            value,
+            line,
+        );
+    }
+}
+
+fn has_braces(value: &str) -> bool {
+    value
+        .trim_start_matches(['[', ' ', '\t', '\n'])
+        .starts_with('{')
+}
+
+/// Removes the outermost brackets or braces. The closing one may be missing.
+fn without_brackets(value: &str) -> &str {
+    let close = if value.starts_with('[') { ']' } else { '}' };
+    let inner = value
+        .strip_prefix(['[', '{'])
+        .unwrap_or(value)
+        .trim_end_matches([' ', '\n', ';']);
+    inner.strip_suffix(close).unwrap_or(inner)
+}
+
+/// Returns the names and values in braces. A value ends only where the next name begins, so `82,5`
+/// is read as it is on a line of its own.
+fn table_entries(value: &str) -> Option<Vec<(&str, &str)>> {
+    // The colon in `22:00` follows no name.
+    let is_name = |name: &str| {
+        name.starts_with(QUOTES) || (name.contains(char::is_alphabetic) && !name.contains(' '))
+    };
+    let parts = split_outside_brackets(without_brackets(value), |before, rest| {
+        let lacks_comma = before.ends_with(|c: char| c.is_ascii_digit() || "\"']}".contains(c));
+        let next = rest.strip_prefix(|c| ",;\n".contains(c) || (c == ' ' && lacks_comma));
+        next.and_then(parse_assignment)
+            .is_some_and(|(name, _)| is_name(name))
+    });
+    parts
+        .filter(|it| !it.is_empty())?
+        .into_iter()
+        .map(parse_assignment)
+        .collect()
+}
+
+/// Splits wherever `is_boundary` accepts the texts before and after. Returns `None` if brackets are
+/// nested too deeply.
+fn split_outside_brackets(
+    text: &str,
+    is_boundary: impl Fn(&str, &str) -> bool,
+) -> Option<Vec<&str>> {
+    let (mut depth, mut start) = (0, 0);
+    let mut parts = Vec::new();
+    for (at, c) in outside_quotes(text) {
+        if depth == 0 && is_boundary(&text[..at], &text[at..]) {
+            parts.push(&text[start..at]);
+            start = at;
+        }
+        match c {
+            '[' | '{' if depth == MAX_DEPTH => return None,
+            '[' | '{' => depth += 1,
+            ']' | '}' => depth = depth.saturating_sub(1),
+            _ => {}
+        }
+    }
+    parts.push(&text[start..]);
+    let bare = parts
+        .into_iter()
+        .map(|it| it.trim_matches(|c| is_blank(c) || ",;".contains(c)));
+    Some(bare.filter(|it| !it.is_empty()).collect())
 }
 
 fn is_blank(c: char) -> bool {
