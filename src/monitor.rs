@@ -9,7 +9,7 @@
 //! A module imports only modules that come later in this list. A test enforces that.
 //!
 //! 1. The steps of a pass: `inquiry` and `settling` decide what else to ask, then `evaluation`
-//!    runs.
+//!    runs, and `names` compares the settings with its result.
 //! 2. The rules: `checks` find problems, `rating` says how bad they are, and `foresight` what one
 //!    more failure would do.
 //! 3. What is known: `standby` and `situation` answer questions about the `cluster`, which has its
@@ -28,6 +28,7 @@ pub mod foresight;
 pub(crate) mod harm;
 pub mod inquiry;
 pub(crate) mod memory;
+pub(crate) mod names;
 pub mod problems;
 pub(crate) mod rating;
 pub(crate) mod settling;

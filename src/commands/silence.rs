@@ -15,7 +15,6 @@ use super::ok_to_stop::warn_before_stop;
 use crate::cli;
 use crate::history::plans::Origin;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::memory::gateways::GatewayService;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::silence::times::{parse_from, parse_until};
 use crate::monitor::problems::silence::{MAX_SILENCES, OsdRange, Silence, SilenceScope};
@@ -27,7 +26,7 @@ use crate::state::State;
 use crate::state::admin_changes::AdminAction;
 use crate::text::{
     format_duration, format_time, is_same_machine, list_first, machine_name, most_similar,
-    natural_cmp, sanitize_name, short_hash, strip_device_class,
+    natural_cmp, sanitize_name, short_hash,
 };
 
 pub(crate) fn add(
@@ -171,17 +170,18 @@ fn describe_typos(unknown: &[UnknownNode]) -> Option<String> {
     (!messages.is_empty()).then(|| messages.join("; "))
 }
 
-/// Returns none while the machines of the cluster are unknown.
 fn unknown_nodes(context: &Context, nodes: &[String], cluster: &Cluster) -> Vec<UnknownNode> {
-    let mut known: Vec<&str> = cluster.machines().map(|name| name.0.as_str()).collect();
+    let mut known = cluster.node_names(&context.settings.checks.hosts);
     if known.is_empty() {
-        return Vec::new();
+        let unchecked = |node: &String| UnknownNode {
+            message: format!(
+                "cannot check the name {} yet, because no run has seen the nodes",
+                sanitize_name(node)
+            ),
+            is_typo: false,
+        };
+        return nodes.iter().map(unchecked).collect();
     }
-    known.extend(known.clone().into_iter().map(strip_device_class));
-    let hosts = &context.settings.checks.hosts.0;
-    known.extend(hosts.keys().chain(hosts.values()).map(String::as_str));
-    let gateways = cluster.gateways.values().flat_map(GatewayService::expected);
-    known.extend(gateways.filter_map(|it| it.host.as_deref()));
     // Of names that are equally near, the last one is taken.
     known.sort_by(|a, b| natural_cmp(b, a));
     let if_unknown = |node: &String| {

@@ -44,6 +44,7 @@ pub(crate) fn status(context: &Context, format: OutputFormat) -> Result<Completi
         unshared: context.reason_for_not_sharing(&state),
         standby: describe_standby(context, &state),
         planned: silence::planned::describe(context, &state),
+        unmatched_names: context.unmatched_names(&state),
         shows_risks: context.settings.reports_risks,
         first_step: screen::first_step(&state.cluster, watcher, &context.english),
     };
@@ -101,7 +102,7 @@ fn to_json(context: &Context, state: &State) -> Value {
             problems[check.as_str()][&entity.key().0] = problem_to_json(cluster, problem);
         }
     }
-    json!({
+    let mut document = json!({
         "version": 1,
         "cluster": state.name,
         "last_pass": state.last_pass,
@@ -141,7 +142,12 @@ fn to_json(context: &Context, state: &State) -> Value {
             "pending": queue.len(), "held": queue.held_count(), "oldest": queue.oldest(),
             "last_error": queue.last_error(),
         },
-    })
+    });
+    let names = context.unmatched_names(state);
+    if !names.is_empty() {
+        document["unmatched_names"] = json!(names);
+    }
+    document
 }
 
 fn reasons_to_json(context: &Context, cluster: &Cluster) -> Value {

@@ -1,6 +1,6 @@
 //! What petanotify remembers about the cluster from one pass to the next.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -86,6 +86,12 @@ pub struct Cluster {
     /// The fullest pools, each with its use in percent of its room or its quota.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub fullest_pools: Vec<(String, u32)>,
+    /// The pools of `checks.capacity.pools` that Ceph's answer lacked in the last pass.
+    #[serde(
+        skip_serializing_if = "is_default",
+        deserialize_with = "deserialize_or_default"
+    )]
+    pub missing_pools: BTreeSet<String>,
     /// Ceph's words for the health checks that get no mail of their own. The key is the code.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub unmailed_warnings: BTreeMap<String, String>,

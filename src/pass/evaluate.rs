@@ -12,6 +12,7 @@ use crate::config::Severity;
 use crate::monitor::Category;
 use crate::monitor::checks::EvaluationRules;
 use crate::monitor::evaluation::Observations;
+use crate::monitor::names::missing_pools;
 use crate::monitor::problems::incident::TopicState;
 use crate::notify::contacts::Contacts;
 use crate::notify::deadlines::SendReason;
@@ -88,6 +89,12 @@ pub(crate) fn evaluate(
     state
         .notified
         .adopt_harms(state.cluster.assessment(), |it| it.answers.is_some());
+    state.cluster.missing_pools = observed
+        .space
+        .iter()
+        .flatten()
+        .flat_map(|it| missing_pools(&settings.checks.pools, it))
+        .collect();
     let disks = observed.disks.clone();
     state.cluster.evaluate(observed, rules, context.now);
     if let Some(disks) = &disks {

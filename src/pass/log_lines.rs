@@ -28,6 +28,9 @@ pub(crate) fn log_fields(state: &State, mail: &QueuedMail) -> String {
 
 pub(crate) fn log_findings(context: &Context, state: &State) {
     let log = &context.log;
+    for message in context.unmatched_names(state) {
+        log.warning(message);
+    }
     for (name, outcome) in &state.cluster.checks {
         if let Some(error) = &outcome.error {
             log.error(format!("check {name}: {}", one_line(error)));

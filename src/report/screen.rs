@@ -87,6 +87,8 @@ pub struct ScreenView {
     pub shows_risks: bool,
     /// A line for each silence that has not begun.
     pub planned: Vec<String>,
+    /// A line for each name in the settings that matches nothing.
+    pub unmatched_names: Vec<String>,
     pub first_step: Option<StepText>,
 }
 
@@ -144,6 +146,12 @@ pub fn render_status(
         screen.write_line("in Ceph", Style::yellow, &text);
     }
     screen.write_risks();
+    screen.write_lines(
+        "settings",
+        Style::yellow,
+        &view.unmatched_names,
+        "petanotify check --dry-run",
+    );
     screen.write_last_pass();
     if let Some(text) = &view.standby {
         screen.write_line("sender", unstyled, text);

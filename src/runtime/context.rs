@@ -174,6 +174,17 @@ impl Context {
         primary.filter(|it| !is_on_node(it, &self.node_name(), &self.settings.checks.hosts))
     }
 
+    /// Returns a message for each name in the settings that has no effect in this cluster.
+    pub(crate) fn unmatched_names(&self, state: &State) -> Vec<String> {
+        let mut messages = state.cluster.unknown_names(&self.settings);
+        if let (Some(own), None) = (&self.settings.ha.standby_for, self.standby_for()) {
+            messages.push(format!(
+                "ha.standby_for: {own} is this node, so it sends all alerts itself"
+            ));
+        }
+        messages
+    }
+
     /// Returns `None` unless this node is a standby.
     pub(crate) fn primary(&self, state: &State) -> Option<Primary> {
         Some(

@@ -11,6 +11,7 @@ mod growth;
 mod health;
 mod hidden_outages;
 mod language;
+mod names;
 mod on_call;
 mod pass;
 mod planned;

@@ -322,6 +322,15 @@ fn check_state(context: &Context) -> Vec<Diagnostic> {
         ),
         None => STATE.ok(message),
     }];
+    let nodes = loaded
+        .state
+        .cluster
+        .unknown_maintenance_nodes(&context.settings);
+    found.extend(
+        nodes.into_iter().map(|it| {
+            Subject("config", "maintenance").warning(it, "List the hosts:\n  ceph node ls")
+        }),
+    );
     found.extend(loaded.problems.iter().map(|problem| {
         let advice = "The next run goes on from what is left, and says so in its log.";
         Subject("state", "file").warning(problem.as_str(), advice)

@@ -221,6 +221,7 @@ pub(super) fn render_screen(state: &State, now: Timestamp) -> Text {
     const LABELS: [&str; 3] = ["urgent", "clients", "data"];
     let view = ScreenView {
         first_step: None,
+        unmatched_names: Vec::new(),
         style: Style {
             color: false,
             unicode: false,
