@@ -18,6 +18,7 @@ use crate::monitor::cluster::Cluster;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::silence::times::{parse_from, parse_until};
 use crate::monitor::problems::silence::{MAX_SILENCES, OsdRange, Silence, SilenceScope};
+use crate::monitor::standby::is_on_node;
 use crate::monitor::{Category, age};
 use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
@@ -93,6 +94,7 @@ pub(crate) fn add(
     }
     warn_of_unknown_osds(context, &silence.scope, &cluster);
     super::remind_of_primary(context);
+    remind_of_standby(context, &options.nodes);
     if options.format.json {
         context.print_json(&json!({"version": 1, "silence": silence_to_json(&silence)}))?;
     } else {
@@ -107,6 +109,19 @@ pub(crate) fn add(
         warn_before_stop(context, &cluster, &options.nodes);
     }
     Ok(Completion::Complete)
+}
+
+/// A primary cannot know whether it has a standby, which would report its reboot.
+fn remind_of_standby(context: &Context, nodes: &[String]) {
+    let settings = &context.settings;
+    let may_be_primary = !settings.shares_state() && context.standby_for().is_none();
+    if may_be_primary
+        && nodes
+            .iter()
+            .any(|it| is_on_node(it, &context.node_name(), &settings.checks.hosts))
+    {
+        context.log.notice("if this node has a standby, run the same command there, or the standby reports this node as down");
+    }
 }
 
 /// Leaves out the domain of a machine to which Consul and CRUSH give different ones.

@@ -61,7 +61,7 @@ pub(crate) fn status(context: &Context, format: OutputFormat) -> Result<Completi
 
 fn describe_standby(context: &Context, state: &State) -> Option<String> {
     let duty = match context.primary(state)? {
-        Primary::Up => "which is up and sends the mail",
+        Primary::Up => "which Ceph shows as up, so this node sends no new alerts",
         Primary::Down => "which is down, so this node sends the mail",
         Primary::Unknown => "of which Ceph shows nothing, so this node sends the mail",
     };

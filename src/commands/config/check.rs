@@ -201,11 +201,9 @@ fn check_settings(
 ) -> Vec<Diagnostic> {
     let settings = &context.settings;
     let mut found = match &settings.config_file {
+        _ if !settings.errors.is_empty() || !settings.warnings.is_empty() => Vec::new(),
         Some(file) => vec![FILE.ok(file.display().to_string())],
-        None if settings.errors.is_empty() => {
-            vec![FILE.ok("no file: the defaults and PetaSAN's settings count")]
-        }
-        None => Vec::new(),
+        None => vec![FILE.ok("no file: the defaults and PetaSAN's settings count")],
     };
     let show = "What counts now:\n  petanotify config show";
     let errors = settings.errors.iter();

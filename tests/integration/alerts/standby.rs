@@ -167,3 +167,23 @@ fn host_is_dead_before_ceph_warns_of_its_monitor() {
     });
     assert_says(&mails, &["but today", "monitor"], &[]);
 }
+
+#[test]
+fn silence_for_this_node_reminds_of_a_standby() {
+    let site = Site::new();
+    for (node, reminds) in [("NODE1", true), ("node2", false)] {
+        let run = site
+            .cluster
+            .run(&["silence", "add", "--node", node, "--for", "1h"]);
+        assert_eq!(run.exits(0).stderr.contains("has a standby"), reminds);
+    }
+}
+
+#[test]
+fn standby_does_not_claim_that_its_primary_sends() {
+    assert_says(
+        &standby_for("node2").cluster.run(&["status"]).stdout,
+        &["Ceph shows"],
+        &["sends the mail"],
+    );
+}

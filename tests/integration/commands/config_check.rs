@@ -846,3 +846,13 @@ fn user_is_not_told_to_give_the_service_what_only_they_lack() {
         "{said}"
     );
 }
+
+#[test]
+fn wrong_file_and_missing_standby_are_not_ok() {
+    let mut cluster = cluster();
+    cluster.set("ha.mode", "\"off\"");
+    cluster.set("mail.url", "\"https://wiki.example.org\"");
+    let found = Found::by(&cluster);
+    assert_eq!(found.checks[0]["outcome"], "failed");
+    found.told("ha", "standby", "note", "nobody hears", &[]);
+}

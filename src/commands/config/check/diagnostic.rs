@@ -18,6 +18,8 @@ const SHOWN_NAMES: [(&str, &str); 1] = [("last pass", "last run")];
 #[serde(rename_all = "snake_case")]
 pub(super) enum Grade {
     Ok,
+    /// Advice about something that this node cannot test.
+    Note,
     Warning,
     Failed,
 }
@@ -45,6 +47,13 @@ impl Subject {
             outcome: Grade::Warning,
             advice: Some(to_sentence(error.advice.as_deref().unwrap_or(otherwise))),
             ..self.ok(error)
+        }
+    }
+
+    pub(super) fn note(self, found: impl Into<ClientError>, otherwise: &str) -> Diagnostic {
+        Diagnostic {
+            outcome: Grade::Note,
+            ..self.warning(found, otherwise)
         }
     }
 
@@ -88,6 +97,7 @@ impl Diagnostic {
         type Paint = fn(&Style, &str) -> String;
         let (sign, word, paint): (_, _, Paint) = match self.outcome {
             Grade::Ok => ("✓ ", "ok       ", Style::green),
+            Grade::Note => ("? ", "note     ", Style::bold),
             Grade::Warning => ("! ", "warning  ", Style::yellow),
             Grade::Failed => ("✗ ", "failed   ", Style::red),
         };

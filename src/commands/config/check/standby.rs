@@ -30,9 +30,10 @@ pub(super) fn diagnose(context: &Context, answers: &Answers) -> Option<Diagnosti
 fn advise_lone_watcher(context: &Context) -> Option<Diagnostic> {
     let node = sanitize_name(&context.node_name());
     let is_alone = !context.settings.shares_state() && context.heartbeat_url().is_none();
-    is_alone.then(|| STANDBY.ok(format!(
-        "to hear of the death of {node} itself, set heartbeat.url here, or ha.standby_for = \"{node}\" on a second node"
-    )))
+    let found = format!("unless {node} has a standby, nobody hears of its death");
+    let advice =
+        format!("Set heartbeat.url here, or ha.standby_for = \"{node}\" on a second node.");
+    is_alone.then(|| STANDBY.note(found, &advice))
 }
 
 /// Returns `None` if Ceph has not answered, which another test reports.
