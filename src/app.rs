@@ -123,9 +123,9 @@ fn run_as_service(
             );
         }
         // The other process writes into a pipe, so it can't see that the mail is saved in a file.
-        Some(Command::Queue(Queue::Show(options)))
-            if !options.raw && !options.format.json && log.console().is_stdout_a_file() =>
-        {
+        Some(Command::Queue {
+            action: Some(Queue::Show(options)),
+        }) if !options.raw && !options.format.json && log.console().is_stdout_a_file() => {
             &["--raw"]
         }
         _ => &[],
@@ -286,13 +286,31 @@ fn run_command(
         Command::Status(options) => commands::status::status(context, options.format),
         Command::History(options) => commands::history::history(context, options),
         Command::Report(options) => commands::report::report(context, *options),
-        Command::Queue(Queue::List(format)) => commands::queue::list(context, *format),
-        Command::Queue(Queue::Show(options)) => commands::queue::show(context, options),
-        Command::Queue(Queue::Flush(format)) => commands::queue::flush(context, *format),
-        Command::Queue(Queue::Drop(options)) => commands::queue::remove(context, options),
-        Command::Silence(Silence::Add(options)) => commands::silence::add(context, options),
-        Command::Silence(Silence::List(format)) => commands::silence::list(context, *format),
-        Command::Silence(Silence::End(options)) => commands::silence::end(context, options),
+        Command::Queue { action: None } => commands::queue::list(context, OutputFormat::default()),
+        Command::Queue {
+            action: Some(Queue::List(format)),
+        } => commands::queue::list(context, *format),
+        Command::Queue {
+            action: Some(Queue::Show(options)),
+        } => commands::queue::show(context, options),
+        Command::Queue {
+            action: Some(Queue::Flush(format)),
+        } => commands::queue::flush(context, *format),
+        Command::Queue {
+            action: Some(Queue::Drop(options)),
+        } => commands::queue::remove(context, options),
+        Command::Silence {
+            action: Some(Silence::Add(options)),
+        } => commands::silence::add(context, options),
+        Command::Silence { action: None } => {
+            commands::silence::list(context, OutputFormat::default())
+        }
+        Command::Silence {
+            action: Some(Silence::List(format)),
+        } => commands::silence::list(context, *format),
+        Command::Silence {
+            action: Some(Silence::End(options)),
+        } => commands::silence::end(context, options),
         Command::Ack(options) => commands::ack::ack(context, options),
         Command::Risks(options) => commands::risks::risks(context, options),
         Command::OkToStop(options) => commands::ok_to_stop::ok_to_stop(context, options),

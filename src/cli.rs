@@ -96,24 +96,24 @@ Examples:
   petanotify report --html >report.html   with the chart, for a browser")]
     Report(Report),
     /// List, show, flush or drop the queued mails
-    #[command(
-        subcommand,
-        after_help = "\
+    #[command(after_help = "\
 Examples:
   petanotify queue list              which mails wait, and why
-  petanotify queue flush             try all of them now"
-    )]
-    Queue(Queue),
+  petanotify queue flush             try all of them now")]
+    Queue {
+        #[command(subcommand)]
+        action: Option<Queue>,
+    },
     /// Stop mails for some time, for example during maintenance
-    #[command(
-        subcommand,
-        after_help = "\
+    #[command(after_help = "\
 Examples:
   petanotify silence add --node node3 --for 2h
   petanotify silence list            what is silenced, and until when
-  petanotify silence end 1           before its time"
-    )]
-    Silence(Silence),
+  petanotify silence end 1           before its time")]
+    Silence {
+        #[command(subcommand)]
+        action: Option<Silence>,
+    },
     /// Acknowledge problems, so that no more mails report them
     ///
     /// The next mail about them is the all-clear, unless they get worse, affect clients or data

@@ -94,8 +94,12 @@ impl ServiceNeed {
                 | Report(_)
                 | cli::Command::Risks(_)
                 | cli::Command::OkToStop(_)
-                | cli::Command::Queue(Queue::Show(_) | Queue::Flush(_) | Queue::Drop(_))
-                | cli::Command::Silence(Silence::Add(_) | Silence::End(_))
+                | cli::Command::Queue {
+                    action: Some(Queue::Show(_) | Queue::Flush(_) | Queue::Drop(_)),
+                }
+                | cli::Command::Silence {
+                    action: Some(Silence::Add(_) | Silence::End(_)),
+                }
                 | cli::Command::Config(Config::Show(_)),
             ) => ServiceNeed::Secrets,
             None
@@ -104,8 +108,12 @@ impl ServiceNeed {
                 | History(_)
                 | Completions(_)
                 | Demo(_)
-                | cli::Command::Queue(Queue::List(_))
-                | cli::Command::Silence(Silence::List(_))
+                | cli::Command::Queue {
+                    action: None | Some(Queue::List(_)),
+                }
+                | cli::Command::Silence {
+                    action: None | Some(Silence::List(_)),
+                }
                 | cli::Command::Config(Config::Templates(_) | Config::Init(_)),
             ) => ServiceNeed::Nothing,
         }

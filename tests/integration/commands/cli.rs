@@ -58,7 +58,7 @@ fn wrong_usage_exits_2() {
         &["--color", "sometimes", "status"],
         &["-q", "-v", "status"],
         &["--config"],
-        &["queue"],
+        &["config"],
     ] {
         let run = cluster.run(arguments);
         run.exits(2);
@@ -765,4 +765,17 @@ fn every_unknown_silence_is_named() {
         .exits(1)
         .logs(&["no silence 7"])
         .logs(&["no silence 8"]);
+}
+
+#[test]
+fn queue_and_silence_alone_list() {
+    let cluster = Cluster::for_story();
+    cluster
+        .run(&["queue"])
+        .exits(0)
+        .prints("No mail is pending.\n");
+    cluster
+        .run(&["silence"])
+        .exits(0)
+        .prints("Nothing is silenced.\n");
 }
