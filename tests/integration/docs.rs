@@ -412,3 +412,39 @@ fn references_name_sections_that_exist() {
         assert!(page(&file).contains(&head), "{file} has no {heading}");
     }
 }
+
+#[test]
+fn manual_has_every_json_field_and_no_other() {
+    let mut cluster = Cluster::for_story();
+    cluster.set("checks.osds.hosts", "{ nowhere = \"node1\" }");
+    cluster.set("mail.time_zone", "\"UTC\"");
+    cluster.recipient_with("night@example.org", "quiet_hours = \"00:01-23:59\"");
+    cluster.ceph.situation("18.2.7", "one-osd-down");
+    cluster.check();
+    cluster
+        .run(&["silence", "add", "--check", "capacity", "--for", "1h"])
+        .exits(0);
+    let mdoc = page("man/petanotify.1");
+    let described = BTreeMap::from_iter(items(section(&mdoc, ".Sh JSON OUTPUT")));
+    for (head, arguments) in [
+        ("Cm status", &["status", "--json"][..]),
+        ("Cm check", &["check", "--dry-run", "--json"]),
+        ("Cm queue list", &["queue", "list", "--json"]),
+    ] {
+        let document = cluster.run(arguments).json();
+        let objects = [&document, &document["messages"][0]]
+            .into_iter()
+            .filter_map(serde_json::Value::as_object);
+        let printed: BTreeSet<&str> = objects
+            .flat_map(|it| it.keys().map(String::as_str))
+            .collect();
+        let heads = described[head]
+            .lines()
+            .filter_map(|it| it.strip_prefix(".It Li "));
+        let named: BTreeSet<&str> = heads
+            .flat_map(|it| it.split(" , "))
+            .chain(["version"])
+            .collect();
+        assert_eq!(named, printed, "{head}");
+    }
+}

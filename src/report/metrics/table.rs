@@ -56,7 +56,7 @@ pub(super) const PROBLEMS: Metric = gauge(
 pub(super) const SILENCES: Metric = gauge("petanotify_silences", "Silences in force.");
 pub(super) const CLIENTS_FINE: Metric = gauge(
     "petanotify_clients_fine",
-    "1 if clients can read and write everything, else 0; absent while Ceph cannot be asked.",
+    "1 if clients can read and write everything; 0 if not, also without a quorum of monitors; absent if unknown.",
 );
 pub(super) const DATA_COMPLETE: Metric = gauge(
     "petanotify_data_complete",
@@ -64,7 +64,7 @@ pub(super) const DATA_COMPLETE: Metric = gauge(
 );
 pub(super) const NODES_DOWN: Metric = gauge(
     "petanotify_nodes_down",
-    "Nodes that are down, as last seen.",
+    "Nodes that are down, as last seen; absent without Consul.",
 );
 pub(super) const OSDS_DOWN: Metric = gauge(
     "petanotify_osds_down",
