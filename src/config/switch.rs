@@ -60,14 +60,15 @@ fn is_optional(key: &Key) -> bool {
     }
 }
 
-/// A monitor may be called `f` or `0`, and a cluster or a language `no`.
+/// A monitor may be called `f` or `0`, a file `none`, and a cluster or a language `no`.
 fn may_be_name(key: &Key, word: &str) -> bool {
-    let takes_any_word = matches!(key.kind, ValueKind::Text) || key.name.ends_with(".language");
+    let takes_any_word =
+        matches!(key.kind, ValueKind::Text | ValueKind::File) || key.name.ends_with(".language");
     word.len() == 1 || (takes_any_word && !is_never_a_name(word))
 }
 
 pub(super) fn is_never_a_name(word: &str) -> bool {
-    ["false", "off", "true"]
+    ["false", "off", "true", "on"]
         .iter()
         .any(|it| word.eq_ignore_ascii_case(it))
 }
