@@ -1,10 +1,17 @@
 //! A name in the settings that the cluster does not have is reported.
 
+use serde_json::json;
+
 use super::site::{Site, assert_says};
 use crate::support::cluster::Cluster;
 
 fn site_with(pool: &str, node: &str, code: &str) -> Site {
-    let mut site = Site::new();
+    let mut site = Site::with_edit(|question, answer| {
+        if question == "df detail" {
+            let stats = json!({"stored": 9, "objects": 9, "max_avail": 99, "percent_used": 0.1});
+            answer["pools"] = json!([{"name": "vms", "stats": stats}]);
+        }
+    });
     let cluster = &mut site.cluster;
     cluster.set("checks.capacity.pools", &format!("{{ {pool} = 90 }}"));
     cluster.set("checks.osds.hosts", &format!("{{ {node} = {node:?} }}"));

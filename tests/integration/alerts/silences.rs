@@ -100,6 +100,7 @@ fn silenced_problem_is_reported_when_the_silence_ends_end_to_end() {
 #[test]
 fn unsilenced_problem_is_reported_and_the_mail_names_the_silences() {
     let cluster = Cluster::for_story();
+    cluster.check().exits(0);
     let node2 = ["--node", "NODE2.example.org"];
     let why = ["--for", "1h", "--why", "disk swap"];
     silence(&cluster, &[&node2[..], &why].concat());

@@ -132,14 +132,15 @@ fn cluster_that_does_not_answer_is_never_a_yes() {
 #[test]
 fn silence_warns_of_a_node_that_may_not_stop() {
     let cluster = cluster_of(&with_scans());
-    let silence = || cluster.run(&["silence", "add", "--node", "node1", "--for", "1h"]);
+    let silence = || cluster.run(&["silence", "add", "--node", "node2", "--for", "1h"]);
     silence()
         .exits(0)
-        .logs(&["not ok to stop node1: the clients of pool scans would stop"]);
+        .logs(&["not ok to stop node2: the clients of pool scans would stop"]);
     answer_as(&cluster, &three_hosts());
+    cluster.check().exits(0);
     assert_eq!(silence().exits(0).stderr, "");
     cluster.ceph.fails(1, "timed out");
     silence()
         .exits(0)
-        .logs(&["not ok to stop node1: cannot tell"]);
+        .logs(&["not ok to stop node2: cannot tell"]);
 }
