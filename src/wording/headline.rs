@@ -14,7 +14,6 @@ use crate::monitor::harm::Harm;
 use crate::monitor::problems::finding::Fullness;
 use crate::monitor::problems::problem::ProblemDetail;
 use crate::tr;
-use crate::triage::groups::CauseGroup;
 use crate::triage::headline::{Clause, Consequence, Headline};
 
 /// What begins or continues a list of names, in all languages.
@@ -64,7 +63,7 @@ pub(crate) fn describe_headline(
         alternatives.extend(with_count(catalog, &leads, omitted + 1));
     }
     alternatives.extend(leads);
-    alternatives.extend(fault_titles(catalog, cluster, &lead.faults));
+    alternatives.extend(fault_titles(catalog, cluster, lead));
     alternatives
 }
 
@@ -95,7 +94,7 @@ pub(super) fn describe_briefly(
 }
 
 fn describe_clause(catalog: &Catalog, cluster: &Cluster, clause: &Clause<'_>) -> Vec<String> {
-    let titles = fault_titles(catalog, cluster, &clause.faults);
+    let titles = fault_titles(catalog, cluster, clause);
     let Some(consequence) = clause.consequence else {
         return titles;
     };
@@ -121,7 +120,8 @@ fn describe_clause(catalog: &Catalog, cluster: &Cluster, clause: &Clause<'_>) ->
 }
 
 /// Ends with a shorter title, if that is needed to leave room for another fault.
-fn fault_titles(catalog: &Catalog, cluster: &Cluster, faults: &[CauseGroup<'_>]) -> Vec<String> {
+fn fault_titles(catalog: &Catalog, cluster: &Cluster, clause: &Clause<'_>) -> Vec<String> {
+    let faults = &clause.faults;
     let fault = match faults.first() {
         None => return Vec::new(),
         Some(it) if !it.problem.is_active() => return solved_titles(catalog, cluster, it),
@@ -141,7 +141,8 @@ fn fault_titles(catalog: &Catalog, cluster: &Cluster, faults: &[CauseGroup<'_>])
                 number = fault.entities.len()
             ))
         }
-        ProblemDetail::Filling(it) => stop_title(catalog, cluster, it),
+        // The reader knows which pool it is.
+        ProblemDetail::Filling(it) if !clause.is_news => stop_title(catalog, cluster, it),
         ProblemDetail::Full(it) if !it.is_quota => {
             let unnamed = Fullness {
                 fullest_osd: None,

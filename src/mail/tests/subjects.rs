@@ -197,6 +197,12 @@ fn host_is_not_called_down_while_anything_speaks_against_it() {
             Stop::Silent,
         ),
         ("its gateway", gateway, "osd.12-23", Stop::Silent),
+        (
+            "its gateway after a clean stop",
+            without_monitor_of_node2(with_gateway(without_consul())),
+            "osd.12-23",
+            Stop::Orderly,
+        ),
         ("an OSD", without_consul(), "osd.48-58", Stop::Silent),
         (
             "refused connections",

@@ -70,24 +70,26 @@ impl Cluster {
             is_together(it.last_onset()) && it.cause.effective_stop() != Some(Stop::Ended)
         });
         let mut signs = osds.count();
-        // Ceph lists other daemons for a while after their death, so a monitor outweighs them.
+        let has_gateway = self
+            .gateways
+            .values()
+            .flat_map(GatewayService::hosts)
+            .any(is_here);
+        let mut causes = host.osds.iter().map(|(_, it)| &it.cause);
         let may_run = match monitor.map(|it| topology.monitors_down.get(it)) {
+            // Ceph lists other daemons for a while after their death, so a sudden loss outweighs them.
             Some(Some(since)) => {
                 signs += usize::from(is_together(*since));
-                false
+                has_gateway && causes.all(|it| it.stop == Some(Stop::Orderly))
             }
             Some(None) => true,
+            // Ceph still shows an unresponsive OSD as up, so the fault may be in this node's network.
             None => {
-                // Ceph still shows an unresponsive OSD as up, so the fault may be in this node's network.
-                host.osds.iter().any(|(_, it)| it.cause.is_unresponsive)
+                has_gateway
+                    || causes.any(|it| it.is_unresponsive)
                     || daemons("mgr")
                         .chain(daemons("mds"))
                         .any(|(_, it)| !it.is_missing)
-                    || self
-                        .gateways
-                        .values()
-                        .flat_map(GatewayService::hosts)
-                        .any(is_here)
             }
         };
         signs > 1 && !may_run
