@@ -1,8 +1,8 @@
 //! Connects to OSDs to see whether they are alive. A working OSD sends Ceph's banner at once, without
 //! a key or a manager. The port of a dead one is closed, and a frozen one sends nothing.
 
-use std::collections::BTreeMap;
-use std::io::{self, ErrorKind, Read as _};
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, ErrorKind, Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
 use std::time::{Duration, Instant};
 
@@ -30,6 +30,15 @@ const OSDS_AT_ONCE: usize = 128;
 
 /// The two protocols go on with `2\n` and `027`.
 const BANNER: &[u8] = b"ceph v";
+
+/// The whole banner of msgr2: 16 bytes of features, of which revision 1 is supported and none required.
+const OWN_BANNER: &[u8; 26] = b"ceph v2\n\x10\0\x01\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0";
+
+/// After the banners, a daemon sends the frame HELLO. Its preamble of 32 bytes begins with this tag,
+/// and is followed by the type of the daemon ("msgr2 protocol" in Ceph's developer documentation).
+const TAG_HELLO: u8 = 1;
+const TYPE_OFFSET: usize = OWN_BANNER.len() + 32;
+const TYPE_OSD: u8 = 4;
 
 type Addresses = BTreeMap<OsdId, Vec<SocketAddr>>;
 
@@ -119,7 +128,8 @@ fn parse_addresses(printed: &[u8]) -> anyhow::Result<Addresses> {
 }
 
 /// Tries all addresses side by side. Leaves out an OSD if this machine can try none of its addresses,
-/// for example because it has no route to them.
+/// for example because it lacks IPv6. A missing route counts as no greeting: in a routed network, the
+/// route to a host goes with the host.
 fn greet<'a>(
     osds: impl Iterator<Item = (&'a OsdId, &'a Vec<SocketAddr>)>,
     patience: Duration,
@@ -131,7 +141,13 @@ fn greet<'a>(
         for address in addresses {
             match Connection::start(osd, address) {
                 Ok(connection) => open.push(connection),
-                Err(error) if error.kind() == ErrorKind::ConnectionRefused => {}
+                Err(error)
+                    if matches!(
+                        error.kind(),
+                        ErrorKind::ConnectionRefused
+                            | ErrorKind::HostUnreachable
+                            | ErrorKind::NetworkUnreachable
+                    ) => {}
                 Err(error) => {
                     log.info(format_args!(
                         "cannot connect to {osd} at {address}: {error}"
@@ -143,18 +159,20 @@ fn greet<'a>(
         }
         greetings.extend(is_tried.then_some((osd, false)));
     }
-    let deadline = Instant::now() + patience;
+    let (deadline, mut done) = (Instant::now() + patience, Vec::new());
     while !open.is_empty() && Instant::now() < deadline {
         wait_for_any(&open, deadline);
-        open.retain_mut(|connection| {
-            let outcome = connection.read_banner();
-            if outcome == Some(true) {
-                greetings.insert(connection.osd, true);
-            }
-            outcome.is_none()
-        });
-        open.retain(|it| greetings.get(&it.osd) != Some(&true));
+        done.extend(open.extract_if(.., Connection::receive));
     }
+    done.append(&mut open);
+    // A daemon that starts takes the lowest free ports, which may be those of a dead OSD.
+    let taken: BTreeSet<OsdId> = done
+        .iter()
+        .filter(|it| it.is_other_daemon())
+        .map(|it| it.osd)
+        .collect();
+    let greeted = done.iter().filter(|it| it.received.starts_with(BANNER));
+    greetings.extend(greeted.map(|it| (it.osd, !taken.contains(&it.osd))));
     greetings
 }
 
@@ -194,13 +212,28 @@ impl Connection {
         }
     }
 
-    /// Returns whether the banner has arrived, or `None` if it still may.
-    fn read_banner(&mut self) -> Option<bool> {
-        let missing = (BANNER.len() - self.received.len()) as u64;
-        match (&self.stream).take(missing).read_to_end(&mut self.received) {
-            Err(error) if error.kind() == ErrorKind::WouldBlock => None,
-            _ => Some(self.received == BANNER),
+    /// Reads what has arrived, and returns whether that is all.
+    fn receive(&mut self) -> bool {
+        let is_msgr2 = |received: &[u8]| received.starts_with(b"ceph v2");
+        let was_answered = is_msgr2(&self.received);
+        let missing = (TYPE_OFFSET + 1 - self.received.len()) as u64;
+        let read = (&self.stream).take(missing).read_to_end(&mut self.received);
+        if !read.is_err_and(|it| it.kind() == ErrorKind::WouldBlock) {
+            true
+        } else if is_msgr2(&self.received) {
+            !was_answered && self.stream.write_all(OWN_BANNER).is_err()
+        } else {
+            self.received.len() > BANNER.len()
         }
+    }
+
+    fn is_other_daemon(&self) -> bool {
+        self.received.starts_with(b"ceph v2")
+            && self.received.get(OWN_BANNER.len()) == Some(&TAG_HELLO)
+            && self
+                .received
+                .get(TYPE_OFFSET)
+                .is_some_and(|it| *it != TYPE_OSD)
     }
 }
 
@@ -208,7 +241,6 @@ impl Connection {
 mod tests {
     #![allow(clippy::unwrap_used)]
 
-    use std::io::Write as _;
     use std::net::TcpListener;
     use std::thread;
 
@@ -229,6 +261,19 @@ mod tests {
         bound
     }
 
+    /// Returns the address of a server that answers a banner as a daemon of this type does.
+    fn serve_daemon(kind: u8) -> SocketAddr {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let bound = listener.local_addr().unwrap();
+        thread::spawn(move || {
+            let (mut stream, _) = listener.accept()?;
+            stream.write_all(OWN_BANNER)?;
+            stream.read_exact(&mut [0; 26])?;
+            stream.write_all(&[&[TAG_HELLO][..], &[0; 31], &[kind]].concat())
+        });
+        bound
+    }
+
     #[test]
     fn only_the_banner_of_ceph_is_a_greeting() {
         let frozen = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -243,6 +288,14 @@ mod tests {
             ),
             (vec![serve("127.0.0.1:0", b"SSH-2.0-OpenSSH")], false),
             (vec![serve("127.0.0.1:0", b"ceph")], false),
+            (vec![serve_daemon(TYPE_OSD)], true),
+            // A metadata server has taken both ports.
+            (
+                vec![serve_daemon(2), serve("127.0.0.1:0", b"ceph v027")],
+                false,
+            ),
+            // Linux sends nothing for TCP to a broadcast address, and reports that it has no route.
+            (vec![SocketAddr::from(([127, 255, 255, 255], 1))], false),
             (vec![frozen], false),
             (vec![closed], false),
             (vec![], false),
