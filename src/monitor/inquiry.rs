@@ -95,8 +95,9 @@ impl Inquiry {
         let situation = answers.hash(&detailed, conditions, &growing_pools);
         let schedule = before.diagnosis.schedule;
         let is_due = schedule.is_none_or(|it| it.situation != situation || it.is_due(now));
-        // Questions to the manager hang while there is none.
-        let has_manager = answers.usage.is_some_and(|it| it.mgr_available);
+        // Questions to the manager hang while there is none, and one that hears of no OSD has old answers.
+        let has_manager = answers.usage.is_some_and(|it| it.mgr_available)
+            && answers.health.is_none_or(|it| !it.is_stale);
         let awaits_report = |osd: &Subject<'_>| osd.cause.is_none_or(OsdCause::awaits_report);
         let is_report_expected = down.0.iter().any(|it| it.is_recent && awaits_report(it));
         let is_any_down = !down.0.is_empty();
