@@ -287,3 +287,38 @@ fn total_outage_that_shrinks_does_not_ring() {
         posts.iter().map(Post::text).collect::<Vec<_>>()
     );
 }
+
+fn with_acknowledged(harm: Trouble) -> Site {
+    let site = Site::new();
+    site.begin(harm);
+    site.passes([0, 1, 2]);
+    site.run("ack").exits(0);
+    site.passes([0]);
+    site
+}
+
+#[test]
+fn hang_rings_a_day_after_a_lost_group_was_acknowledged() {
+    let site = with_acknowledged(Stuck(1));
+    site.passes([1440]);
+    assert_eq!(missed(&site, || site.begin(WideHang)), None);
+}
+
+#[test]
+fn outage_that_follows_a_repair_within_minutes_rings() {
+    let site = with_acknowledged(Stuck(12));
+    site.end(Stuck(12));
+    site.passes([0, 1]);
+    site.begin(Osd(6));
+    assert_eq!(missed(&site, || site.begin(Stuck(1))), None);
+}
+
+#[test]
+fn blind_pass_does_not_ring_for_a_disk_that_was_seen_to_be_harmless() {
+    let site = with_acknowledged(Stuck(1));
+    site.passes([1440]);
+    site.begin(Osd(6));
+    site.passes([0, 1, 8]);
+    site.begin(Manager);
+    assert!(!rings(&site.passes([0, 1])));
+}
