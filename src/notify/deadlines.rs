@@ -6,6 +6,7 @@
 //!
 //! | function | additional wait |
 //! | --- | --- |
+//! | `news::harms` | "new harm" for a known harm that has doubled: `FOLLOW_UP_HOLD` after the last mail |
 //! | `news::of_new_problems` | "first failure" without a calm period before it: `FOLLOW_UP_WINDOW` after the last alert |
 //! | `news::relief` | instead of `REST`: `LONG_REST` after relapses, or `ALL_CLEAR_WAIT` if the all-clear is near |
 //! | `news::settled` | "all-clear" and "failure is over": up to `LONG_REST` while copies are missing or the recovery is unconfirmed |

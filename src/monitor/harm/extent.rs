@@ -37,7 +37,7 @@ impl Extent {
     }
 
     /// Returns each measure that both have, with this count and that of `other`.
-    fn beside<'a>(&'a self, other: &'a Extent) -> impl Iterator<Item = (Measure, u64, u64)> {
+    fn paired_with<'a>(&'a self, other: &'a Extent) -> impl Iterator<Item = (Measure, u64, u64)> {
         let own = self.0.iter();
         own.filter_map(|(measure, count)| Some((*measure, *count, *other.0.get(measure)?)))
     }
@@ -45,19 +45,26 @@ impl Extent {
     /// Returns the measures by which `found` is a larger harm.
     pub(super) fn outgrown_by<'a>(&'a self, found: &'a Extent) -> impl Iterator<Item = Measure> {
         let grown = self
-            .beside(found)
+            .paired_with(found)
             .filter(|(measure, known, count)| measure.has_grown(*known, *count));
         grown.map(|(measure, ..)| measure)
     }
 
+    /// Returns whether `found` has at least twice as many inactive placement groups.
+    pub(super) fn is_doubled_by(&self, found: &Extent) -> bool {
+        self.paired_with(found).any(|(measure, known, count)| {
+            measure == Measure::InactiveGroups && (1..=count / 2).contains(&known)
+        })
+    }
+
     pub(super) fn has_all_of(&self, whole: &Extent) -> bool {
-        self.beside(whole).all(|(_, left, all)| left >= all)
+        self.paired_with(whole).all(|(_, left, all)| left >= all)
     }
 
     /// Returns whether each count is more than half of that in `whole`. A hang wanders, so any of it
     /// is enough.
     pub(super) fn has_most_of(&self, whole: &Extent) -> bool {
-        self.beside(whole).all(|(measure, left, all)| {
+        self.paired_with(whole).all(|(measure, left, all)| {
             left > all / 2 || all == 0 || measure == Measure::HangingDaemons
         })
     }

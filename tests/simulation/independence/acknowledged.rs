@@ -322,3 +322,16 @@ fn blind_pass_does_not_ring_for_a_disk_that_was_seen_to_be_harmless() {
     site.begin(Manager);
     assert!(!rings(&site.passes([0, 1])));
 }
+
+#[test]
+fn outage_that_doubles_is_reported_without_an_acknowledgement() {
+    let site = Site::new();
+    site.begin(Stuck(1));
+    site.passes([0, 1, 2, 1440]);
+    site.begin(Stuck(12));
+    assert!(
+        site.passes([0, 1, 2])
+            .iter()
+            .any(|it| it.is_to("urgent-pager"))
+    );
+}
