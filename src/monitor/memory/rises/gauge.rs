@@ -108,13 +108,17 @@ struct EarlierRise {
 }
 
 impl EarlierRise {
-    /// An excessive rise may have been a runaway writer that somebody stopped. Only a job that returns
-    /// at the same time of day shows that it was planned.
-    fn is_model_for(&self, rise: &Rise) -> bool {
-        let between = age(self.since, rise.since);
-        let is_on_schedule =
-            (between + SCHEDULE_SPREAD).as_secs() % DAY.as_secs() <= 2 * SCHEDULE_SPREAD.as_secs();
-        between <= RISE_MEMORY && (!self.is_excessive || is_on_schedule)
+    /// An excessive rise may have been a runaway writer that somebody stopped. Only its return at the
+    /// same time of day, now or earlier, shows that it was planned.
+    fn is_model_for(&self, rise: &Rise, earlier: &[EarlierRise]) -> bool {
+        let repeats = earlier
+            .iter()
+            .filter(|it| it.is_excessive && age(self.since, it.since) > SCHEDULE_SPREAD);
+        let is_on_schedule = repeats.map(|it| it.since).chain([rise.since]).any(|start| {
+            (age(self.since, start) + SCHEDULE_SPREAD).as_secs() % DAY.as_secs()
+                <= 2 * SCHEDULE_SPREAD.as_secs()
+        });
+        age(self.since, rise.since) <= RISE_MEMORY && (!self.is_excessive || is_on_schedule)
     }
 }
 
@@ -264,7 +268,10 @@ impl Gauge {
 
     fn is_usual(&self, rise: &Rise, room: u64, left: Duration) -> bool {
         let (taken, room) = (rise.total.taken as f64, room as f64);
-        let mut models = self.earlier.iter().filter(|it| it.is_model_for(rise));
+        let mut models = self
+            .earlier
+            .iter()
+            .filter(|it| it.is_model_for(rise, &self.earlier));
         models.any(|earlier| {
             let (usual, most) = (earlier.taken as f64, USUAL_FACTOR * earlier.taken as f64);
             let has_margin = most - taken < room || left > LAST_WARNING;

@@ -127,6 +127,15 @@ fn nightly_backup_is_known_from_the_second_night_on() {
 }
 
 #[test]
+fn large_backup_of_two_nights_may_start_late() {
+    let delay = |minute: i64| if minute >= 2 * DAY { 240 } else { 0 };
+    let found = changes(0..3 * DAY, false, |it| {
+        alone(pool(72.0 + backup(it - delay(it), 14.0)))
+    });
+    assert!(found.iter().all(|(minute, _)| *minute < DAY), "{found:?}");
+}
+
+#[test]
 fn runaway_is_no_model_for_one_at_another_hour() {
     let run = |minute: i64, start: i64| {
         let is_deleted = minute >= start + 300;
