@@ -155,6 +155,7 @@ impl Trouble {
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct World {
+    pub has_noout: bool,
     pub now: Timestamp,
     /// Each with its beginning.
     pub troubles: Vec<(Trouble, Timestamp)>,
@@ -192,6 +193,7 @@ impl World {
         };
         let mut cluster = SimulatedCluster::new((1..=NODES).map(machine).collect(), 2, self.now);
         cluster.pools.push(Pool::with_three_copies("vms", 32));
+        cluster.has_noout = self.has_noout;
         for (trouble, since) in &self.troubles {
             cluster.now = *since;
             let mut down = Vec::new();

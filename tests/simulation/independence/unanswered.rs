@@ -24,6 +24,8 @@ fn good_news(posts: &[Post], open: &BTreeSet<String>) -> Vec<String> {
 /// Returns the lapses that end the alert about a fault.
 fn lapses_that_solve(fault: Trouble) -> Vec<String> {
     let site = Site::new();
+    // Otherwise Ceph would really free the blocked data within the hour.
+    site.change(|it| it.has_noout = fault == Trouble::Blocked);
     site.begin(fault);
     let open = pages(&site.passes([0, 1, 2, 3, 20, 21]), "trigger");
     assert!(!open.is_empty(), "{fault:?}");
