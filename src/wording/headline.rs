@@ -9,7 +9,6 @@ use super::selector::Selector as _;
 use super::titles::{cause_titles, iscsi_disk_lists, outage_titles};
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::effect::Restriction;
 use crate::monitor::harm::Harm;
 use crate::monitor::problems::finding::Fullness;
 use crate::monitor::problems::problem::ProblemDetail;
@@ -150,9 +149,7 @@ fn fault_titles(catalog: &Catalog, cluster: &Cluster, clause: &Clause<'_>) -> Ve
             };
             Some(name_full_parts(catalog, &unnamed))
         }
-        _ => (fault.restriction())
-            .filter(|it| Restriction::OF_FILE_SYSTEMS.contains(it))
-            .and_then(|it| abbreviate(catalog, Consequence::FileSystem(it))),
+        _ => None,
     });
     titles.dedup();
     titles

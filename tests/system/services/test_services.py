@@ -67,7 +67,7 @@ class Services(unittest.TestCase):
         self.check(700)
         self.check(0, passes=END)
         alert, all_clear = self.ntfy.messages("alerts")
-        self.assertIn(f"[{NAME}] 700 OSDs down", alert["title"])
+        self.assertIn(f"[{NAME}] Today: 700 OSDs down", alert["title"])
         self.assertIn("Urgent:", alert["message"])
         self.assertNotIn("attachment", alert)
         self.assertEqual(all_clear["priority"], 2)
@@ -113,7 +113,7 @@ class Services(unittest.TestCase):
         self.check(700)
         self.check(0, passes=END)
         alert, all_clear = self.synapse.messages(token, room)
-        self.assertIn(f"[{NAME}] 700 OSDs down", alert["body"])
+        self.assertIn(f"[{NAME}] Today: 700 OSDs down", alert["body"])
         self.assertIn(html.escape(NAME, quote=False), alert["formatted_body"])
         self.assertEqual(all_clear["msgtype"], "m.notice")
 

@@ -101,4 +101,4 @@ class Standby(unittest.TestCase):
         for name, outcome in {"node1": "ok", "node2": "failed", "node9": "failed"}.items():
             self.standby.settings["ha"]["standby_for"] = name
             self.assertEqual(result(self.standby)["outcome"], outcome, name)
-        self.assertIn('standby_for = "node1"', result(self.primary)["detail"])
+        self.assertIn('standby_for = "node1"', result(self.primary)["advice"])
