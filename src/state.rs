@@ -31,6 +31,7 @@ use crate::history::event::MailOutcome;
 use crate::mail::{MailSource, Notification};
 use crate::monitor::Topic;
 use crate::monitor::cluster::Cluster;
+use crate::monitor::harm::Urgency;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::incident::TopicState;
 use crate::notify::contacts::Contacts;
@@ -274,7 +275,17 @@ impl State {
         if let Some(topic_state) = self.cluster.topics.get_mut(&mail.topic()) {
             topic_state.record_mail(revision);
         }
-        SentMail::new(&self.cluster, &self.notified, mail, id, now)
+        let sent = SentMail::new(&self.cluster, &self.notified, mail, id, now);
+        let is_calm = self.cluster.assessment().urgency_from(mail.topic()) < Urgency::Now;
+        if let Some(acknowledged) = self
+            .cluster
+            .acknowledged
+            .as_mut()
+            .filter(|_| is_calm && !sent.is_on_call)
+        {
+            acknowledged.end_rests(mail.topic());
+        }
+        sent
     }
 
     /// Ends the problems of servers and recipients that accept messages again. If no mail has

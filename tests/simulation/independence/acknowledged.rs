@@ -335,3 +335,30 @@ fn outage_that_doubles_is_reported_without_an_acknowledgement() {
             .any(|it| it.is_to("urgent-pager"))
     );
 }
+
+#[test]
+fn harm_that_returns_after_a_relief_rings() {
+    let site = with_acknowledged(Hang);
+    site.passes([30]);
+    site.end(Hang);
+    site.begin(Node(5));
+    assert!(
+        site.passes([0])
+            .iter()
+            .any(|it| it.is_to("phone") && it.title().contains("no longer urgent"))
+    );
+    assert_eq!(missed(&site, || site.begin(Hang)), None);
+}
+
+#[test]
+fn disk_does_not_end_the_acknowledgement_of_a_quota_that_dips() {
+    let site = with_acknowledged(Quota("backup", 100));
+    site.end(Quota("backup", 100));
+    site.begin(Quota("backup", 99));
+    site.passes([0]);
+    site.begin(Osd(6));
+    site.passes([0]);
+    site.end(Quota("backup", 99));
+    site.begin(Quota("backup", 100));
+    assert!(!rings(&site.passes([0, 1, 2])));
+}
