@@ -117,8 +117,9 @@ fn of_harmed_pools(cluster: &Cluster, access: ClientAccess) -> Vec<Clients> {
         in_doubt.then(|| Clients::InDoubt(found.pools.in_doubt.clone())),
         are_writes_paused.then_some(Clients::WritesPaused),
         is_full.then_some(Clients::PoolsFull),
-        // Requests for blocked data always wait.
-        (do_requests_hang && !is_blocked).then_some(Clients::Waiting),
+        (do_requests_hang
+            && (!is_blocked || cluster.harm_counts.is_hang_wider_than_blocked_data()))
+        .then_some(Clients::Waiting),
     ]
     .into_iter()
     .flatten()

@@ -362,3 +362,16 @@ fn disk_does_not_end_the_acknowledgement_of_a_quota_that_dips() {
     site.begin(Quota("backup", 100));
     assert!(!rings(&site.passes([0, 1, 2])));
 }
+
+#[test]
+fn dead_hosts_ring_beside_an_acknowledged_hang_without_a_manager() {
+    let site = with_acknowledged(Hang);
+    site.begin(Manager);
+    site.passes([0, 1, 2, 20]);
+    assert_eq!(
+        missed(&site, || [Node(4), Node(5)]
+            .into_iter()
+            .for_each(|it| site.begin(it))),
+        None
+    );
+}
