@@ -6,7 +6,7 @@
 //!    second person.
 //! 3. An acknowledgement covers no harm that a message has not reported yet.
 
-use super::site::{Post, Site};
+use super::site::{Post, Site, pages};
 use super::troubles::NODES;
 use super::troubles::Trouble::{self, *};
 
@@ -374,4 +374,15 @@ fn dead_hosts_ring_beside_an_acknowledged_hang_without_a_manager() {
             .for_each(|it| site.begin(it))),
         None
     );
+}
+
+#[test]
+fn page_of_a_hang_ends_with_it_beside_an_acknowledged_lost_group() {
+    let site = with_acknowledged(Stuck(1));
+    site.passes([200]);
+    site.begin(Hang);
+    let opened = pages(&site.passes([0, 1, 2]), "trigger");
+    site.end(Hang);
+    assert!(!opened.is_empty());
+    assert_eq!(pages(&site.passes([0, 10, 200]), "resolve"), opened);
 }
