@@ -26,6 +26,8 @@ pub(super) fn read(key: &Key, given: &RawValue) -> Option<Switch> {
         return Some(match (is_on, is_on_by_default(key)) {
             (false, _) => Switch::Off,
             (true, true) => Switch::Default,
+            // `1` more likely lacks its unit.
+            (true, false) if word == "1" => return None,
             (true, false) => Switch::Incomplete,
         });
     }
