@@ -22,7 +22,7 @@ const CRON: Subject = Subject("timer", "cron");
 const CRON_FILE: &str = "/etc/cron.d/petanotify";
 
 const CRON_LINE: &str = "If cron runs, write this line into /etc/cron.d/petanotify:\n  \
-                         * * * * * root timeout --kill-after=35 270 petanotify check 2>&1 | logger -t petanotify";
+                         * * * * * root timeout -k35 270 petanotify check 2>&1|logger -t petanotify";
 
 const WHY: &str = "What systemd says about it:\n  systemctl status petanotify.service";
 
