@@ -94,7 +94,7 @@ fn of_pools(cluster: &Cluster, access: ClientAccess) -> Vec<Clients> {
             is_confirmed: is_monitor_outage_confirmed(cluster),
             were_harmed: last_known_harm(cluster).is_some(),
         },
-        ClientAccess::Unknown => of_unknown_pools(cluster),
+        ClientAccess::Unknown => return of_unknown_pools(cluster),
     }]
 }
 
@@ -143,21 +143,23 @@ fn last_known_harm(cluster: &Cluster) -> Option<Harm> {
         .filter(|it| *it >= Harm::Waiting)
 }
 
-/// Not knowing never lowers an urgency that was known.
-fn of_unknown_pools(cluster: &Cluster) -> Clients {
+/// Not knowing never lowers an urgency that was known. That old harm must not hide what the maps show.
+fn of_unknown_pools(cluster: &Cluster) -> Vec<Clients> {
     let found = &cluster.consequences;
-    if let Some(harm) = last_known_harm(cluster) {
-        Clients::WereBlocked(harm)
-    } else if found.pools.in_doubt.count > 0 {
-        Clients::InDoubt(found.pools.in_doubt.clone())
-    } else if cluster.situation().has_no_manager() {
+    let in_doubt = &found.pools.in_doubt;
+    let mut harms = Vec::from_iter(last_known_harm(cluster).map(Clients::WereBlocked));
+    harms.extend((in_doubt.count > 0).then(|| Clients::InDoubt(in_doubt.clone())));
+    if !harms.is_empty() {
+        return harms;
+    }
+    vec![if cluster.situation().has_no_manager() {
         Clients::NoManager
     } else if found.has(Restriction::Unverified) {
         Clients::Unverified
     } else {
         let were_fine = cluster.clients_were_fine;
         Clients::Unknown { were_fine }
-    }
+    }]
 }
 
 /// Says that Ceph serves the pools, and what that does not cover.
