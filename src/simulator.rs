@@ -155,7 +155,7 @@ impl SimulatedCluster {
         }
     }
 
-    pub(crate) fn start_osd(&mut self, id: OsdId) {
+    pub fn start_osd(&mut self, id: OsdId) {
         if let Some(osd) = self.osds.get_mut(&id) {
             osd.failure = None;
         }

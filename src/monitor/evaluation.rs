@@ -8,6 +8,7 @@ use jiff::Timestamp;
 use super::checks::{Evaluation, EvaluationRules};
 use super::cluster::Cluster;
 use super::codes::PG_AVAILABILITY;
+use super::diagnosis::margins::are_reports_awaited;
 use super::diagnosis::pg_states::{self, STUCK};
 use super::diagnosis::questions::{FirstAnswers, Inquiry};
 use super::memory::impact::DataRedundancy;
@@ -130,6 +131,11 @@ impl Cluster {
             health.awaited_osds = tree.awaited_osds();
             health.osds_down = tree.down.len();
             self.drop_outdated_reports(health, tree);
+            if let (Some(groups), Some(map)) =
+                (&observed.evidence.groups, &observed.evidence.osd_map)
+            {
+                health.is_current &= !are_reports_awaited(groups, map, tree);
+            }
         }
         let osds = answered(&observed.osds);
         let health = answered(&observed.health);

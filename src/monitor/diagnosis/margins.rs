@@ -259,6 +259,26 @@ pub(super) fn of_groups(
     }
 }
 
+/// Returns whether groups are stale, but each has enough OSDs left to serve clients. Their new
+/// primaries may take until the end of `mgr_stats_period` to report.
+pub(crate) fn are_reports_awaited(groups: &[PlacementGroup], map: &OsdMap, tree: &OsdTree) -> bool {
+    let mut stale = groups
+        .iter()
+        .filter(|it| pg_states::matches(&it.state, &[&STALE]))
+        .peekable();
+    stale.peek().is_some()
+        && stale.all(|group| {
+            let left = group
+                .acting
+                .iter()
+                .filter(|id| tree.up.contains(id))
+                .count();
+            map.pools
+                .get(&group.pool)
+                .is_some_and(|it| left >= it.min_size)
+        })
+}
+
 /// A group is stale as soon as its primary is down, so that state alone says nothing of its copies.
 fn is_orphaned(group: &PlacementGroup, tree: &OsdTree) -> bool {
     pg_states::matches(&group.state, &[&STALE])
