@@ -404,3 +404,21 @@ fn all_clear_closes_every_page_even_if_a_failure_began_while_the_last_one_waited
     assert_eq!(opened.len(), 2);
     assert_eq!(pages(&over), opened);
 }
+
+#[test]
+fn stale_group_with_enough_osds_left_has_one_pass_to_report() {
+    let stale = |acting: &[i64]| {
+        let mut play = Play::small().told("02:00").down("osd.0");
+        (play.pool.min_size, play.health.is_current) = (2, true);
+        let mut group = play.worst_group();
+        group.state = "stale+active+clean".to_owned();
+        group.acting = acting.iter().copied().map(OsdId).collect();
+        play.health.pg_states.insert(group.state.clone(), 1);
+        play.evidence.groups = Some(vec![group]);
+        play.pass("02:01")
+    };
+    let is_urgent = |play: &Play| subjects(play)[0].contains("URGENT");
+    assert!(is_urgent(&stale(&[0, 12])));
+    assert!(!is_urgent(&stale(&[0, 12, 24])));
+    assert!(is_urgent(&stale(&[0, 12, 24]).pass("02:02")));
+}

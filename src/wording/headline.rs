@@ -31,39 +31,47 @@ pub(crate) fn describe_headline(
         omitted,
     } = headline;
     let leads = describe_clause(catalog, cluster, lead);
+    let bare = fault_titles(catalog, cluster, lead);
     let mut alternatives = Vec::new();
     if let Some(next) = next {
         // To make room for a known fault, a new lead is shortened by one step at most.
         let usable = if lead.is_news && !next.is_news {
-            2
+            leads.len().min(2)
         } else {
             leads.len()
         };
         let nexts = describe_clause(catalog, cluster, next);
-        let mut pairs = Vec::new();
-        for (cuts, first) in leads.iter().take(usable).enumerate() {
-            pairs.extend(
-                (cuts..)
-                    .zip(&nexts)
-                    .map(|(all_cuts, title)| (all_cuts, first, title)),
-            );
-        }
-        pairs.sort_by_key(|(cuts, ..)| *cuts);
-        let separator = tr!(catalog, "note-separator");
-        let also = pairs
-            .iter()
-            .map(|&(_, first, title)| tr!(catalog, "title-also", first, title));
-        let terse = pairs
-            .iter()
-            .map(|(_, first, title)| format!("{first}{separator}{title}"));
-        let both: Vec<String> = also.chain(terse).collect();
+        let both = pair_up(catalog, &leads[..usable], &nexts);
         alternatives.extend(with_count(catalog, &both, *omitted));
-        alternatives.extend(both.into_iter().filter(|_| next.is_news && !lead.is_news));
+        // Without the news, the subject would repeat that of the last mail.
+        if next.is_news && !lead.is_news {
+            alternatives.extend(both);
+            alternatives.extend(pair_up(catalog, &bare, &nexts));
+        }
         alternatives.extend(with_count(catalog, &leads, omitted + 1));
     }
-    alternatives.extend(leads);
-    alternatives.extend(fault_titles(catalog, cluster, lead));
-    alternatives
+    [alternatives, leads, bare].concat()
+}
+
+/// Returns each first title with each second one, the least shortened pairs first.
+fn pair_up(catalog: &Catalog, firsts: &[String], seconds: &[String]) -> Vec<String> {
+    let mut pairs = Vec::new();
+    for (cuts, first) in firsts.iter().enumerate() {
+        pairs.extend(
+            (cuts..)
+                .zip(seconds)
+                .map(|(all, title)| (all, first, title)),
+        );
+    }
+    pairs.sort_by_key(|(cuts, ..)| *cuts);
+    let separator = tr!(catalog, "note-separator");
+    let also = pairs
+        .iter()
+        .map(|&(_, first, title)| tr!(catalog, "title-also", first, title));
+    let terse = pairs
+        .iter()
+        .map(|(_, first, title)| format!("{first}{separator}{title}"));
+    also.chain(terse).collect()
 }
 
 /// Adds the `number` of problems that the titles leave out: first in words, and then briefly.

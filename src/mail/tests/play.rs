@@ -434,15 +434,17 @@ impl Play {
                 .into(),
                 ..CrushMap::default()
             }),
-            groups: (self.pool.min_size > 0 && self.usage.mgr_available)
-                .then(|| vec![self.worst_group()]),
+            groups: self.evidence.groups.clone().or_else(|| {
+                (self.pool.min_size > 0 && self.usage.mgr_available)
+                    .then(|| vec![self.worst_group()])
+            }),
             metadata,
             ..self.evidence.clone()
         }
     }
 
     /// Returns a placement group that has lost a copy on each host with an OSD that is down.
-    fn worst_group(&self) -> PlacementGroup {
+    pub(super) fn worst_group(&self) -> PlacementGroup {
         let (up, down): (Vec<_>, Vec<_>) = self.osds.iter().partition(|(_, it)| it.status == UP);
         let hosts: BTreeSet<_> = down.iter().map(|(_, osd)| &osd.host).collect();
         let left = self.pool.size.saturating_sub(hosts.len());

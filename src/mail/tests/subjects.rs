@@ -69,10 +69,10 @@ fn mark_and_leading_fault_do_not_depend_on_the_name_of_the_cluster() {
 #[test]
 fn long_name_leaves_room_for_the_harm() {
     let named = with_monitors(3).with(|it| it.state.name = Some("x".repeat(30)));
-    let subject = first_subject(without_file_system(named.down("node4 node5")));
+    let subject = first_subject(without_file_system(named.down("node5 osd.48-59")));
     assert_in_order(
         &subject,
-        &["] URGENT: node4, node5 down; CephFS is offline"],
+        &["] URGENT: node5 down, a file system is offline"],
     );
 }
 
