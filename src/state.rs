@@ -31,7 +31,6 @@ use crate::history::event::MailOutcome;
 use crate::mail::{MailSource, Notification};
 use crate::monitor::Topic;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::harm::Urgency;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::incident::TopicState;
 use crate::notify::contacts::Contacts;
@@ -276,14 +275,13 @@ impl State {
             topic_state.record_mail(revision);
         }
         let sent = SentMail::new(&self.cluster, &self.notified, mail, id, now);
-        let is_calm = self.cluster.assessment().urgency_from(mail.topic()) < Urgency::Now;
         if let Some(acknowledged) = self
             .cluster
             .acknowledged
             .as_mut()
-            .filter(|_| is_calm && !sent.is_on_call)
+            .filter(|_| !sent.is_on_call)
         {
-            acknowledged.end_rests(mail.topic());
+            acknowledged.record_mail(mail.topic());
         }
         sent
     }

@@ -386,3 +386,25 @@ fn page_of_a_hang_ends_with_it_beside_an_acknowledged_lost_group() {
     assert!(!opened.is_empty());
     assert_eq!(pages(&site.passes([0, 10, 200]), "resolve"), opened);
 }
+
+#[test]
+fn one_disk_does_not_ring_beside_an_acknowledged_hang_without_a_manager() {
+    let site = with_acknowledged(Hang);
+    site.passes([30]);
+    site.begin(Osd(6));
+    site.begin(Manager);
+    assert!(!rings(&site.passes([0, 1, 2])));
+}
+
+#[test]
+fn harm_that_a_mail_has_called_solved_rings_again_beside_an_old_one() {
+    let site = with_acknowledged(Stuck(1));
+    site.begin(FileSystem("archive"));
+    site.passes([0, 1, 2]);
+    site.run("ack").exits(0);
+    site.passes([0, 200]);
+    site.end(FileSystem("archive"));
+    site.begin(Osd(6));
+    assert!(!site.passes([0]).is_empty());
+    assert_eq!(missed(&site, || site.begin(FileSystem("archive"))), None);
+}
