@@ -275,13 +275,8 @@ impl State {
             topic_state.record_mail(revision);
         }
         let sent = SentMail::new(&self.cluster, &self.notified, mail, id, now);
-        if let Some(acknowledged) = self
-            .cluster
-            .acknowledged
-            .as_mut()
-            .filter(|_| !sent.is_on_call)
-        {
-            acknowledged.record_mail(mail.topic());
+        if !sent.is_on_call {
+            self.cluster.forget_ended_harms(mail.topic());
         }
         sent
     }

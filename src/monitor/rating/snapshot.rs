@@ -132,6 +132,18 @@ impl Cluster {
         }
     }
 
+    /// Ends the acknowledgement of the harms that a mail of this topic shows to be over.
+    pub(crate) fn forget_ended_harms(&mut self, topic: Topic) {
+        let before = self.acknowledged.clone();
+        if let Some(acknowledged) = &mut self.acknowledged {
+            acknowledged.record_mail(topic);
+        }
+        // This runs for each of perhaps thousands of recipients.
+        if self.acknowledged != before {
+            self.reassess();
+        }
+    }
+
     pub(crate) fn unacknowledge_harms(&mut self, harms: &Harms) {
         self.acknowledged.get_or_insert_default().remove(harms);
         self.reassess();
