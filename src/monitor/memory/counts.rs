@@ -41,16 +41,14 @@ impl HarmCounts {
         HarmCounts(counts.collect())
     }
 
-    /// Requests for a blocked placement group wait at its primary, and perhaps at a monitor. If more
-    /// daemons hang, they have another reason.
+    /// Requests for a blocked placement group wait at its primary. If more daemons hang, they may
+    /// have another reason.
     pub(crate) fn is_hang_wider_than_blocked_data(&self) -> bool {
         let counts = self
             .0
             .get(&Measure::InactiveGroups)
             .zip(self.0.get(&Measure::HangingDaemons));
-        counts.is_some_and(|(groups, daemons)| {
-            groups.seen > 0 && daemons.lasting > groups.seen.saturating_mul(2)
-        })
+        counts.is_some_and(|(groups, daemons)| groups.seen > 0 && daemons.lasting > groups.seen)
     }
 
     pub(crate) fn extent(&self, measures: &[Measure]) -> Extent {
