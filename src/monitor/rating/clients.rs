@@ -112,14 +112,18 @@ fn of_harmed_pools(cluster: &Cluster, access: ClientAccess) -> Vec<Clients> {
     let do_requests_hang = access == ClientAccess::Waiting
         || found.do_requests_hang
         || current_harms(cluster).any(|it| it == Harm::Waiting);
+    // The acknowledged OSDs behind an outage explain a hang anywhere, because their recovery loads
+    // the others.
+    let is_hang_unexplained = cluster.harm_counts.is_hang_wider_than_blocked_data()
+        && !cluster
+            .active(Category::Osds)
+            .any(|(_, it)| it.is_known_cause);
     [
         is_blocked.then(|| Clients::Blocked(found.pools.blocked.clone())),
         in_doubt.then(|| Clients::InDoubt(found.pools.in_doubt.clone())),
         are_writes_paused.then_some(Clients::WritesPaused),
         is_full.then_some(Clients::PoolsFull),
-        (do_requests_hang
-            && (!is_blocked || cluster.harm_counts.is_hang_wider_than_blocked_data()))
-        .then_some(Clients::Waiting),
+        (do_requests_hang && (!is_blocked || is_hang_unexplained)).then_some(Clients::Waiting),
     ]
     .into_iter()
     .flatten()

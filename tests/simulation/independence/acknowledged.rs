@@ -408,3 +408,14 @@ fn harm_that_a_mail_has_called_solved_rings_again_beside_an_old_one() {
     assert!(!site.passes([0]).is_empty());
     assert_eq!(missed(&site, || site.begin(FileSystem("archive"))), None);
 }
+
+#[test]
+fn hang_during_the_repair_of_an_acknowledged_outage_does_not_ring() {
+    let site = Site::new();
+    site.begin(Osd(6));
+    site.begin(Stuck(1));
+    assert!(rings(&site.passes([0, 1, 2])));
+    site.run("ack").exits(0);
+    site.begin(WideHang);
+    assert!(!rings(&site.passes([0, 1, 2])));
+}
