@@ -22,24 +22,7 @@ class Row(NamedTuple):
     reason: str
 
 
-INTENDED = [
-    Row(
-        r"(untold: \w+ never hears of|missing: \w+ no longer gets the notice .* after) "
-        r"«\w+ \(HEALTH_WARN, can-wait\) of daemon ",
-        20,
-        "A warning that spreads is mailed at most once a day.",
-    ),
-    Row(
-        r"missing: pager no longer gets the all-clear .* after «\w+ \(HEALTH_WARN, can-wait\) of daemon ",
-        1,
-        "A warning that spreads opens no second page, so only the first is resolved.",
-    ),
-    Row(
-        r"field: status --json no longer has \.down\.health\.\*\.what\.health\.is_mute_overruled ",
-        1,
-        "A mute that is set during an outage does not end its alert when the OSDs return.",
-    ),
-]
+INTENDED = []
 
 
 class Tally:
