@@ -128,7 +128,8 @@ impl Liveness {
         };
         self.reports = self.reports.after(&counts, &look);
         let mut suspects = self.reports.suspects();
-        let greetings = greeting::ask(session, &suspects, greeting::TIME_LIMIT, &context.log);
+        let budget = limit + greeting::TIME_LIMIT;
+        let greetings = greeting::ask(session, &suspects, limit, budget, &context.log);
         self.reports.record_greetings(&greetings);
         // A yes needs a sign of life, so a suspect that could not be tried is in the way, too.
         suspects.retain(|id| greetings.get(id) != Some(&true));

@@ -515,6 +515,10 @@ cause-common-suspect = { $sign ->
    *[other] vielleicht { $what }; dort gibt es langsame Anfragen
 }
 cause-scattered = unbekannt: Die Symptome weisen auf kein einzelnes OSD und keinen einzelnen Host
+cause-silent-ports = der Manager von Ceph hört von keinem OSD, und { $number ->
+    [one] 1 OSD antwortet auch auf seinen Ports nicht. Es ist ausgefallen, oder eine Firewall trennt diesen Knoten von ihm
+   *[other] { $number } OSDs antworten auch auf ihren Ports nicht. Sie sind ausgefallen, oder eine Firewall trennt diesen Knoten von ihnen
+}
 full-soon = { $storage } ist in wenigen Stunden voll
 machines-down = kein Lebenszeichen von { $number ->
     [one] Host
@@ -875,6 +879,7 @@ step-min-size = Falls Ceph die Kopien von Pool { $pool } nicht wiederherstellt, 
 step-crush-rule = Die letzte Änderung der CRUSH-Map zurücknehmen oder die OSDs hinzufügen, die die Regel braucht. Das zeigt, wo OSDs sind: { $command }
 step-change-rule = Oder dem Pool { $pool } eine Regel mit genug OSDs geben. RULE durch eine aus der Liste ersetzen:
 step-deaf-manager = Den aktiven Manager neu starten. Hört auch der nächste von keinem OSD, die Firewall dazwischen prüfen (Ports 6800-7568).
+step-rule-out-manager = Einen Client ausprobieren. Funktioniert er, hängt nur der Manager: diesen neu starten und die übrigen Schritte auslassen.
 step-lost-keys = Prüfen, ob Consul seine Daten verloren hat oder sie nur vor dem Token von petanotify verbirgt. PetaSAN braucht sie für seine Disks.
 step-query-groups = Die Platte eines entfernten oder ersetzten OSD zurückholen: Die Daten warten darauf. Das nennt das OSD: { $command }
 step-stale-group = Kein OSD berichtet über die Placement Group { $group }. Zuletzt lag sie auf { $osds } („last acting“). Diese OSDs starten oder ihre Platten wieder einbauen.

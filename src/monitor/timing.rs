@@ -31,6 +31,12 @@ pub(crate) const REPORTS_LATE: Duration = Duration::from_secs(20);
 /// `mgr_stats_period` by itself, up to a minute.
 pub(crate) const MANAGER_DEAF: Duration = minutes(5);
 
+/// How often one OSD of each host is greeted. A round costs an `osd dump`, and a connection for each host.
+pub(crate) const GREETING_ROUND: Duration = minutes(60);
+
+/// How soon a round is repeated that could try no OSD, for example because `osd dump` failed.
+pub(crate) const GREETING_ROUND_RETRY: Duration = minutes(10);
+
 /// For this long after an OSD or a node has gone or returned, that explains a pause.
 pub(crate) const RESTART_TIME: Duration = minutes(3);
 

@@ -7,6 +7,7 @@ use crate::clients::ceph::{self, Answers, Session, greeting};
 use crate::facts::{Health, OsdId, OsdTree};
 use crate::monitor::age;
 use crate::monitor::cluster::Cluster;
+use crate::monitor::evaluation::answered;
 use crate::monitor::memory::osd_reports::{Look, OsdReports, SAMPLE_SIZE, may_hide_dead_osds};
 use crate::runtime::context::Context;
 
@@ -30,12 +31,10 @@ pub(super) fn find_dead_osds(
         None => OsdReports::default(),
     };
     let left = deadline.saturating_duration_since(Instant::now());
-    reports.record_greetings(&greeting::ask(
-        session,
-        &reports.suspects(),
-        left,
-        &context.log,
-    ));
+    let plan = reports.plan_greetings(tree, answered(&answers.health));
+    let timeout = context.settings.ceph.timeout;
+    let greetings = greeting::ask(session, &plan.osds(), timeout, left, &context.log);
+    reports.judge_greetings(&plan, greetings, tree);
     reports
         .unresponsive()
         .for_each(|id| tree.mark_unresponsive(id));

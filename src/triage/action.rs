@@ -52,6 +52,7 @@ pub(crate) enum Action {
     /// The hosts of the managers are unknown, so these monitors are the best guess.
     StartManagerBeside(Vec<Name>),
     RestartDeafManager,
+    RuleOutManager,
 
     // OSDs and their disks.
     StartOsds {

@@ -111,6 +111,8 @@ pub(crate) enum Cause<'a> {
     NoConsulWrites,
     NoMonitor(Culprit<'a>),
     NoManager,
+    /// The manager hears of no OSD, and so many OSDs do not answer on their ports either.
+    SilentPorts(usize),
     /// A check fails, probably for a fault of petanotify's own configuration or machine.
     CheckError(&'a CheckError),
 }
@@ -258,10 +260,12 @@ fn cause_of<'a>(outline: &Outline<'a>, fault: &CauseGroup<'a>, watcher: Watcher<
             ),
             CheckErrorKind::NoManager => Cause::NoManager,
             CheckErrorKind::Other => Cause::CheckError(error),
-            // The error is long, and the title has its gist.
-            CheckErrorKind::DeafManager | CheckErrorKind::NoOsdUp | CheckErrorKind::LostKeys(_) => {
-                Cause::Title
-            }
+            // These errors are long, and the title has their gist.
+            CheckErrorKind::DeafManager => match cluster.osd_reports.ports.count_silent() {
+                0 => Cause::Title,
+                number => Cause::SilentPorts(number),
+            },
+            CheckErrorKind::NoOsdUp | CheckErrorKind::LostKeys(_) => Cause::Title,
         },
         Kind::NoConsulLeader => of_lost_leader(outline, fault),
         // The subject and "Clients" name the disks, so the cause is about Consul.

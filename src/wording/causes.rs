@@ -186,6 +186,7 @@ pub(crate) fn describe_fault<'a>(writer: LineWriter<'_>, fault: &Fault<'a>) -> C
         } => of_consul_servers(writer, leader, servers, *needs_count),
         Cause::NoMonitor(culprit) => of_failed_check(Some(describe_culprit(catalog, culprit))),
         Cause::NoManager => of_failed_check(title()),
+        Cause::SilentPorts(number) => tr!(catalog, "cause-silent-ports", number = *number).into(),
         Cause::CheckError(error) => of_failed_check(title().map(|what| {
             let names = one_line(error.reason());
             without_full_stop(&tr!(catalog, "title-names", what, names))

@@ -147,6 +147,7 @@ pub(crate) fn sentence(catalog: &Catalog, step: &Step) -> String {
         StartManagerOn(on) => tr!(catalog, "step-known-manager", number = on.len(), names = list(on)),
         StartManagerBeside(on) => tr!(catalog, "step-manager", number = on.len(), names = list(on)),
         RestartDeafManager => tr!(catalog, "step-deaf-manager"),
+        RuleOutManager => tr!(catalog, "step-rule-out-manager"),
 
         StartOsds { on, case } => start_osds(catalog, on, *case),
         StartOsdsByHand(osds) =>

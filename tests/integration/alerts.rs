@@ -7,6 +7,7 @@ mod clock_jumps;
 mod coinciding_events;
 mod disks;
 mod flapping;
+mod greetings;
 mod growth;
 mod health;
 mod hidden_outages;

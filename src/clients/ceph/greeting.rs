@@ -16,7 +16,7 @@ use super::{Question, Session};
 use crate::facts::{Greetings, OsdId};
 use crate::logging::Log;
 
-/// The time limit for the map and all greetings together. Mails wait for them.
+/// The time limit for all greetings together, without the map. Mails wait for them.
 pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(7);
 
 /// An OSD greets within 10 ms. This leaves time to repeat a lost packet, which Linux does after 1 s.
@@ -42,22 +42,48 @@ const TYPE_OSD: u8 = 4;
 
 type Addresses = BTreeMap<OsdId, Vec<SocketAddr>>;
 
-/// Tries as many of the first `osds` as `limit` allows. Asks nothing if there are none.
-pub(crate) fn ask(session: &Session, osds: &[OsdId], limit: Duration, log: &Log) -> Greetings {
-    let limit = limit.min(TIME_LIMIT);
-    if osds.is_empty() || limit <= PATIENCE {
+/// Asks for the addresses within `map_limit`, and tries as many of the first `osds` as time allows.
+/// Both together take at most `budget`. Asks nothing if there are no `osds`.
+pub(crate) fn ask(
+    session: &Session,
+    osds: &[OsdId],
+    map_limit: Duration,
+    budget: Duration,
+    log: &Log,
+) -> Greetings {
+    if osds.is_empty() || budget <= PATIENCE {
         return Greetings::new();
     }
     if let Some(ceph) = session.simulated() {
         let tried = osds.iter().filter_map(|id| Some((*id, ceph.greets(*id)?)));
         return tried.collect();
     }
+    let begin = Instant::now();
+    match ask_addresses(session, map_limit.min(budget - PATIENCE)) {
+        Ok(addresses) => {
+            let left = budget.saturating_sub(begin.elapsed());
+            greet_all(&addresses, osds, left.min(TIME_LIMIT), log)
+        }
+        Err(error) => {
+            log.info(format_args!("{error:#}"));
+            Greetings::new()
+        }
+    }
+}
+
+pub(crate) fn ask_addresses(session: &Session, limit: Duration) -> anyhow::Result<Addresses> {
+    let map = session.ask(&Question::to_monitors("osd dump"), limit);
+    super::parse(&map, parse_addresses)
+}
+
+/// Tries as many of the first `osds` as `limit` allows, but at least [`OSDS_AT_ONCE`].
+pub(crate) fn greet_all(
+    addresses: &Addresses,
+    osds: &[OsdId],
+    limit: Duration,
+    log: &Log,
+) -> Greetings {
     let deadline = Instant::now() + limit;
-    let map = session.ask(&Question::to_monitors("osd dump"), limit - PATIENCE);
-    let addresses = super::parse(&map, parse_addresses).unwrap_or_else(|error| {
-        log.info(format_args!("{error:#}"));
-        Addresses::new()
-    });
     let mut greetings = Greetings::new();
     for batch in osds.chunks(OSDS_AT_ONCE) {
         let known = batch.iter().filter_map(|id| addresses.get_key_value(id));

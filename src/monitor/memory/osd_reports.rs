@@ -6,12 +6,17 @@
 //! An OSD counts as dead on two signs: its counter `ceph osd last-stat-seq` stands still, and it
 //! does not greet on its port. The counter alone is only a suspicion. It travels through the
 //! manager, so a firewall, a manager that hangs or a long `mgr_stats_period` stops it, too.
+//!
+//! While no counter moves at all, the counters say nothing about single OSDs. All OSDs are then
+//! greeted, and the two signs are silence in two passes in a row. [`osd_ports`](super::osd_ports)
+//! knows on which hosts silence counts.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use super::osd_ports::{OsdPorts, one_of_each_host};
 use crate::facts::{CheckError, CheckErrorKind, Greetings, Health, OsdId, OsdTree, ReportCounts};
 use crate::monitor::codes::{self, Source};
 use crate::monitor::diagnosis::pg_states;
@@ -37,6 +42,24 @@ pub struct OsdReports {
     /// How long the counter of no living OSD has moved.
     #[serde(skip_serializing_if = "is_default")]
     unheard_for: Duration,
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) ports: OsdPorts,
+}
+
+/// Whom a pass greets.
+pub(crate) struct GreetingPlan {
+    /// The OSDs that may be dead. Those that matter most come first, as there may not be time for all.
+    suspects: Vec<OsdId>,
+    /// The OSDs of the hourly round, which are not under suspicion.
+    round: BTreeSet<OsdId>,
+    /// Set if no counter moves, so that all OSDs are suspects.
+    lacks_counters: bool,
+}
+
+impl GreetingPlan {
+    pub(crate) fn osds(&self) -> Vec<OsdId> {
+        self.suspects.iter().chain(&self.round).copied().collect()
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -62,9 +85,23 @@ pub(crate) fn spread_over_hosts<H: Ord>(osds: impl Iterator<Item = (OsdId, H)>) 
 }
 
 impl Counter {
+    fn new(osd: OsdId, count: u64) -> Counter {
+        Counter {
+            osd,
+            count,
+            unchanged_for: Duration::ZERO,
+            is_unresponsive: false,
+        }
+    }
+
     fn stands_still(&self) -> bool {
         self.is_unresponsive || self.unchanged_for >= REPORTS_LATE
     }
+}
+
+fn silent(greetings: &Greetings) -> impl Iterator<Item = OsdId> {
+    let found = greetings.iter().filter(|(_, has_greeted)| !**has_greeted);
+    found.map(|(osd, _)| *osd)
 }
 
 impl OsdReports {
@@ -101,7 +138,55 @@ impl OsdReports {
             .collect()
     }
 
-    /// A suspect that could not be tried stays as it was.
+    /// `health` is `None` if Ceph has not given its status.
+    pub(crate) fn plan_greetings(&self, tree: &OsdTree, health: Option<&Health>) -> GreetingPlan {
+        let lacks_counters = health.is_some_and(|it| it.is_stale) || self.are_all_late();
+        let (mut suspects, mut round) = (self.suspects(), BTreeSet::new());
+        if lacks_counters {
+            let dead: BTreeSet<OsdId> = self.unresponsive().collect();
+            suspects = self.order(tree);
+            // A second silence decides most, and that of a dead or unreachable OSD nothing.
+            suspects.sort_by_key(|&osd| {
+                let decides_nothing = dead.contains(&osd) || !self.ports.reaches_host_of(osd, tree);
+                (decides_nothing, !self.ports.is_silent(osd))
+            });
+        } else if health.is_some() && self.ports.is_round_due() {
+            let late: BTreeSet<OsdId> = self.osds_with(Counter::stands_still).collect();
+            let working = tree.serving.keys().filter(|osd| !late.contains(osd));
+            round = one_of_each_host(tree, working.copied());
+        }
+        GreetingPlan {
+            suspects,
+            round,
+            lacks_counters,
+        }
+    }
+
+    /// Decides which suspects are dead, and which are alive. The others stay as they were.
+    pub(crate) fn judge_greetings(
+        &mut self,
+        plan: &GreetingPlan,
+        mut greetings: Greetings,
+        tree: &OsdTree,
+    ) {
+        let ports = &mut self.ports;
+        ports.record_hosts(&greetings, &plan.round, tree);
+        greetings.retain(|osd, _| !plan.round.contains(osd));
+        ports.record_silent(silent(&greetings).filter(|_| plan.lacks_counters));
+
+        let is_dead = |osd| {
+            let has_second_sign = !plan.lacks_counters || ports.stays_silent(osd);
+            has_second_sign && ports.reaches_host_of(osd, tree)
+        };
+        greetings.retain(|osd, has_greeted| *has_greeted || is_dead(*osd));
+        let counted: BTreeSet<OsdId> = self.osds_with(|_| true).collect();
+        let uncounted = silent(&greetings).filter(|osd| !counted.contains(osd));
+        self.counters
+            .extend(uncounted.map(|osd| Counter::new(osd, NEVER_REPORTED)));
+        self.record_greetings(&greetings);
+    }
+
+    /// A suspect that is not in `greetings` stays as it was.
     pub(crate) fn record_greetings(&mut self, greetings: &Greetings) {
         for counter in &mut self.counters {
             if let Some(has_greeted) = greetings.get(&counter.osd) {
@@ -115,6 +200,11 @@ impl OsdReports {
 
     pub(crate) fn are_all_late(&self) -> bool {
         self.unheard_for >= REPORTS_LATE
+    }
+
+    /// If no counter is known to move, dead OSDs look like a manager's fault beside a new firewall.
+    pub(crate) fn does_any_counter_move(&self) -> bool {
+        !self.counters.iter().all(Counter::stands_still)
     }
 
     /// Returns an error if OSDs are alive, but none of their reports gets through the manager.
@@ -154,17 +244,19 @@ impl OsdReports {
         let next = |&osd: &OsdId| match (counts.get(&osd), known.get(&osd)) {
             // A missing answer clears no suspect.
             (None, last) => last.copied().filter(Counter::stands_still),
-            (Some(&NEVER_REPORTED), Some(last)) if last.is_unresponsive => Some(*last),
+            // Only two real counts show that a dead OSD has reported. When a manager returns, the
+            // monitors may still have the count from before the death.
+            (Some(&count), Some(last))
+                if last.is_unresponsive && [count, last.count].contains(&NEVER_REPORTED) =>
+            {
+                let count = count.max(last.count);
+                Some(Counter { count, ..*last })
+            }
             (Some(count), Some(last)) if *count == last.count => Some(Counter {
                 unchanged_for: last.unchanged_for.saturating_add(elapsed),
                 ..*last
             }),
-            (Some(&count), _) => Some(Counter {
-                osd,
-                count,
-                unchanged_for: Duration::ZERO,
-                is_unresponsive: false,
-            }),
+            (Some(&count), _) => Some(Counter::new(osd, count)),
         };
         let counters: Vec<Counter> = look.serving.iter().filter_map(next).collect();
 
@@ -186,6 +278,7 @@ impl OsdReports {
             counters,
             suspicion,
             unheard_for,
+            ports: self.ports.after(elapsed),
         }
     }
 }

@@ -56,7 +56,7 @@ pub(super) fn add_steps_for_nodes(context: Context<'_>, item: &Item<'_>, steps: 
     let mut in_doubt = nodes_with(Consent::NotNeeded);
     in_doubt.retain(|it| cluster.situation().machine(it).has_osds_counted_as_up());
 
-    steps.extend(osds::correct_map(context.cluster, &fault.osds));
+    steps.extend(osds::correct_map(context, &fault.osds));
     steps.extend(check_shared_cause(context, fault, down.len()));
     steps.extend(power_on(Consent::NotNeeded));
     steps.extend(consul::start(
@@ -80,7 +80,7 @@ pub(super) fn add_steps_for_osds<'a>(
         .entities
         .iter()
         .partition(|(_, it)| it.detail.osd().is_some_and(DownOsd::is_destroyed));
-    steps.extend(osds::correct_map(context.cluster, &down));
+    steps.extend(osds::correct_map(context, &down));
     if let Some(suspect) = of_osds(cluster, &down) {
         steps.push(suspects::step(context, &Suspect::Common(suspect)));
         if can_do_without(cluster, &suspect.host) {

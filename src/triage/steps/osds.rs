@@ -217,7 +217,8 @@ fn start_without_commands(context: Context<'_>, mut osds: Vec<ProblemRef<'_>>) -
 }
 
 /// Returns the steps for those OSDs that are dead, but count as up in Ceph.
-pub(super) fn correct_map(cluster: &Cluster, osds: &[ProblemRef<'_>]) -> Vec<Step> {
+pub(super) fn correct_map(context: Context<'_>, osds: &[ProblemRef<'_>]) -> Vec<Step> {
+    let cluster = context.cluster;
     let dead = osds.iter().filter(|(_, it)| it.cause.is_unresponsive);
     let ids: Vec<OsdId> = dead.filter_map(|(it, _)| it.osd()).collect();
     if ids.is_empty() {
@@ -225,8 +226,12 @@ pub(super) fn correct_map(cluster: &Cluster, osds: &[ProblemRef<'_>]) -> Vec<Ste
     }
     let has_nodown = cluster.maintenance.flags.contains(&Flag::Nodown);
     let lines = shell::mark_down(&ids);
-    [Action::MarkDown(ids).running(lines)]
+    // Marking the OSDs of a working cluster down, or restarting them, would cause the outage.
+    let rule_out_manager = (!cluster.osd_reports.does_any_counter_move())
+        .then(|| Action::RuleOutManager.running(context.platform.restart_manager()));
+    rule_out_manager
         .into_iter()
+        .chain([Action::MarkDown(ids).running(lines)])
         .chain(has_nodown.then(|| Action::UnsetNodown.quoting(Command::unset(Flag::Nodown))))
         .collect()
 }

@@ -32,8 +32,9 @@ const QUESTIONS: [&str; 8] = [
 
 fn recorded(release: &str, name: &str) -> Value {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/causes");
-    let text = std::fs::read(folder.join(release).join(format!("{name}.json"))).unwrap();
-    serde_json::from_slice(&text).unwrap()
+    let text = std::fs::read_to_string(folder.join(release).join(format!("{name}.json"))).unwrap();
+    // The program connects to the addresses of OSDs, and no test may leave this machine.
+    serde_json::from_str(&text.replace("192.0.2.", "127.0.2.")).unwrap()
 }
 
 fn set_down(cluster: &Cluster, down: &[u32]) {

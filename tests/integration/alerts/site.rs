@@ -21,6 +21,8 @@ pub(super) struct World {
     pub dead: Vec<i64>,
     /// The OSDs that greet, but whose reports do not get through the manager.
     pub unheard: Vec<i64>,
+    /// The OSDs that report, but whose ports a firewall keeps from petanotify.
+    pub walled_off: Vec<i64>,
     pub greetings_asked: usize,
     pub edit: Edit,
     pub counters_read: usize,
@@ -56,7 +58,7 @@ impl SimulatedCeph for Ceph {
     fn greets(&self, osd: OsdId) -> Option<bool> {
         let mut world = self.0.lock().unwrap();
         world.greetings_asked += 1;
-        Some(!world.dead.contains(&osd.0))
+        Some(!world.dead.contains(&osd.0) && !world.walled_off.contains(&osd.0))
     }
 }
 
@@ -72,6 +74,11 @@ impl Site {
     }
 
     pub(super) fn with_edit(edit: Edit) -> Site {
+        Site::set_up(|it| it.edit = edit)
+    }
+
+    /// Makes a change before petanotify's first pass.
+    pub(super) fn set_up(change: impl FnOnce(&mut World)) -> Site {
         let machines = (1..=4).map(|it| Machine {
             is_server: it <= 3,
             ..Machine::named(&format!("node{it}"))
@@ -82,8 +89,9 @@ impl Site {
             cluster: simulated,
             dead: Vec::new(),
             unheard: Vec::new(),
+            walled_off: Vec::new(),
             greetings_asked: 0,
-            edit,
+            edit: |_, _| {},
             counters_read: 0,
         })));
         let mut cluster = Cluster::with_simulated_ceph(ceph.clone());
@@ -91,7 +99,7 @@ impl Site {
         cluster.set("notify.risks", "false");
         cluster.set("checks.nodes.enabled", "false");
         let site = Site { cluster, ceph };
-        assert_eq!(site.play(2, |_| {}), "");
+        assert_eq!(site.play(2, change), "");
         site
     }
 

@@ -224,8 +224,8 @@ fn one_connection_serves_all_queries() {
     cluster.check().exits(0);
     let asked = calls(&cluster);
     // The status, the tree, the space, the counters of two OSDs, and in the first pass the metadata
-    // of one.
-    for (call, times) in [("connect", 1), ("monitors", 6), ("manager", 1)] {
+    // of one and the addresses for the greetings.
+    for (call, times) in [("connect", 1), ("monitors", 7), ("manager", 1)] {
         let found = asked.iter().filter(|line| line.starts_with(call));
         assert_eq!(found.count(), times, "{call}: {asked:?}");
     }

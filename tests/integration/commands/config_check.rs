@@ -1,12 +1,14 @@
 //! `config check` reports each kind of failure once, with advice. It sends nothing and leaves
 //! nothing behind.
 
-use std::fs;
+use std::io::Write as _;
+use std::net::TcpListener;
+use std::{fs, thread};
 
 use fs2::FileExt as _;
 use serde_json::{Value, json};
 
-use crate::support::ceph::{Behaviour, Query, recorded};
+use crate::support::ceph::{Behaviour, Query, recorded, tree_of};
 use crate::support::certificates::{Authority, Identity};
 use crate::support::cluster::{Cluster, Run, chmod, require_root};
 use crate::support::consul::{Consul, Fault as ConsulFault};
@@ -121,7 +123,41 @@ fn cluster() -> Cluster {
     cluster.set("smtp.username", "\"storage\"");
     cluster.set("ceph.name", "\"client.petanotify\"");
     systemctl(&cluster, TIMER, PASS);
+    cluster.ceph.further("osd dump", &map_with_ports(&[]));
     cluster
+}
+
+/// Returns an `osd dump` in which osd.0 has the first port, and so on.
+fn map_with_ports(ports: &[u16]) -> Value {
+    let osd = |(id, port)| {
+        let addresses = json!({"addrvec": [{"addr": format!("127.0.0.1:{port}")}]});
+        json!({"osd": id, "up": 1, "public_addrs": addresses})
+    };
+    json!({"osds": ports.iter().enumerate().map(osd).collect::<Value>()})
+}
+
+#[test]
+fn host_whose_osd_does_not_greet_is_a_warning() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let (open, closed) = (listener.local_addr().unwrap().port(), closed_port());
+    thread::spawn(move || {
+        let mut streams = listener.incoming();
+        streams.try_for_each(|it| it?.write_all(b"ceph v027"))
+    });
+    let cluster = cluster();
+    cluster.ceph.osds(tree_of(&["node1", "node2"], 1, &[]));
+    let check = |map: Value| {
+        cluster.ceph.further("osd dump", &map);
+        Found::by(&cluster)
+    };
+
+    check(map_with_ports(&[open, open])).told("ceph", "ports", "ok", "each of 2 hosts", &[]);
+    let silent = format!("1 of 2 hosts: osd.1 on node2 (127.0.0.1:{closed})");
+    check(map_with_ports(&[open, closed]))
+        .exits(0)
+        .told("ceph", "ports", "warning", &silent, &[])
+        .advises("ceph", "ports", "6800-7568");
+    check(json!("no map")).told("ceph", "ports", "note", "ceph osd dump", &[]);
 }
 
 const TIMER: &str =
@@ -363,9 +399,7 @@ fn consul_without_a_leader_is_a_warning() {
 #[test]
 fn misspelt_host_or_node_is_a_warning() {
     let mut cluster = cluster();
-    cluster
-        .ceph
-        .osds(crate::support::ceph::tree_of(&["ceph-a"], 2, &[]));
+    cluster.ceph.osds(tree_of(&["ceph-a"], 2, &[]));
     cluster.set("checks.osds.hosts", r#"{ "cehp-a" = "nod1" }"#);
     Found::by(&cluster)
         .exits(0)
@@ -389,9 +423,7 @@ fn misspelt_host_or_node_is_a_warning() {
 fn mail_that_waits_after_an_error_is_a_warning() {
     let cluster = cluster();
     cluster.relay.refuse("ops@example.org", "451 4.3.0 later");
-    cluster
-        .ceph
-        .osds(crate::support::ceph::tree_of(&["node1"], 2, &[1]));
+    cluster.ceph.osds(tree_of(&["node1"], 2, &[1]));
     cluster.check().exits(1);
     cluster.relay.heal();
     let list = ["  petanotify queue list"];

@@ -258,7 +258,8 @@ class Outage:
         }
         host, place = divmod(osd, self._per_host)
         for number, network in enumerate(("public", "cluster", "heartbeat_back", "heartbeat_front")):
-            new, old = (f"10.0.{host >> 8}.{host & 255}:{6800 + 8 * place + 2 * number + it}" for it in (0, 1))
+            # The program connects to these addresses, so they are on loopback.
+            new, old = (f"127.9.{host >> 8}.{host & 255}:{6800 + 8 * place + 2 * number + it}" for it in (0, 1))
             entry |= {f"{network}_addrs": addresses(new, old), f"{network}_addr": f"{old}/1234567"}
         return entry
 

@@ -1,15 +1,19 @@
 """The outages that Ceph calls healthy, and the advice that needs metadata servers or Ceph's default timers."""
 
 import re
+import shutil
 import time
 
 from tests.system.advice.reader import Reader
 from tests.system.parts import REPOSITORY
-from tests.system.parts.processes import wait_until
+from tests.system.parts.petanotify import binary
+from tests.system.parts.processes import run, wait_until
 
 OSDS = ("osd.0", "osd.1", "osd.2")
 # The counters of OSDs are judged by the monitors' clock, so these passes take real time.
 PASS_S = 10
+# All daemons share the loopback, so the firewall knows petanotify by this group.
+WALLED_GROUP = 4711
 # What stands for NAME, by the words before it.
 NAMES = {"stats ": "vms", "pg ": "1.0", "osd.": "0", "metrics ": "osd.0", "--pool ": "vms", "obj ": "1.0"}
 
@@ -42,6 +46,38 @@ class HiddenOutages(Reader):
         self.ceph.heal()
         self.expect_working()
         self.wait_for_mail("up again")
+
+    def install_behind_firewall(self):
+        """Starts petanotify anew, on a node that reaches the monitors and the manager, but no OSD."""
+        addresses = [it["addr"] for osd in self.ceph.json("osd", "dump")["osds"] for it in osd["public_addrs"]["addrvec"]]
+        ports = ", ".join(it.split(":")[1] for it in addresses)
+        rule = f"meta skgid {WALLED_GROUP} tcp dport {{ {ports} }} reject"
+        run(["nft", f"table inet wall {{ chain out {{ type filter hook output priority 0; {rule}; }}; }}"])
+        self.addCleanup(run, ["nft", "delete table inet wall"])
+        wrapper = self.petanotify.program = self.petanotify.folder / "walled"
+        wrapper.write_text(f'#!/bin/sh\nexec setpriv --regid {WALLED_GROUP} --clear-groups "{binary()}" "$@"\n')
+        wrapper.chmod(0o755)
+        shutil.rmtree(self.petanotify.state_file.parent)
+        self.check()
+
+    def test_firewall_and_late_reports(self):
+        """config check names a firewall before the OSDs, and a manager that hangs beside it wakes nobody"""
+        self.install_behind_firewall()
+        said = " ".join(self.petanotify.run("config", "check").stdout.split())
+        self.assertRegex(said, "no answer from the OSD ports of 3 of 3 hosts.*6800-7568")
+        self.addCleanup(self.ceph.command, "mgr", "fail")
+        self.addCleanup(self.ceph.command, "config", "rm", "mgr.x", "ms_blackhole_osd")
+        self.ceph.command("config", "set", "mgr.x", "ms_blackhole_osd", "true")
+
+        def count_long_silences():
+            time.sleep(PASS_S)
+            self.check()
+            silences = self.petanotify.state()["cluster"]["osd_reports"]["ports"].get("silent_for", {})
+            return [it["secs"] >= 3 * PASS_S for it in silences.values()].count(True)
+
+        wait_until(lambda: count_long_silences() == len(OSDS), "several passes with silent OSDs", limit=240)
+        self.expect_working()
+        self.assertNotRegex(self.text, "URGENT|OSDs? down|ceph osd down")
 
     def test_dead_under_nodown(self):
         """marking an OSD down that has died under nodown lets clients go on"""

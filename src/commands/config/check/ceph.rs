@@ -2,11 +2,12 @@ use std::path::Path;
 use std::time::Duration;
 
 use super::diagnostic::{Diagnostic, Grade, Subject, split_advice};
-use super::{hosts, standby};
+use super::{hosts, ports, standby};
 use crate::clients::ceph::{self, Answers, Session, Wanted, disks};
 use crate::config::PoolRules;
 use crate::error::from_anyhow;
 use crate::logging::Log;
+use crate::monitor::evaluation::answered;
 use crate::monitor::memory::smart::SmartCursor;
 use crate::monitor::problems::usage::check_plausible;
 use crate::runtime::context::Context;
@@ -44,6 +45,8 @@ pub(super) fn diagnose(context: &Context, log: &Log) -> Vec<Diagnostic> {
         hosts::check_known_names("ceph", checks.hosts.0.keys(), &known, str::to_lowercase);
     let standby = standby::diagnose(context, &answers);
     let pools = check_pool_names(&checks.pools, &answers);
+    let tree = answered(&answers.osd_tree).filter(|_| answered(&answers.health).is_some());
+    let ports = tree.and_then(|it| ports::diagnose(&session, it, settings.timeout, log));
     let mut cluster = summarize_answers(answers, checks.capacity.is_some());
     if cluster.outcome == Grade::Failed {
         let is_cephadm = settings.command[0].ends_with("cephadm") && !context.environment.is_root;
@@ -63,6 +66,7 @@ pub(super) fn diagnose(context: &Context, log: &Log) -> Vec<Diagnostic> {
         .flatten();
     [cluster]
         .into_iter()
+        .chain(ports)
         .chain(disks)
         .chain(unknown)
         .chain(pools)
