@@ -880,6 +880,7 @@ step-crush-rule = Die letzte Änderung der CRUSH-Map zurücknehmen oder die OSDs
 step-change-rule = Oder dem Pool { $pool } eine Regel mit genug OSDs geben. RULE durch eine aus der Liste ersetzen:
 step-deaf-manager = Den aktiven Manager neu starten. Hört auch der nächste von keinem OSD, die Firewall dazwischen prüfen (Ports 6800-7568).
 step-rule-out-manager = Einen Client ausprobieren. Funktioniert er, hängt nur der Manager: diesen neu starten und die übrigen Schritte auslassen.
+step-rule-out-missing-manager = Einen Client ausprobieren. Funktioniert er, einen Manager starten und die Schritte für die OSDs auslassen.
 step-lost-keys = Prüfen, ob Consul seine Daten verloren hat oder sie nur vor dem Token von petanotify verbirgt. PetaSAN braucht sie für seine Disks.
 step-query-groups = Die Platte eines entfernten oder ersetzten OSD zurückholen: Die Daten warten darauf. Das nennt das OSD: { $command }
 step-stale-group = Kein OSD berichtet über die Placement Group { $group }. Zuletzt lag sie auf { $osds } („last acting“). Diese OSDs starten oder ihre Platten wieder einbauen.

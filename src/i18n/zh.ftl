@@ -805,6 +805,7 @@ step-crush-rule = 撤销对 CRUSH 图的最近更改，或添加该规则所需�
 step-change-rule = 或为 Pool { $pool } 指定有足够 OSD 的规则。将 RULE 替换为列表中的规则：
 step-deaf-manager = 重启活动的 Manager。如果下一个仍收不到 OSD 的报告，请检查它们之间的防火墙（端口 6800-7568）。
 step-rule-out-manager = 先试用一个客户端。如果正常，则只是 Manager 卡住：重启 Manager，并跳过其余步骤。
+step-rule-out-missing-manager = 先试用一个客户端。如果正常，请启动一个 Manager，并跳过针对 OSD 的步骤。
 step-lost-keys = 查看 Consul 是丢失了数据，还是只对 petanotify 的 token 隐藏了数据。PetaSAN 需要这些数据来提供磁盘服务。
 step-query-groups = 重新接入已被移除或更换的 OSD 的磁盘：数据在等待它。此命令会给出该 OSD：{ $command }
 step-stale-group = 没有 OSD 上报 PG { $group }。它最后位于 { $osds }（last acting）。请启动这些 OSD，或装回其磁盘。

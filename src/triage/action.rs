@@ -52,7 +52,10 @@ pub(crate) enum Action {
     /// The hosts of the managers are unknown, so these monitors are the best guess.
     StartManagerBeside(Vec<Name>),
     RestartDeafManager,
-    RuleOutManager,
+    /// No counter of an OSD moves, so the OSDs may only look dead.
+    RuleOutManager {
+        is_missing: bool,
+    },
 
     // OSDs and their disks.
     StartOsds {

@@ -111,7 +111,7 @@ pub(crate) enum Cause<'a> {
     NoConsulWrites,
     NoMonitor(Culprit<'a>),
     NoManager,
-    /// The manager hears of no OSD, and so many OSDs do not answer on their ports either.
+    /// The manager hears of no OSD, and this number of OSDs are silent on their ports, too.
     SilentPorts(usize),
     /// A check fails, probably for a fault of petanotify's own configuration or machine.
     CheckError(&'a CheckError),

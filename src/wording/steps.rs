@@ -147,7 +147,8 @@ pub(crate) fn sentence(catalog: &Catalog, step: &Step) -> String {
         StartManagerOn(on) => tr!(catalog, "step-known-manager", number = on.len(), names = list(on)),
         StartManagerBeside(on) => tr!(catalog, "step-manager", number = on.len(), names = list(on)),
         RestartDeafManager => tr!(catalog, "step-deaf-manager"),
-        RuleOutManager => tr!(catalog, "step-rule-out-manager"),
+        RuleOutManager { is_missing: false } => tr!(catalog, "step-rule-out-manager"),
+        RuleOutManager { is_missing: true } => tr!(catalog, "step-rule-out-missing-manager"),
 
         StartOsds { on, case } => start_osds(catalog, on, *case),
         StartOsdsByHand(osds) =>

@@ -22,11 +22,12 @@ const NO_HOST: &str = "";
 #[serde(default)]
 pub(crate) struct OsdPorts {
     /// The hosts that have greeted, each with the number of rounds that it has missed since. A node
-    /// that takes the lead inherits them, because a follower asks Ceph nothing.
+    /// that takes the lead inherits them, because a follower asks Ceph nothing. So a firewall
+    /// that stops only the new leader counts as a new one.
     #[serde(skip_serializing_if = "is_default")]
     reachable_hosts: BTreeMap<String, u8>,
     next_round_in: Duration,
-    /// For how long each OSD has been silent in every pass. Empty while counters move.
+    /// For how long each OSD has been silent whenever it was tried. Empty while counters move.
     #[serde(skip_serializing_if = "is_default")]
     silent_for: BTreeMap<OsdId, Duration>,
 }
@@ -102,9 +103,13 @@ impl OsdPorts {
         });
     }
 
-    /// Records the OSDs that are silent in this pass, and forgets the silence of all others.
-    pub(super) fn record_silent(&mut self, osds: impl Iterator<Item = OsdId>) {
-        let earlier = |osd| self.silent_for.get(&osd).copied().unwrap_or_default();
-        self.silent_for = osds.map(|osd| (osd, earlier(osd))).collect();
+    /// Records which of the `watched` OSDs are silent, and forgets the silence of all others. An OSD
+    /// that could not be tried stays as it was.
+    pub(super) fn record_silence(&mut self, watched: &[OsdId], greetings: &Greetings) {
+        let silence = |osd: &OsdId| match (greetings.get(osd), self.silent_for.get(osd)) {
+            (Some(true), _) | (None, None) => None,
+            (_, earlier) => Some((*osd, earlier.copied().unwrap_or_default())),
+        };
+        self.silent_for = watched.iter().filter_map(silence).collect();
     }
 }

@@ -52,7 +52,7 @@ pub(crate) struct GreetingPlan {
     suspects: Vec<OsdId>,
     /// The OSDs of the hourly round, which are not under suspicion.
     round: BTreeSet<OsdId>,
-    /// Set if no counter moves, so that all OSDs are suspects.
+    /// Set if the manager is absent, new or hears of no OSD. All OSDs are then suspects.
     lacks_counters: bool,
 }
 
@@ -99,11 +99,6 @@ impl Counter {
     }
 }
 
-fn silent(greetings: &Greetings) -> impl Iterator<Item = OsdId> {
-    let found = greetings.iter().filter(|(_, has_greeted)| !**has_greeted);
-    found.map(|(osd, _)| *osd)
-}
-
 impl OsdReports {
     /// Returns the OSDs in the order in which to ask, beginning with those under suspicion.
     pub(crate) fn order(&self, tree: &OsdTree) -> Vec<OsdId> {
@@ -145,7 +140,8 @@ impl OsdReports {
         if lacks_counters {
             let dead: BTreeSet<OsdId> = self.unresponsive().collect();
             suspects = self.order(tree);
-            // A second silence decides most, and that of a dead or unreachable OSD nothing.
+            // Begin with the OSDs that were silent in the last pass. End with those whose silence
+            // would change nothing.
             suspects.sort_by_key(|&osd| {
                 let decides_nothing = dead.contains(&osd) || !self.ports.reaches_host_of(osd, tree);
                 (decides_nothing, !self.ports.is_silent(osd))
@@ -172,7 +168,12 @@ impl OsdReports {
         let ports = &mut self.ports;
         ports.record_hosts(&greetings, &plan.round, tree);
         greetings.retain(|osd, _| !plan.round.contains(osd));
-        ports.record_silent(silent(&greetings).filter(|_| plan.lacks_counters));
+        let watched = if plan.lacks_counters {
+            &plan.suspects[..]
+        } else {
+            &[]
+        };
+        ports.record_silence(watched, &greetings);
 
         let is_dead = |osd| {
             let has_second_sign = !plan.lacks_counters || ports.stays_silent(osd);
@@ -180,9 +181,11 @@ impl OsdReports {
         };
         greetings.retain(|osd, has_greeted| *has_greeted || is_dead(*osd));
         let counted: BTreeSet<OsdId> = self.osds_with(|_| true).collect();
-        let uncounted = silent(&greetings).filter(|osd| !counted.contains(osd));
-        self.counters
-            .extend(uncounted.map(|osd| Counter::new(osd, NEVER_REPORTED)));
+        for (&osd, has_greeted) in &greetings {
+            if !has_greeted && !counted.contains(&osd) {
+                self.counters.push(Counter::new(osd, NEVER_REPORTED));
+            }
+        }
         self.record_greetings(&greetings);
     }
 
@@ -202,7 +205,7 @@ impl OsdReports {
         self.unheard_for >= REPORTS_LATE
     }
 
-    /// If no counter is known to move, dead OSDs look like a manager's fault beside a new firewall.
+    /// Returns whether the last pass has read a counter that does not stand still.
     pub(crate) fn does_any_counter_move(&self) -> bool {
         !self.counters.iter().all(Counter::stands_still)
     }

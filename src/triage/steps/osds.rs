@@ -227,8 +227,11 @@ pub(super) fn correct_map(context: Context<'_>, osds: &[ProblemRef<'_>]) -> Vec<
     let has_nodown = cluster.maintenance.flags.contains(&Flag::Nodown);
     let lines = shell::mark_down(&ids);
     // Marking the OSDs of a working cluster down, or restarting them, would cause the outage.
-    let rule_out_manager = (!cluster.osd_reports.does_any_counter_move())
-        .then(|| Action::RuleOutManager.running(context.platform.restart_manager()));
+    let rule_out_manager = (!cluster.osd_reports.does_any_counter_move()).then(|| {
+        let is_missing = cluster.situation().has_no_manager();
+        let restart = context.platform.restart_manager().filter(|_| !is_missing);
+        Action::RuleOutManager { is_missing }.running(restart)
+    });
     rule_out_manager
         .into_iter()
         .chain([Action::MarkDown(ids).running(lines)])

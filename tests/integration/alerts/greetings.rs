@@ -50,6 +50,15 @@ fn one_silent_pass_without_a_manager_is_no_death() {
 }
 
 #[test]
+fn failed_map_does_not_erase_the_first_silence() {
+    let site = Site::new();
+    site.play(1, |it| (it.edit, it.dead) = (start_new_manager, all_osds()));
+    assert_eq!(site.play(1, |it| it.lacks_addresses = true), "");
+    let alert = site.play(1, |it| it.lacks_addresses = false);
+    assert_says(&alert, &["URGENT", "8 OSDs down"], &[]);
+}
+
+#[test]
 fn firewall_beside_a_hanging_manager_is_no_outage() {
     for (osds, words) in [(all_osds(), "8 OSDs"), (vec![6, 7], "2 OSDs")] {
         let site = Site::set_up(|it| it.walled_off = osds);
@@ -82,7 +91,13 @@ fn host_is_forgotten_after_two_missed_rounds_but_not_after_one() {
 fn old_counters_of_a_returning_manager_revive_no_osd() {
     let site = Site::new();
     let alert = site.play(2, |it| (it.edit, it.dead) = (stop_manager, all_osds()));
-    assert_says(&alert, &["URGENT", "8 OSDs down"], &[]);
+    let wanted = [
+        "URGENT",
+        "8 OSDs down",
+        "1. Try a client",
+        "start a manager",
+    ];
+    assert_says(&alert, &wanted, &["mgr fail"]);
     for _ in 0..6 {
         let mails = site.play(1, |it| it.edit = |_, _| {});
         assert_says(&mails, &[], &["up again", "no longer urgent"]);

@@ -23,6 +23,8 @@ pub(super) struct World {
     pub unheard: Vec<i64>,
     /// The OSDs that report, but whose ports a firewall keeps from petanotify.
     pub walled_off: Vec<i64>,
+    /// Set if no OSD can be tried, as when `osd dump` fails.
+    pub lacks_addresses: bool,
     pub greetings_asked: usize,
     pub edit: Edit,
     pub counters_read: usize,
@@ -58,7 +60,8 @@ impl SimulatedCeph for Ceph {
     fn greets(&self, osd: OsdId) -> Option<bool> {
         let mut world = self.0.lock().unwrap();
         world.greetings_asked += 1;
-        Some(!world.dead.contains(&osd.0) && !world.walled_off.contains(&osd.0))
+        let greets = !world.dead.contains(&osd.0) && !world.walled_off.contains(&osd.0);
+        (!world.lacks_addresses).then_some(greets)
     }
 }
 
@@ -90,6 +93,7 @@ impl Site {
             dead: Vec::new(),
             unheard: Vec::new(),
             walled_off: Vec::new(),
+            lacks_addresses: false,
             greetings_asked: 0,
             edit: |_, _| {},
             counters_read: 0,

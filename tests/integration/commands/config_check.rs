@@ -151,7 +151,7 @@ fn host_whose_osd_does_not_greet_is_a_warning() {
         Found::by(&cluster)
     };
 
-    check(map_with_ports(&[open, open])).told("ceph", "ports", "ok", "each of 2 hosts", &[]);
+    check(map_with_ports(&[open, open])).told("ceph", "ports", "ok", "of 2 hosts answer", &[]);
     let silent = format!("1 of 2 hosts: osd.1 on node2 (127.0.0.1:{closed})");
     check(map_with_ports(&[open, closed]))
         .exits(0)

@@ -17,7 +17,7 @@ const OPEN_PORTS: &str = "If these OSDs work, let this node reach their ports (6
                           Otherwise, petanotify cannot find OSDs there that are dead while Ceph shows \
                           them as up.";
 
-/// The warning only counts further hosts.
+/// The warning names at most this many hosts.
 const MAX_NAMED: usize = 10;
 
 /// Greets one OSD of each host. Returns `None` if Ceph has the address of none of them.
@@ -39,7 +39,7 @@ pub(super) fn diagnose(
     let hosts = count(osds.len(), "host");
     osds.retain(|osd| greetings.get(osd) != Some(&true));
     if osds.is_empty() {
-        let found = format!("an OSD answers on each of {hosts}");
+        let found = format!("the OSD ports of {hosts} answer");
         return (!greetings.is_empty()).then(|| PORTS.ok(found));
     }
     let describe = |osd: &OsdId| {
