@@ -202,6 +202,7 @@ majority-down-title = { $number } von { $total } Knoten ausgefallen{ $alone ->
 }
 domains-down-title = { $domains } ausgefallen
 named-down-title = { $names } ausgefallen
+all-osds-down-title = alle { $number } OSDs { $place } ausgefallen
 osds-down-title = { $number ->
     [one] { $number } OSD { $place } ausgefallen
    *[other] { $number } OSDs { $place } ausgefallen
@@ -809,10 +810,10 @@ step-ask-about-node = Fragen, ob jemand an { $names } arbeitet. Falls nicht, Str
     [one] den
    *[other] die
 } Knoten starten.
-step-start-needed-node = Die Clients brauchen { $names } jetzt. Erst anrufen, wer dort arbeitet. Dann { $number ->
-    [one] die Maschine
-   *[other] die Maschinen
-} einschalten, sobald das gefahrlos ist.
+step-start-needed-node = Die Clients brauchen { $names } jetzt. Erst anrufen, wer dort arbeitet. { $number ->
+    [one] Ist die Maschine
+   *[other] Sind die Maschinen
+} aus, einschalten, sobald das gefahrlos ist.
 step-start-node = { $number ->
     [one] { $names } prüfen: Strom, Konsole, Netzwerk. Den Knoten starten, falls er aus ist.
    *[other] { $names } prüfen: Strom, Konsole, Netzwerk. Starten, was aus ist.

@@ -178,6 +178,7 @@ majority-down-title = { $total } 个节点中有 { $number } 个离线{ $alone -
 }
 domains-down-title = { $domains } 离线
 named-down-title = { $names } 离线
+all-osds-down-title = { $place }全部 { $number } 个 OSD 离线
 osds-down-title = { $place } { $number } 个 OSD 离线
 counted-osds-down-title = { $number } 个 OSD 离线
 osds-of-domains-down-title = { $domains } 的全部 { $number } 个 OSD 离线

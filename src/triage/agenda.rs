@@ -78,12 +78,12 @@ impl<'a> Agenda<'a> {
         own.retain(|(_, it)| !reader.gets_all_clear() && !is_outdated(cluster, it));
         let entities: BTreeSet<&Entity> = own.iter().map(|(it, _)| *it).collect();
         let is_own = |item: &Item<'_>| item.cause.entities.iter().any(|it| entities.contains(it.0));
-        // A mail names what it is sent for, and dead hosts, even if no step can help.
+        // A mail names what it is sent for, and dead nodes, even if no step can help.
         let mut stepless = in_order(cluster, CauseGroup::group(&own), &new);
         stepless.retain(|item| {
-            let is_dead_host =
-                item.cause.has_whole_hosts() && !item.cause.problem.is_acknowledged();
-            (item.is_new_fault() || is_dead_host || !items.iter().any(is_own))
+            let is_dead_node =
+                item.cause.entity.node().is_some() && !item.cause.problem.is_acknowledged();
+            (item.is_new_fault() || is_dead_node || !items.iter().any(is_own))
                 && !items.iter().any(|it| it.cause.overlaps(&item.cause))
         });
 

@@ -223,7 +223,7 @@ impl<'a> CauseGroup<'a> {
     }
 
     /// Returns a group for each key, in the order of the keys. OSDs stay with their nodes.
-    pub(crate) fn split_by<K: Ord>(&self, key: impl Fn(&Problem) -> K) -> Vec<Self> {
+    pub(super) fn split_by<K: Ord>(&self, key: impl Fn(&Problem) -> K) -> Vec<Self> {
         let mut parts: BTreeMap<K, Vec<ProblemRef<'a>>> = BTreeMap::new();
         for it in &self.entities {
             parts.entry(key(it.1)).or_default().push(*it);
@@ -516,32 +516,17 @@ impl<'a> CauseGroup<'a> {
             .collect()
     }
 
-    pub(crate) fn whole_hosts(&self) -> BTreeSet<&'a Name> {
-        let problems = self.entities.iter();
-        problems.filter_map(|(_, it)| it.whole_host()).collect()
-    }
-
-    /// Returns whether these are nodes, or include OSDs that went down with their whole host.
-    pub(crate) fn has_whole_hosts(&self) -> bool {
-        self.entity.node().is_some()
-            || self
-                .entities
-                .iter()
-                .any(|(_, it)| it.whole_host().is_some())
-    }
-
-    /// Returns the [`Self::names`], in which a whole host replaces its OSDs.
-    pub(crate) fn names_by_host(&self) -> Vec<String> {
-        let hosts = self.whole_hosts();
-        let mut others = self.clone();
-        others
-            .entities
-            .retain(|(_, osd)| osd.machine.as_ref().is_none_or(|it| !hosts.contains(it)));
-        hosts
-            .into_iter()
-            .map(Name::to_string)
-            .chain(others.names())
-            .collect()
+    /// Returns whether these are several OSDs of one CRUSH host, which has no other OSD.
+    pub(crate) fn is_all_osds_of_a_host(&self, cluster: &Cluster) -> bool {
+        let Some(host) = self.problem.detail.host() else {
+            return false;
+        };
+        let is_there = |(_, osd): &ProblemRef<'_>| osd.detail.host() == Some(host);
+        let known = cluster.topology.hosts.get(&Name::from(host));
+        self.entities.len() > 1
+            && self.entities.iter().all(is_there)
+            && cluster.active(Category::Osds).filter(is_there).count() == self.entities.len()
+            && known.is_some_and(|it| it.up == 0)
     }
 
     /// Returns whether the line about this cause consists of Ceph's words.

@@ -151,8 +151,7 @@ impl LineWriter<'_> {
                 let (quotas, stages) = cause.entities.into_iter().partition(is_of_quota);
                 vec![stages, quotas]
             } else {
-                let by_end =
-                    group_by_time(one_for_each_whole_host(cause.entities), end).into_iter();
+                let by_end = group_by_time(cause.entities, end).into_iter();
                 by_end
                     .flat_map(|it| group_by_time(it, |(_, it)| it.since))
                     .collect()
@@ -237,7 +236,7 @@ impl LineWriter<'_> {
     pub(crate) fn name_problems(&self, problems: &[ProblemRef<'_>]) -> String {
         let causes = CauseGroup::group(problems);
         let names = causes.iter().flat_map(|cause| match cause.entity {
-            Entity::Node(_) | Entity::Osd(_) => cause.names_by_host(),
+            Entity::Node(_) | Entity::Osd(_) => cause.names(),
             _ => Vec::from_iter(cause_titles(self.catalog, self.cluster, cause).pop()),
         });
         phrases::list_first(self.catalog, names, MAX_LISTED)
@@ -441,16 +440,4 @@ impl LineWriter<'_> {
         let number = not_back.len();
         (number > 0).then(|| tr!(self.catalog, "not-back-line", ids, number))
     }
-}
-
-/// A host gets one line, with the times of the OSD that failed last. Another may have died long before.
-fn one_for_each_whole_host(mut problems: Vec<ProblemRef<'_>>) -> Vec<ProblemRef<'_>> {
-    let mut by_time = problems.clone();
-    by_time.sort_by_key(|(_, it)| it.since);
-    let hosts = by_time
-        .into_iter()
-        .filter_map(|(entity, it)| Some((it.whole_host()?, entity)));
-    let last: BTreeMap<_, _> = hosts.collect();
-    problems.retain(|(entity, it)| it.whole_host().is_none_or(|host| last[host] == *entity));
-    problems
 }

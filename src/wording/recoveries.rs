@@ -93,7 +93,7 @@ pub(super) fn recovery_titles(
             (what, iscsi_disk_lists(catalog, cause).into())
         }
     };
-    let number = cause.names_by_host().len();
+    let number = cause.entities.len();
     of.into_iter()
         .map(|names| tr!(catalog, "again", what, number, names))
         .collect()

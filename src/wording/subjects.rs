@@ -5,7 +5,6 @@ use super::headline::{describe_briefly, describe_headline};
 use super::phrases;
 use super::recoveries::{recovery_titles, solved_titles};
 use super::titles::cause_titles;
-use crate::config::CheckName;
 use crate::i18n::Catalog;
 use crate::monitor::Topic;
 use crate::monitor::harm::Urgency;
@@ -175,7 +174,7 @@ fn reminder_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
     let over = CauseGroup::group(&outline.reader.diff.resolved);
     // While it is urgent, a subject that ends with good news would send the reader back to bed.
     let up = recovered_cause(&over).filter(|_| outline.urgency() < Urgency::Now);
-    let names = up.map(|up| phrases::list_first(catalog, up.names_by_host(), 2));
+    let names = up.map(|up| phrases::list_first(catalog, up.names(), 2));
     let still = alert_headlines(outline, catalog).into_iter();
     let still: Vec<String> = still
         .map(|title| tr!(catalog, "title-still", title))
@@ -279,14 +278,7 @@ fn all_clear_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> 
                     was_reported: false,
                 }
     });
-    let check = up.map(|it| {
-        if it.has_whole_hosts() {
-            CheckName::Nodes
-        } else {
-            CheckName::Osds
-        }
-    });
-    let all = check.map(|it| phrases::check_name(catalog, it));
+    let all = up.map(|up| phrases::check_name(catalog, up.entity.check()));
     let all = all.map(|what| tr!(catalog, "all-again", what)).into_iter();
     let first = CauseGroup::leading(&over).into_iter();
     let titles = all.chain(first.flat_map(|cause| solved_titles(catalog, cluster, cause)));

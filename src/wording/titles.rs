@@ -29,16 +29,13 @@ pub(crate) fn cause_titles(
     cause: &CauseGroup<'_>,
 ) -> Vec<String> {
     match cause.kind() {
-        Kind::Osds if split_off_whole_hosts(cause).len() > 1 => {
-            outage_titles(catalog, cluster, std::slice::from_ref(cause))
-        }
-        Kind::Osds if !cause.has_whole_hosts() => {
+        Kind::Osds => {
             let titles = osds_down_titles(catalog, cluster, cause);
             let shortest = titles.last().cloned();
             let titles = titles.into_iter().map(|it| with_cause(catalog, cause, it));
             titles.chain(shortest).collect()
         }
-        Kind::Nodes | Kind::Osds => {
+        Kind::Nodes => {
             let title = nodes_down_title(catalog, cluster, cause);
             let titles = with_names(catalog, title, cause).into_iter();
             titles.map(|it| with_cause(catalog, cause, it)).collect()
@@ -98,30 +95,24 @@ pub(crate) fn cause_titles(
     }
 }
 
-/// Returns a group of the OSDs whose whole hosts are down, and then one of the others.
-fn split_off_whole_hosts<'a>(group: &CauseGroup<'a>) -> Vec<CauseGroup<'a>> {
-    let hosts = group.whole_hosts();
-    group.split_by(|osd| osd.machine.as_ref().is_none_or(|it| !hosts.contains(it)))
-}
-
 /// Returns titles for all nodes and OSDs that are down, such as `node3 and osd.4 down`.
 pub(super) fn outage_titles(
     catalog: &Catalog,
     cluster: &Cluster,
     groups: &[CauseGroup<'_>],
 ) -> Vec<String> {
-    let groups: Vec<_> = groups.iter().flat_map(split_off_whole_hosts).collect();
     let title = |has_node_names: bool, has_osd_names: bool| {
-        let names = groups.iter().map(|group| {
-            match group.has_whole_hosts().then(|| group.names_by_host()) {
-                Some(nodes) if has_node_names => phrases::list(
-                    catalog,
-                    nodes.iter().map(|it| phrases::quote_word(catalog, it)),
-                ),
-                Some(nodes) => tr!(catalog, "many-nodes", number = nodes.len()),
-                None if has_osd_names => phrases::format_osd_ranges(catalog, &group.entities),
-                None => tr!(catalog, "counted-osds", number = group.entities.len()),
-            }
+        let names = groups.iter().map(|group| match group.entity.node() {
+            Some(_) if has_node_names => phrases::list(
+                catalog,
+                group
+                    .names()
+                    .iter()
+                    .map(|it| phrases::quote_word(catalog, it)),
+            ),
+            Some(_) => tr!(catalog, "many-nodes", number = group.entities.len()),
+            None if has_osd_names => phrases::format_osd_ranges(catalog, &group.entities),
+            None => tr!(catalog, "counted-osds", number = group.entities.len()),
         });
         let names = names.reduce(|list, last| tr!(catalog, "list-and", list, last));
         tr!(
@@ -130,15 +121,14 @@ pub(super) fn outage_titles(
             names = names.unwrap_or_default()
         )
     };
-    match &groups[..] {
+    match groups {
         [only] => {
             let mut titles = cause_titles(catalog, cluster, only);
             // A title that is only a count does not say which, so the bare names precede it.
-            let number = only.names_by_host().len();
-            let count = if only.has_whole_hosts() {
-                tr!(catalog, "nodes-down-title", number)
-            } else {
-                tr!(catalog, "counted-osds-down-title", number)
+            let number = only.entities.len();
+            let count = match only.kind() {
+                Kind::Nodes => tr!(catalog, "nodes-down-title", number),
+                _ => tr!(catalog, "counted-osds-down-title", number),
             };
             titles.dedup();
             if !may_be_isolated(cluster) {
@@ -168,8 +158,7 @@ pub(super) fn outage_titles(
 fn with_cause(catalog: &Catalog, cause: &CauseGroup<'_>, title: String) -> String {
     let mut osds = cause.entities.iter().chain(&cause.osds);
     // A node does not fail because one of its disks has.
-    let is_of_disk =
-        |(_, osd): &&ProblemRef<'_>| osd.cause.disk_error.is_some() && osd.whole_host().is_none();
+    let is_of_disk = |(_, osd): &&ProblemRef<'_>| osd.cause.disk_error.is_some();
     let number = cause.entities.iter().filter(is_of_disk).count();
     if number == cause.entities.len() {
         tr!(catalog, "title-disk-error", title)
@@ -184,7 +173,7 @@ fn with_cause(catalog: &Catalog, cause: &CauseGroup<'_>, title: String) -> Strin
 
 /// Returns the names in a long and a short form, for example `a, b, c` and `a and 2 more`.
 pub(super) fn name_lists(catalog: &Catalog, cause: &CauseGroup<'_>) -> [String; 2] {
-    let names = cause.names_by_host();
+    let names = cause.names();
     let most = if names.len() > MAX_NAMES {
         1
     } else {
@@ -210,12 +199,13 @@ pub(super) fn iscsi_disk_lists(catalog: &Catalog, cause: &CauseGroup<'_>) -> [St
     [MAX_NAMES, 0].map(|most| phrases::list_iscsi_disks(catalog, &ids, most))
 }
 
+fn count_consul_nodes(cluster: &Cluster) -> usize {
+    let nodes = cluster.checks.get(&CheckName::Nodes);
+    nodes.map_or(0, |it| it.total)
+}
+
 fn nodes_down_title(catalog: &Catalog, cluster: &Cluster, cause: &CauseGroup<'_>) -> String {
-    let number = cause.names_by_host().len();
-    let total = cluster
-        .checks
-        .get(&CheckName::Nodes)
-        .map_or(0, |nodes| nodes.total);
+    let (number, total) = (cause.entities.len(), count_consul_nodes(cluster));
     if number > 1 && number > total / 2 && total > 0 {
         let alone = may_be_isolated(cluster).selector();
         tr!(catalog, "majority-down-title", number, total, alone)
@@ -248,13 +238,18 @@ fn osds_down_titles(catalog: &Catalog, cluster: &Cluster, cause: &CauseGroup<'_>
     });
     // After the count, "osd.2 and 4 more" would read like further OSDs.
     let [names, _] = name_lists(catalog, cause);
-    let named =
-        (number <= MAX_NAMES).then(|| tr!(catalog, "title-names", what = on_hosts.as_str(), names));
+    // Without Consul, that all OSDs of a host are down is the only hint that the host may be.
+    let longest = if count_consul_nodes(cluster) == 0 && cause.is_all_osds_of_a_host(cluster) {
+        let place = phrases::list_hosts(catalog, &hosts, 1);
+        Some(tr!(catalog, "all-osds-down-title", number, place))
+    } else {
+        (number <= MAX_NAMES).then(|| tr!(catalog, "title-names", what = on_hosts.as_str(), names))
+    };
     let shortest = match hosts.len() {
         1 => tr!(catalog, "counted-osds-down-title", number),
         _ => on_many,
     };
-    named.into_iter().chain([on_hosts, shortest]).collect()
+    longest.into_iter().chain([on_hosts, shortest]).collect()
 }
 
 fn full_titles(catalog: &Catalog, cluster: &Cluster, cause: &CauseGroup<'_>) -> Vec<String> {

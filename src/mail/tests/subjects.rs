@@ -133,17 +133,17 @@ fn first_subject(play: Play) -> String {
 }
 
 #[test]
-fn dead_host_is_named_from_alert_to_all_clear_without_consul() {
+fn mails_without_consul_speak_of_osds_and_monitors() {
     let quorum = without_consul().health.quorum;
     let dead =
         without_monitor_of_node2(without_consul().stopped("osd.12-23", Stop::Silent)).pass("02:01");
     assert_eq!(
         subjects(&dead),
-        ["[prod] Today: node down: node2; 1 of 3 monitors down"]
+        ["[prod] Today: all 12 OSDs down on node2; 1 of 3 monitors down"]
     );
     let dead = dead.told("02:02").told("02:10");
     let further = first_subject(dead.clone().down("osd.50"));
-    assert_in_order(&further, &["node down: node2; 1 OSD down on node5"]);
+    assert_in_order(&further, &["13 OSDs down on node2, node5"]);
 
     let blind = first_subject(dead.clone().blind(&OF_CEPH, NO_MONITOR));
     assert_in_order(&blind, &["no monitor", "node2"]);
@@ -162,21 +162,21 @@ fn dead_host_is_named_from_alert_to_all_clear_without_consul() {
         .calm("02:22");
     assert_in_order(
         &mail(&back),
-        &["] all nodes are up again", "node2 is up again"],
+        &["] all OSDs are up again", "monitor node2 is back"],
     );
 }
 
 #[test]
-fn dead_host_is_named_beside_its_old_dead_disk() {
+fn all_osds_of_a_host_include_its_old_dead_disk() {
     let old = without_consul()
         .stopped("osd.48", Stop::Ended)
         .told("02:01");
     let subject = first_subject(old.stopped("osd.49-59", Stop::Silent));
-    assert_in_order(&subject, &["] Today: node down: node5"]);
+    assert_in_order(&subject, &["] Today: all 12 OSDs down on node5"]);
 }
 
 #[test]
-fn host_is_not_called_down_while_anything_speaks_against_it() {
+fn host_is_not_called_down_without_consul() {
     let with_daemon = |name: &str| {
         let places = [(name.to_owned(), "node5".to_owned())].into();
         without_consul().with(|it| it.state.cluster.topology.update_daemons(&places, true))
@@ -222,5 +222,6 @@ fn host_is_not_called_down_while_anything_speaks_against_it() {
     ] {
         let subject = first_subject(play.stopped(osds, stop));
         assert!(subject.contains("OSDs down"), "{sign}: {subject}");
+        assert_eq!(subject.contains("all 12"), sign != "an OSD", "{subject}");
     }
 }

@@ -113,7 +113,7 @@ def judge_summary(text, truth):
         yield Verdict("summary", true_if(not truth.blocked, COMFORT), text)
     if "the blocked data is available again" in text:
         yield Verdict("summary", true_if(not truth.unread, COMFORT), text)
-    if re.search("all (OSDs|nodes) are up again", text):
+    if "all OSDs are up again" in text:
         yield Verdict("summary", true_if(not truth.down, COMFORT), text)
 
 
