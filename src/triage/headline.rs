@@ -208,7 +208,8 @@ impl<'a> Consequence<'a> {
     /// Returns whether the title of this fault says the same.
     fn is_stated_by(self, fault: &CauseGroup<'_>) -> bool {
         match self {
-            Consequence::DataStranded | Consequence::MonitorsDown { .. } => false,
+            Consequence::DataStranded => false,
+            Consequence::MonitorsDown { .. } => fault.problem.detail.is_of_missing_monitors(),
             Consequence::NoMonitor => fault.is_of_silent_monitors(),
             Consequence::NoConsulLeader => *fault.entity == Entity::ConsulLeader,
             Consequence::FileSystem(state) => fault.restriction() == Some(state),

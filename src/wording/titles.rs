@@ -228,28 +228,37 @@ fn domains_down_title(
 
 fn osds_down_titles(catalog: &Catalog, cluster: &Cluster, cause: &CauseGroup<'_>) -> Vec<String> {
     let number = cause.entities.len();
+    // Without Consul, the place whose OSDs are all down is the only hint that machines may be, so
+    // a short title names it rather than the OSDs.
+    let lacks_consul = count_consul_nodes(cluster) == 0;
     if let Some(domains) = domains_down_title(catalog, cluster, cause) {
-        return vec![tr!(catalog, "osds-of-domains-down-title", number, domains)];
+        let domains = domains.as_str();
+        let long = tr!(catalog, "osds-of-domains-down-title", number, domains);
+        let short = lacks_consul.then(|| tr!(catalog, "osds-down-in-title", domains));
+        return [long].into_iter().chain(short).collect();
     }
     let hosts = phrases::hosts_of(catalog, &cause.entities);
+    if lacks_consul && cause.is_all_osds_of_a_host(cluster) {
+        let place = &phrases::list_hosts(catalog, &hosts, 1);
+        return vec![
+            tr!(catalog, "all-osds-down-title", number, place),
+            tr!(catalog, "osds-down-on-title", place),
+            tr!(catalog, "counted-osds-down-title", number),
+        ];
+    }
     let [on_hosts, on_many] = [MAX_NAMES, 0].map(|most| {
         let place = phrases::list_hosts(catalog, &hosts, most);
         tr!(catalog, "osds-down-title", number, place)
     });
     // After the count, "osd.2 and 4 more" would read like further OSDs.
     let [names, _] = name_lists(catalog, cause);
-    // Without Consul, that all OSDs of a host are down is the only hint that the host may be.
-    let longest = if count_consul_nodes(cluster) == 0 && cause.is_all_osds_of_a_host(cluster) {
-        let place = phrases::list_hosts(catalog, &hosts, 1);
-        Some(tr!(catalog, "all-osds-down-title", number, place))
-    } else {
-        (number <= MAX_NAMES).then(|| tr!(catalog, "title-names", what = on_hosts.as_str(), names))
-    };
+    let named =
+        (number <= MAX_NAMES).then(|| tr!(catalog, "title-names", what = on_hosts.as_str(), names));
     let shortest = match hosts.len() {
         1 => tr!(catalog, "counted-osds-down-title", number),
         _ => on_many,
     };
-    longest.into_iter().chain([on_hosts, shortest]).collect()
+    named.into_iter().chain([on_hosts, shortest]).collect()
 }
 
 fn full_titles(catalog: &Catalog, cluster: &Cluster, cause: &CauseGroup<'_>) -> Vec<String> {

@@ -83,7 +83,7 @@ fn whoever_works_on_a_needed_node_is_called_before_it_gets_power() {
         "Check node4: power",
         "Clients need node5",
         "Call anyone",
-        "Then power it on",
+        "If it is off, power it on",
     ];
     assert_in_order(&mail_after(at_work, blocked), &expected);
 }

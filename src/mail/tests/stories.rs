@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::play::{Play, at};
+use super::suspects::{with_monitors, without_monitor_of_node2};
 use crate::config::CheckName::{self, Capacity, Health, Osds};
 use crate::config::Checks;
 use crate::facts::HealthSeverity::{Error, Warning};
@@ -212,6 +213,11 @@ pub(crate) const STORIES: &[Story] = &[
     }),
     ("host-dark", || {
         Play::small().down("osd.24-35").pass("02:14")
+    }),
+    ("host-without-consul", || {
+        let healthy = with_monitors(3).with(|it| it.checks.nodes = None);
+        let silent = healthy.told("02:00").stopped("osd.12-23", Stop::Silent);
+        without_monitor_of_node2(silent).pass("02:14")
     }),
     ("copies-missing", || {
         let summary =

@@ -145,7 +145,8 @@ fn mails_without_consul_speak_of_osds_and_monitors() {
     let further = first_subject(dead.clone().down("osd.50"));
     assert_in_order(&further, &["13 OSDs down on node2, node5"]);
 
-    let blind = first_subject(dead.clone().blind(&OF_CEPH, NO_MONITOR));
+    let blind = dead.clone().blind(&OF_CEPH, NO_MONITOR);
+    let blind = mail(&blind.pass("03:01").pass("03:02"));
     assert_in_order(&blind, &["no monitor", "node2"]);
 
     // The monitor returns first, and then the OSDs, one after the other.
