@@ -44,7 +44,7 @@ const SHIFTED: &str = "
     PendingReport.last_failure PendingReport.previous Progress.well_since ReportLog.begun
     KnownRisk.ended Look.at RiskLog.failed_look RiskLog.failed_mail HarmSpell.ended HarmSpell.returns HarmSpell.since
     LastNotified.alerted Problem.recoveries Replica.lost_monitors Spells.pauses
-    Easing.since Entry.unseen_since Incident.called Incident.called_today Problem.pressing_since";
+    Easing.since Entry.outgrown Entry.unseen_since Incident.called Incident.called_today Problem.pressing_since";
 
 /// Types that are converted before they are stored, and so do not derive `Serialize`.
 const CONVERTED: [&str; 2] = ["Incident", "TopicState"];
@@ -85,7 +85,7 @@ fn fill(state: &mut State) {
     let repair = json!({"began": THEN, "fell": THEN, "first_count": 2, "count": 1, "osds": [1, 0]});
     cluster.repair = from_value(repair).unwrap();
     cluster.acknowledged = from_value(
-        json!([{"kind": "paused", "objects": {}, "easing": {"since": THEN}, "unseen_since": THEN}]),
+        json!([{"kind": "paused", "objects": {}, "easing": {"since": THEN}, "unseen_since": THEN, "outgrown": THEN}]),
     )
     .unwrap();
     cluster.spells.pauses.push(THEN);
