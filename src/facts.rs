@@ -62,6 +62,12 @@ impl SpaceUsage {
     pub(crate) fn has_pools(&self) -> bool {
         !(self.pools.is_empty() && self.quotas.is_empty() && self.pool_space.is_empty())
     }
+
+    /// Ceph gives a pool 0 B of 0 B while all its placement groups are unknown.
+    pub(crate) fn lacks_figures_of(&self, pool: &str) -> bool {
+        let space = self.pool_space.get(pool);
+        space.is_some_and(|it| it.stored == 0 && it.room == 0)
+    }
 }
 
 /// Bytes without their copies.
@@ -198,6 +204,8 @@ pub struct Health {
     pub has_no_osd_up: bool,
     /// Set if dead OSDs still count as up in Ceph. `pg_states` does not show that clients wait for them.
     pub has_unresponsive_osds: bool,
+    /// The metadata servers that are `up:active`, without `mds.` in their names.
+    pub active_metadata_servers: BTreeSet<String>,
     /// The number of missing copies (`pgmap.degraded_objects`).
     pub degraded_objects: u64,
     /// The size of all objects, without their copies and with their holes (`pgmap.data_bytes`).

@@ -48,8 +48,9 @@ pub const SECTIONS: &[(&str, &str)] = &[
     ("cluster", "The name of the cluster."),
     (
         "ceph",
-        "The connection to Ceph. The key needs the capability mon 'allow r'. With mgr 'allow r' as well, petanotify also reports disks \
-        that may fail soon.",
+        "The connection to Ceph. The key needs the capabilities mon 'allow r' and mgr 'allow r'. Without the second, mails \
+        cannot say which pools are blocked, how many copies are left or why an OSD has crashed, and no disk that may fail soon \
+        is reported.",
     ),
     (
         "consul",

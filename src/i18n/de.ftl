@@ -203,6 +203,8 @@ majority-down-title = { $number } von { $total } Knoten ausgefallen{ $alone ->
 domains-down-title = { $domains } ausgefallen
 named-down-title = { $names } ausgefallen
 all-osds-down-title = alle { $number } OSDs { $place } ausgefallen
+osds-down-on-title = OSDs { $place } ausgefallen
+osds-down-in-title = OSDs in { $domains } ausgefallen
 osds-down-title = { $number ->
     [one] { $number } OSD { $place } ausgefallen
    *[other] { $number } OSDs { $place } ausgefallen
@@ -587,6 +589,7 @@ clients-no-gateway-of-groups = können NVMe-oF in { $number ->
 clients-fewer-gateways = werden bedient, außer sie brauchen ein fehlendes Gateway ({ $what })
 clients-failed-daemon = werden bedient, außer sie brauchen einen ausgefallenen Daemon oder ein solches Gateway
 clients-dead-gateway = werden bedient, außer über das { $what } auf { $node }. Läuft kein anderes, folgt eine dringende Mail
+clients-mds-in-doubt = werden bedient, außer über CephFS, falls dessen Metadatenserver mit den OSDs von { $host } ausgefallen ist
 clients-iscsi-unreachable = erreichen { $disks } nicht
 clients-iscsi-ending = verlieren in wenigen Minuten ihre iSCSI-Disks: PetaSAN stoppt sie nach 10 bis 13 Minuten ohne Leader in Consul
 clients-urgent-if-lasting = ist das Gateway bei der nächsten Prüfung nicht zurück, wird es dringend
@@ -1436,6 +1439,14 @@ remedy-spread = { $lacking ->
     [true] jeden Teil
    *[false] jede Kopie
 } auf einen anderen Host legt. Ceph verschiebt dann Daten.
+remedy-moving = Die CRUSH-Regel stimmt. Nur Daten, die gerade verschoben werden, haben mehrere { $coded ->
+    [true] Teile
+   *[false] Kopien
+} auf einem Host. { $lacking ->
+    [0] Das Ende des Backfills abwarten
+    [one] Einen Host hinzufügen, damit Ceph fertig werden kann,
+   *[other] { $lacking } Hosts hinzufügen, damit Ceph fertig werden kann,
+} und bis dahin keinen Host anhalten.
 remedy-service = { $kind ->
     [monitors] Drei oder fünf Monitore betreiben, jeden auf einer anderen Maschine.
     [consul] Drei oder fünf Consul-Server betreiben, jeden auf einer anderen Maschine.

@@ -179,6 +179,8 @@ majority-down-title = { $total } 个节点中有 { $number } 个离线{ $alone -
 domains-down-title = { $domains } 离线
 named-down-title = { $names } 离线
 all-osds-down-title = { $place }全部 { $number } 个 OSD 离线
+osds-down-on-title = { $place } OSD 离线
+osds-down-in-title = { $domains } 的 OSD 离线
 osds-down-title = { $place } { $number } 个 OSD 离线
 counted-osds-down-title = { $number } 个 OSD 离线
 osds-of-domains-down-title = { $domains } 的全部 { $number } 个 OSD 离线
@@ -535,6 +537,7 @@ clients-no-gateway-of-groups = 无法使用 NVMe-oF（{ $number ->
 clients-fewer-gateways = 可以获得服务，除非依赖缺失的网关（{ $what }）
 clients-failed-daemon = 可以获得服务，除非依赖已故障的守护进程或网关
 clients-dead-gateway = 可正常访问，除非使用 { $node } 上的 { $what }。如果没有其他网关在运行，随后会有紧急邮件
+clients-mds-in-doubt = 可正常访问，除非使用 CephFS 且其元数据服务器已随 { $host } 的 OSD 一起失效
 clients-iscsi-unreachable = 无法访问 { $disks }
 clients-iscsi-ending = 将在几分钟内失去 iSCSI 磁盘：Consul 失去 leader 10 至 13 分钟后，PetaSAN 会停止这些磁盘
 clients-urgent-if-lasting = 如果网关到下次检查时仍未恢复，则转为紧急
@@ -1316,6 +1319,13 @@ remedy-spread = { $lacking ->
     [true] 分片
    *[false] 副本
 }放在不同主机上的 CRUSH 规则。Ceph 随后会迁移数据。
+remedy-moving = CRUSH 规则没有问题。只有正在迁移的数据才有多个{ $coded ->
+    [true] 分片
+   *[false] 副本
+}位于同一主机。{ $lacking ->
+    [0] 请等待 Ceph 完成回填
+   *[other] 请添加 { $lacking } 台主机，以便 Ceph 完成迁移
+}，在此之前不要停止任何主机。
 remedy-service = { $kind ->
     [monitors] 运行三个或五个 Monitor，每个在不同的机器上。
     [consul] 运行三台或五台 Consul 服务器，每台在不同的机器上。

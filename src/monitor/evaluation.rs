@@ -116,6 +116,8 @@ impl Cluster {
         }
         if let Some(Ok(health)) = &mut observed.health {
             self.topology.report_never_started(health);
+            self.topology
+                .update_active_metadata_servers(&health.active_metadata_servers);
             match &mut observed.space {
                 Some(Ok(space)) => {
                     self.unplaced.observe(health, space, &observed.evidence);

@@ -134,7 +134,7 @@ impl Inquiry {
             questions = Questions {
                 details: !detailed.is_empty() || answers.explaining_codes().next().is_some(),
                 log: has_scrub_errors || down.0.iter().any(lacks_reason),
-                places: has_code(codes::is_of_file_systems),
+                places: has_code(codes::is_of_file_systems) || may_lack_metadata_server(answers),
                 // The checks may name only the metadata server, and do not show what administrators have set.
                 ranks: detailed
                     .iter()
@@ -159,6 +159,20 @@ impl Inquiry {
             questions,
         }
     }
+}
+
+/// Returns whether an active metadata server may have failed together with the OSDs of its host.
+fn may_lack_metadata_server(answers: FirstAnswers<'_>) -> bool {
+    answers
+        .health
+        .zip(answers.tree)
+        .is_some_and(|(health, tree)| {
+            let mut hit = tree
+                .down
+                .values()
+                .filter_map(|osd| tree.hosts.get(osd.host.as_ref()?));
+            !health.active_metadata_servers.is_empty() && hit.any(|host| host.up == 0)
+        })
 }
 
 fn hash_figures(health: &Health) -> u64 {

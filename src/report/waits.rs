@@ -7,6 +7,8 @@ use lettre::Address;
 
 use crate::config::Settings;
 use crate::monitor::problems::entity::Entity;
+use crate::monitor::problems::problem::RelapseRisk;
+use crate::monitor::timing::LONG_REST;
 use crate::monitor::{Topic, age};
 use crate::notify::deadlines::{News, SendReason};
 use crate::notify::decide::{Wait, WaitReason};
@@ -79,6 +81,15 @@ fn describe_wait(wait: &Wait, topic: Topic, now: Timestamp, zone: &TimeZone) -> 
                 name(entity),
                 length(*since)
             )
+        }
+        WaitReason::MayReturn(entity, risk) => {
+            let why = match risk {
+                RelapseRisk::Restarted => "was restarted at once after its process ended",
+                RelapseRisk::FailedBefore => "has come and gone more than once",
+                RelapseRisk::SeveralFailures => "was one of several failures in a row",
+            };
+            let (name, rest) = (name(entity), format_duration(LONG_REST));
+            format!("{name} {why}, so it must stay well for {rest} before the all-clear")
         }
         WaitReason::Unsettled => "the all-clear waits until clients and data are well".to_owned(),
         WaitReason::SecondPerson => {

@@ -30,7 +30,9 @@ pub(crate) enum OtherIncident<'a> {
 impl<'a> Notes<'a> {
     pub(super) fn of(outline: &Outline<'a>) -> Self {
         let cluster = outline.cluster;
-        let is_stranded = cluster.assessment().consequences.is_data_stranded()
+        let found = &cluster.assessment().consequences;
+        let is_stranded = found.is_data_stranded()
+            || found.may_be_stranded
             || cluster.clues.stranded.waits_for_removed_osds();
         Notes {
             silence: SilencedFailure::find(cluster),

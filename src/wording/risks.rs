@@ -306,7 +306,11 @@ impl<'a> RiskGroup<'a> {
             .concat()
         });
         Remedy {
-            text: tr!(catalog, "remedy-spread", lacking, coded),
+            text: if build.is_doubled_while_moving {
+                tr!(catalog, "remedy-moving", lacking, coded)
+            } else {
+                tr!(catalog, "remedy-spread", lacking, coded)
+            },
             commands: commands.unwrap_or_default(),
         }
     }

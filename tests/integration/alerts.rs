@@ -23,3 +23,4 @@ mod silences;
 mod site;
 mod standby;
 mod stories;
+mod unknowns;

@@ -15,7 +15,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
 use super::budget::Budget;
-use super::fsmap::{add_laggy_servers, add_stopped_file_systems};
+use super::fsmap::{active_servers, add_laggy_servers, add_stopped_file_systems};
 use super::question::beginning;
 use crate::facts::{
     ClusterStatus, DiskLocation, Domain, DownOsd, Gateway, GatewayKind, GatewayZone, Health,
@@ -356,6 +356,7 @@ pub fn parse_health(printed: &[u8]) -> anyhow::Result<Health> {
         osds_down,
         degraded_objects: whole["pgmap"]["degraded_objects"].as_u64().unwrap_or(0),
         data_bytes: whole["pgmap"]["data_bytes"].as_u64(),
+        active_metadata_servers: active_servers(&whole["fsmap"]),
         has_cephadm: has_module(&whole, "cephadm"),
         has_rook: has_module(&whole, "rook"),
         is_nautilus: matches!(

@@ -23,6 +23,13 @@ struct Server<'a> {
     status: &'a str,
 }
 
+pub(super) fn active_servers(fsmap: &Value) -> BTreeSet<String> {
+    let entries = fsmap["by_rank"].as_array().into_iter().flatten();
+    let servers = entries.filter_map(|it| Server::deserialize(it).ok());
+    let active = servers.filter(|it| it.status.starts_with("up:active"));
+    active.map(|it| it.name.to_owned()).collect()
+}
+
 /// Adds the health checks that Ceph would raise if it had failed its laggy metadata servers.
 /// As in Ceph, only a sticky mute covers a check that appears or grows.
 pub(super) fn add_laggy_servers(

@@ -81,6 +81,8 @@ pub(crate) enum Clients {
     FewerGateways(GatewayKind),
     /// Ceph still lists this gateway, although the node is down.
     GatewayOnDeadNode(GatewayKind, Name),
+    /// All OSDs of this machine are down, and an active metadata server may have failed with them.
+    MetadataServerInDoubt(Name),
     FailedDaemon,
     /// No node serves these disks, but one may be taking them over.
     IscsiMoving(Vec<Name>),
@@ -293,6 +295,7 @@ impl Clients {
             | Self::Slow
             | Self::FewerGateways(_)
             | Self::GatewayOnDeadNode(..)
+            | Self::MetadataServerInDoubt(_)
             | Self::FailedDaemon
             | Self::IscsiUnknown
             | Self::OwnPoolBlocked(_) => Some(true),
@@ -335,6 +338,7 @@ impl Clients {
             | Self::Slow
             | Self::FewerGateways(_)
             | Self::GatewayOnDeadNode(..)
+            | Self::MetadataServerInDoubt(_)
             | Self::FailedDaemon
             | Self::IscsiMoving(_)
             | Self::IscsiUnknown
@@ -376,6 +380,7 @@ impl Clients {
             Self::Slow                                   => Rating("slow", No, None),
             Self::FewerGateways(_)                       => Rating("fewer_gateways", No, None),
             Self::GatewayOnDeadNode(..)                  => Rating("fewer_gateways", No, None),
+            Self::MetadataServerInDoubt(_)               => Rating("mds_in_doubt", No, None),
             Self::FailedDaemon                           => Rating("failed_daemon", No, None),
             Self::IscsiMoving(_)                         => Rating("iscsi_moving", No, None),
             Self::IscsiUnknown                           => Rating("iscsi_unknown", No, None),

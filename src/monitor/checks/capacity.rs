@@ -190,13 +190,15 @@ impl Evaluation<'_> {
                 })
             })
             .unwrap_or_default();
+        let lacks_figures =
+            |pool: &Name| space.as_ref().is_ok_and(|it| it.lacks_figures_of(&pool.0));
         let seen = CategoryObservation {
             problems: wrong,
             is_unobserved: &|entity| match entity {
                 Entity::Storage | Entity::Class(_) => !is_evaluated,
-                Entity::Pool(_) => !sees_pools,
-                Entity::Quota(_) => !sees_quotas,
-                Entity::Filling(_) => !sees_growth,
+                Entity::Pool(pool) => !sees_pools || lacks_figures(pool),
+                Entity::Quota(pool) => !sees_quotas || lacks_figures(pool),
+                Entity::Filling(pool) => !sees_growth || lacks_figures(pool),
                 Entity::Full | Entity::BackfillFull | Entity::NearlyFull => {
                     health.is_none() || muted.contains(entity)
                 }
@@ -338,8 +340,11 @@ impl Evaluation<'_> {
             waits || !shrinkage.is_confirmed(now)
         });
         // With several device classes, the figures of the whole cluster are not enough: one class
-        // may be full while others have room.
-        let lacks_classes = space.is_none_or(|it| it.classes.is_empty());
+        // may be full while others have room. A manager that has just started lists no class, but
+        // one that has the figures of a pool would list any class that there is.
+        let lacks_classes = space.is_none_or(|it| {
+            it.classes.is_empty() && it.pools.keys().all(|pool| it.lacks_figures_of(pool))
+        });
         if cluster.shrinkage.is_some() || (lacks_classes && !cluster.classes.is_empty()) {
             return false;
         }

@@ -270,6 +270,12 @@ pub(crate) fn is_by_osd(crush: &CrushMap, rule: i64) -> bool {
     matches!(steps, Some([only]) if only.choices.len() == 1 && failure_domain(only) == OSD)
 }
 
+/// Returns whether a rule puts each copy into a bucket of its own, such as a host.
+pub(crate) fn is_by_bucket(crush: &CrushMap, rule: i64) -> bool {
+    let steps = crush.rules.get(&rule).map(Vec::as_slice);
+    matches!(steps, Some([only]) if failure_domain(only) != OSD)
+}
+
 /// Returns the name of the bucket at which a rule begins, such as `default~ssd`.
 pub(crate) fn root_of(crush: &CrushMap, rule: i64) -> Option<&str> {
     let root = crush.rules.get(&rule)?.first()?.root;

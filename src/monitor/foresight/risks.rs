@@ -97,6 +97,10 @@ pub struct PoolBuild {
     pub domain: Option<Name>,
     /// Where its rule begins, if that chooses OSDs wherever they are.
     pub root_of_osds: Option<Name>,
+    /// Set if its rule keeps copies apart, and only groups that Ceph is moving have several on one
+    /// machine.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub is_doubled_while_moving: bool,
 }
 
 impl Danger {

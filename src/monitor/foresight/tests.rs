@@ -587,6 +587,20 @@ fn outage_is_no_bad_layout_and_no_yes() {
 }
 
 #[test]
+fn rule_by_host_is_not_blamed_for_copies_that_share_a_host_while_they_move() {
+    let moving = "active+remapped+backfill_wait";
+    for (rule, state, remedy) in [
+        (BY_HOST, moving, "Only data that is moving"),
+        (BY_HOST, "active+clean", "Use a CRUSH rule"),
+        (BY_OSD, moving, "Use a CRUSH rule"),
+    ] {
+        let built = Built::new(&[2, 2, 2]).pool("vms", (3, 2), rule);
+        let text = built.acting(&[&[0, 1, 2]]).groups_in(state).risk();
+        assert!(text.contains(remedy), "{text}");
+    }
+}
+
+#[test]
 fn data_that_only_moves_is_no_obstacle() {
     for state in [
         "active+remapped+backfilling",

@@ -27,6 +27,10 @@ pub(crate) struct Consequences {
     /// Placement groups without a usable copy on an OSD that is up.
     #[serde(skip_serializing_if = "is_default")]
     pub stranded_groups: u64,
+    /// Set if groups are stale or unknown beside OSDs that are down, and Ceph has not listed the
+    /// groups. Only that list shows whether they have a copy left.
+    #[serde(skip_serializing_if = "is_default")]
+    pub may_be_stranded: bool,
     /// Objects that Ceph knows of, but finds on no OSD that is up.
     #[serde(skip_serializing_if = "is_default")]
     pub unfound_objects: u64,

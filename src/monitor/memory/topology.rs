@@ -39,6 +39,9 @@ pub struct Topology {
     /// listing a manager or metadata server that has failed.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub daemons: BTreeMap<Name, KnownDaemon>,
+    /// The metadata servers that Ceph has last listed as active, without `mds.` in their names.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub active_metadata_servers: BTreeSet<Name>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -175,6 +178,11 @@ impl Topology {
                 );
             }
         }
+    }
+
+    pub(crate) fn update_active_metadata_servers(&mut self, names: &BTreeSet<String>) {
+        let names = names.iter().take(MAX_DAEMONS);
+        self.active_metadata_servers = names.map(|it| sanitize_name(it).into()).collect();
     }
 
     /// Returns the daemons of a `kind` such as `mds`, each with the rest of its name.

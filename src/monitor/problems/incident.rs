@@ -7,7 +7,9 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::entity::Entity;
-use super::problem::{FLAP_THRESHOLD, Problem, ProblemDetail, ProblemState, Suppression};
+use super::problem::{
+    FLAP_THRESHOLD, Problem, ProblemDetail, ProblemState, RelapseRisk, Suppression,
+};
 use crate::config::Severity;
 use crate::monitor::timing::{
     EVENT_RETENTION, FAILURE_MEMORY, FLAP_WINDOW, UNREPORTED_EVENT_RETENTION,
@@ -288,6 +290,16 @@ impl TopicState {
             problem.recovered_at()?.checked_add(hold).ok()
         });
         ends.max()
+    }
+
+    /// Returns the last problem to have disappeared among those that will probably return, and why.
+    pub(crate) fn relapse_risk(&self, now: Timestamp) -> Option<(&Entity, RelapseRisk)> {
+        let risks = self.announced().filter_map(|(entity, problem)| {
+            let risk = problem.relapse_risk(self.is_flapping(now))?;
+            Some((problem.recovered_at()?, entity, risk))
+        });
+        let (_, entity, risk) = risks.max_by_key(|(well, ..)| *well)?;
+        Some((entity, risk))
     }
 
     pub fn announced(&self) -> impl Iterator<Item = (&Entity, &Problem)> + Clone {

@@ -1,6 +1,8 @@
 //! Finds the answer "Clients": whether they reach their data, through Ceph itself, file systems,
 //! gateways and iSCSI disks. It reassures only if every one of these ways is known to be good.
 
+use std::collections::BTreeMap;
+
 use crate::config::Severity;
 use crate::monitor::Category;
 use crate::monitor::assessment::statement::{Clients, LostZone};
@@ -196,6 +198,8 @@ fn of_working_pools(cluster: &Cluster) -> Clients {
         Clients::FailedDaemon
     } else if let Some(statement) = of_gateway_on_dead_node(cluster) {
         statement
+    } else if let Some(machine) = failed_host_of_metadata_server(cluster) {
+        Clients::MetadataServerInDoubt(machine.clone())
     } else if cluster.iscsi.is_unknown {
         Clients::IscsiUnknown
     } else {
@@ -214,6 +218,21 @@ fn of_gateway_on_dead_node(cluster: &Cluster) -> Option<Clients> {
             kind.serves_clients() && service.hosts().any(|it| is_same_machine(it, &node.0))
         })?;
         Some(Clients::GatewayOnDeadNode(*kind, node.clone()))
+    })
+}
+
+/// Returns a machine whose OSDs are all down, and on which an active metadata server may be. After a
+/// power failure, Ceph 16 lists such a server as active for another 80 s.
+fn failed_host_of_metadata_server(cluster: &Cluster) -> Option<&Name> {
+    let topology = &cluster.topology;
+    let hosts: BTreeMap<_, _> = topology.daemons_of("mds").collect();
+    let mut machines = cluster.situation().affected_machines();
+    machines.retain(|_, it| it.osds_down > 0 && it.osds_up == 0);
+    machines.into_keys().find(|machine| {
+        topology.active_metadata_servers.iter().any(|server| {
+            let known = hosts.get(server.0.as_str());
+            known.is_none_or(|it| is_same_machine(&it.host.0, &machine.0))
+        })
     })
 }
 

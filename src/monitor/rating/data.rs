@@ -37,6 +37,11 @@ pub(super) fn statements(cluster: &Cluster) -> Vec<Data> {
 fn of_copies(cluster: &Cluster, impact: Impact) -> Data {
     let found = &cluster.consequences;
     let repair = match impact.data {
+        DataRedundancy::Complete | DataRedundancy::Awaited | DataRedundancy::Restoring
+            if found.may_be_stranded =>
+        {
+            Repair::Undecided
+        }
         DataRedundancy::Complete => return Data::Complete,
         DataRedundancy::Damaged => return Data::Damaged,
         DataRedundancy::Unknown => return Data::Unknown,

@@ -184,7 +184,7 @@ fn in_short(wait: &WaitReason) -> &'static str {
         WaitReason::Acknowledged(_) => "acknowledged",
         WaitReason::Dropped(_) => "dropped",
         WaitReason::Early(..) => "early",
-        WaitReason::Recovering(..) => "calm",
+        WaitReason::Recovering(..) | WaitReason::MayReturn(..) => "calm",
         WaitReason::Unsettled => "unsettled",
         WaitReason::NotCritical(_) | WaitReason::OtherCheck(_) => "not subscribed",
         WaitReason::Standby => "standby",

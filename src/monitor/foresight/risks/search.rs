@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Danger, Findings, PoolBuild, Risk, Trigger};
 use crate::facts::{Part, Pool, Presence};
-use crate::monitor::diagnosis::placement;
+use crate::monitor::diagnosis::{pg_states, placement};
 use crate::monitor::foresight::machines::{Loss, Machine, MachineId};
 use crate::monitor::foresight::services::{ServiceKind, ServiceLoss};
 use crate::monitor::foresight::sites::Site;
@@ -376,6 +376,24 @@ impl Layout<'_> {
         }
     }
 
+    /// Returns the pools in which groups have several copies on one machine, if Ceph is moving all
+    /// such groups.
+    fn pools_doubled_only_while_moving(&self) -> BTreeSet<&str> {
+        let machines = self.machines.all.iter().enumerate();
+        let osds = machines.flat_map(|(id, it)| it.osds.iter().map(move |osd| (osd, id)));
+        let machine_of: BTreeMap<_, _> = osds.collect();
+        let (mut moving, mut settled) = (BTreeSet::new(), BTreeSet::new());
+        for (group, pool) in self.groups() {
+            let mut seen = BTreeSet::new();
+            let mut used = group.acting.iter().filter_map(|osd| machine_of.get(osd));
+            if used.any(|machine| !seen.insert(machine)) {
+                let is_moving = pg_states::has_any(&group.state, &["remapped"]);
+                if is_moving { &mut moving } else { &mut settled }.insert(pool.name.as_str());
+            }
+        }
+        &moving - &settled
+    }
+
     fn pool_builds(&self) -> BTreeMap<&str, PoolBuild> {
         let (map, crush) = (&self.survey.osd_map, &self.survey.crush_map);
         let count_hosts = |rule: i64| {
@@ -386,6 +404,7 @@ impl Layout<'_> {
             used.count().min(domains.len())
         };
         let mut hosts: BTreeMap<i64, usize> = BTreeMap::new();
+        let moving = self.pools_doubled_only_while_moving();
         let builds = self.client_pools().map(|pool| {
             let rule = pool.crush_rule;
             let root =
@@ -397,6 +416,8 @@ impl Layout<'_> {
                 is_erasure_coded: pool.is_erasure_coded,
                 hosts: *hosts.entry(rule).or_insert_with(|| count_hosts(rule)),
                 root_of_osds: root.map(Name::from),
+                is_doubled_while_moving: moving.contains(pool.name.as_str())
+                    && placement::is_by_bucket(crush, rule),
                 domain: placement::domain_above_hosts(crush, rule).map(Name::from),
             };
             (pool.name.as_str(), build)
