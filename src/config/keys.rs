@@ -48,7 +48,7 @@ pub const SECTIONS: &[(&str, &str)] = &[
     ("cluster", "The name of the cluster."),
     (
         "ceph",
-        "The connection to Ceph. The key needs the capabilities mon 'allow r' and mgr 'allow r'. Without the second, mails \
+        "The connection to Ceph. The key needs the capabilities mon 'allow r' and mgr 'allow r'. Without mgr 'allow r', mails \
         cannot say which pools are blocked, how many copies are left or why an OSD has crashed, and no disk that may fail soon \
         is reported.",
     ),

@@ -589,7 +589,7 @@ clients-no-gateway-of-groups = können NVMe-oF in { $number ->
 clients-fewer-gateways = werden bedient, außer sie brauchen ein fehlendes Gateway ({ $what })
 clients-failed-daemon = werden bedient, außer sie brauchen einen ausgefallenen Daemon oder ein solches Gateway
 clients-dead-gateway = werden bedient, außer über das { $what } auf { $node }. Läuft kein anderes, folgt eine dringende Mail
-clients-mds-in-doubt = werden bedient, außer über CephFS, falls dessen Metadatenserver mit den OSDs von { $host } ausgefallen ist
+clients-mds-in-doubt = werden bedient, aber CephFS kann hängen: Sein aktiver Metadatenserver kann mit den OSDs von { $host } ausgefallen sein
 clients-iscsi-unreachable = erreichen { $disks } nicht
 clients-iscsi-ending = verlieren in wenigen Minuten ihre iSCSI-Disks: PetaSAN stoppt sie nach 10 bis 13 Minuten ohne Leader in Consul
 clients-urgent-if-lasting = ist das Gateway bei der nächsten Prüfung nicht zurück, wird es dringend
@@ -966,7 +966,7 @@ step-monitors = Strom, Netzwerk und freien Platz der Monitore{ $number ->
     [0] { "" }
    *[other] { " " }{ $names }
 } prüfen und ceph-mon starten, wo er nicht läuft. Hängt er, neu starten.
-step-silenced-monitors = Erst anrufen, wer an { $names } arbeitet. Dann einschalten, sobald das gefahrlos ist. { $number ->
+step-silenced-monitors = Erst anrufen, wer an { $names } arbeitet. Was aus ist, einschalten, sobald das gefahrlos ist. { $number ->
     [one] Läuft die Maschine, ihren Monitor starten
    *[other] Laufen die Maschinen, ihre Monitore starten
 }.
@@ -1443,7 +1443,7 @@ remedy-moving = Die CRUSH-Regel stimmt. Nur Daten, die gerade verschoben werden,
     [true] Teile
    *[false] Kopien
 } auf einem Host. { $lacking ->
-    [0] Das Ende des Backfills abwarten
+    [0] Dafür sorgen, dass Ceph den Backfill beenden kann,
     [one] Einen Host hinzufügen, damit Ceph fertig werden kann,
    *[other] { $lacking } Hosts hinzufügen, damit Ceph fertig werden kann,
 } und bis dahin keinen Host anhalten.

@@ -537,7 +537,7 @@ clients-no-gateway-of-groups = 无法使用 NVMe-oF（{ $number ->
 clients-fewer-gateways = 可以获得服务，除非依赖缺失的网关（{ $what }）
 clients-failed-daemon = 可以获得服务，除非依赖已故障的守护进程或网关
 clients-dead-gateway = 可正常访问，除非使用 { $node } 上的 { $what }。如果没有其他网关在运行，随后会有紧急邮件
-clients-mds-in-doubt = 可正常访问，除非使用 CephFS 且其元数据服务器已随 { $host } 的 OSD 一起失效
+clients-mds-in-doubt = 可正常访问，但 CephFS 可能卡住：其活动的元数据服务器可能已随 { $host } 的 OSD 一起失效
 clients-iscsi-unreachable = 无法访问 { $disks }
 clients-iscsi-ending = 将在几分钟内失去 iSCSI 磁盘：Consul 失去 leader 10 至 13 分钟后，PetaSAN 会停止这些磁盘
 clients-urgent-if-lasting = 如果网关到下次检查时仍未恢复，则转为紧急
@@ -1323,7 +1323,7 @@ remedy-moving = CRUSH 规则没有问题。只有正在迁移的数据才有多�
     [true] 分片
    *[false] 副本
 }位于同一主机。{ $lacking ->
-    [0] 请等待 Ceph 完成回填
+    [0] 请确保 Ceph 能够完成回填
    *[other] 请添加 { $lacking } 台主机，以便 Ceph 完成迁移
 }，在此之前不要停止任何主机。
 remedy-service = { $kind ->

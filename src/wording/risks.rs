@@ -306,7 +306,7 @@ impl<'a> RiskGroup<'a> {
             .concat()
         });
         Remedy {
-            text: if build.is_doubled_while_moving {
+            text: if build.shares_hosts_while_moving {
                 tr!(catalog, "remedy-moving", lacking, coded)
             } else {
                 tr!(catalog, "remedy-spread", lacking, coded)

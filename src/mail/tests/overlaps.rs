@@ -334,7 +334,7 @@ fn dark_machine_of_a_monitor_is_the_first_suspect_without_consul() {
         )
     };
     let text = mail_after(dark, |it| it.blind(&OF_CEPH, NO_MONITOR));
-    assert_in_order(&text, &["First: 1. Power on node2"]);
+    assert_in_order(&text, &["First: 1. If node2 is off, power it on"]);
 }
 
 #[test]

@@ -65,13 +65,16 @@ fn silenced_monitor_is_started_first_even_after_its_silence() {
         &text,
         &[
             "node2 are silenced until 03:00",
-            "Then power on node2",
+            "If it is off, power it on",
             "start ceph-mon@node2",
         ],
     );
     assert_lacks(&text, &["Check the network"]);
     let ended = without_monitors(with_monitors(2).silence("node2", "02:13", None));
-    assert_in_order(&ended, &["Ceph needs both monitors", "Then power on node2"]);
+    assert_in_order(
+        &ended,
+        &["Ceph needs both monitors", "If it is off, power it on"],
+    );
     // One of three explains only half of it.
     let three = without_monitors(with_monitors(3).silence("node2", "03:00", None));
     assert_in_order(
@@ -79,7 +82,7 @@ fn silenced_monitor_is_started_first_even_after_its_silence() {
         &[
             "Cause: monitors node1, node3 do not answer, and monitor node2 is under maintenance",
             "1. On each monitor host (node1, node3)",
-            "2. Call anyone who is working on node2. Then power on node2",
+            "2. Call anyone who is working on node2. If it is off, power it on",
             "Check the network of host node1",
         ],
     );

@@ -192,6 +192,7 @@ impl Evaluation<'_> {
             .unwrap_or_default();
         let lacks_figures =
             |pool: &Name| space.as_ref().is_ok_and(|it| it.lacks_figures_of(&pool.0));
+        let classes: Vec<Name> = self.cluster.classes.keys().cloned().collect();
         let seen = CategoryObservation {
             problems: wrong,
             is_unobserved: &|entity| match entity {
@@ -204,7 +205,7 @@ impl Evaluation<'_> {
                 }
                 Entity::Node(_) | Entity::Osd(_) | any_of!(Health) | any_of!(Other) => true,
             },
-            is_removed: &|_| false,
+            is_removed: &|entity| matches!(entity, Entity::Class(it) if !classes.contains(it)),
         };
         self.update_problems(Category::Capacity, seen);
         self.end_below_raised_thresholds(space.as_ref().ok());
@@ -340,8 +341,8 @@ impl Evaluation<'_> {
             waits || !shrinkage.is_confirmed(now)
         });
         // With several device classes, the figures of the whole cluster are not enough: one class
-        // may be full while others have room. A manager that has just started lists no class, but
-        // one that has the figures of a pool would list any class that there is.
+        // may be full while others have room. A manager that has just started lists neither
+        // classes nor figures of pools. If only the classes are missing, they were removed.
         let lacks_classes = space.is_none_or(|it| {
             it.classes.is_empty() && it.pools.keys().all(|pool| it.lacks_figures_of(pool))
         });

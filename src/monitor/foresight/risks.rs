@@ -100,7 +100,7 @@ pub struct PoolBuild {
     /// Set if its rule keeps copies apart, and only groups that Ceph is moving have several on one
     /// machine.
     #[serde(default, skip_serializing_if = "is_default")]
-    pub is_doubled_while_moving: bool,
+    pub shares_hosts_while_moving: bool,
 }
 
 impl Danger {

@@ -62,7 +62,7 @@ fn clients_are_not_called_fine_while_the_host_of_the_metadata_server_has_no_osd_
     ] {
         let site = Site::with_edit(edit);
         let alert = site.play(2, |it| stop_osds(it, down));
-        let says = ["can read and write everything", "unless they use CephFS"];
+        let says = ["can read and write everything", "CephFS may hang"];
         let [wanted, unwanted] = if is_fine { says } else { [says[1], says[0]] };
         assert_says(&alert, &[wanted], &[unwanted, "URGENT"]);
         assert_eq!(site.play(5, |it| it.edit = |_, _| {}), "", "{down:?}");
@@ -119,6 +119,23 @@ fn storage_is_checked_after_all_device_classes_are_removed() {
         it.cluster.used_percent = 70.5;
     });
     assert_says(&alert, &["storage 70 % full"], &[]);
+
+    let other = Site::new();
+    let of_class = other.play(2, |it| {
+        it.edit = |question, answer| {
+            let class = |used| json!({"total_bytes": 100, "total_used_raw_bytes": used});
+            set_classes(
+                question,
+                answer,
+                json!({"hdd": class(30), "ssd": class(88)}),
+            );
+        }
+    });
+    assert_says(&of_class, &["ssd storage 88 % full"], &[]);
+    let end = other.play(5, |it| {
+        it.edit = |question, answer| set_classes(question, answer, json!({}))
+    });
+    assert_says(&end, &["no longer", "ssd"], &["room again", "Solved"]);
 }
 
 #[test]

@@ -378,7 +378,7 @@ impl Layout<'_> {
 
     /// Returns the pools in which groups have several copies on one machine, if Ceph is moving all
     /// such groups.
-    fn pools_doubled_only_while_moving(&self) -> BTreeSet<&str> {
+    fn pools_that_share_hosts_while_moving(&self) -> BTreeSet<&str> {
         let machines = self.machines.all.iter().enumerate();
         let osds = machines.flat_map(|(id, it)| it.osds.iter().map(move |osd| (osd, id)));
         let machine_of: BTreeMap<_, _> = osds.collect();
@@ -404,7 +404,7 @@ impl Layout<'_> {
             used.count().min(domains.len())
         };
         let mut hosts: BTreeMap<i64, usize> = BTreeMap::new();
-        let moving = self.pools_doubled_only_while_moving();
+        let moving = self.pools_that_share_hosts_while_moving();
         let builds = self.client_pools().map(|pool| {
             let rule = pool.crush_rule;
             let root =
@@ -416,7 +416,7 @@ impl Layout<'_> {
                 is_erasure_coded: pool.is_erasure_coded,
                 hosts: *hosts.entry(rule).or_insert_with(|| count_hosts(rule)),
                 root_of_osds: root.map(Name::from),
-                is_doubled_while_moving: moving.contains(pool.name.as_str())
+                shares_hosts_while_moving: moving.contains(pool.name.as_str())
                     && placement::is_by_bucket(crush, rule),
                 domain: placement::domain_above_hosts(crush, rule).map(Name::from),
             };
