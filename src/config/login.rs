@@ -37,6 +37,11 @@ pub struct OAuth2 {
 }
 
 impl Login {
+    /// Only PetaSAN's settings can have an empty password. It may mean that the server needs no login.
+    pub(crate) fn is_optional(&self) -> bool {
+        matches!(&self.credential, Credential::Password(it) if it.reveal().is_empty())
+    }
+
     pub(crate) fn secrets(&self) -> Vec<&str> {
         let secrets = match &self.credential {
             Credential::Password(secret) | Credential::Token(secret) => [Some(secret), None],

@@ -45,8 +45,8 @@ pub struct ImportedSmtp {
     /// PetaSAN's setting `email_notify_smtp_email`. PetaSAN uses it as the sender and as the login
     /// name.
     pub from: Address,
-    /// PetaSAN's setting `email_notify_smtp_password`. `None` if this setting is empty, or if
-    /// PetaSAN does not log in.
+    /// PetaSAN's setting `email_notify_smtp_password`. `None` if PetaSAN does not log in. It
+    /// logs in even if the password is empty.
     #[serde(serialize_with = "serialize_revealed")]
     pub password: Option<Secret>,
 }
@@ -167,7 +167,7 @@ fn parse_mail_server(config: &Map<String, Value>) -> Result<ImportedSmtp, String
         port,
         security,
         from,
-        password: (has_login && !password.is_empty()).then(|| Secret::new(password)),
+        password: has_login.then(|| Secret::new(password)),
     })
 }
 
@@ -268,9 +268,14 @@ fn is_other_host(raw: &RawSettings, smtp: &ImportedSmtp) -> bool {
 }
 
 /// Returns whether `smtp.host` must not get PetaSAN's password, not even over TLS. A server from a
-/// misspelt section is only a guess, so it gets the password only if it is PetaSAN's own server.
+/// misspelt section is only a guess, so it gets the password only if it is PetaSAN's own server. An
+/// empty password is of no use to another server.
 fn is_login_declined(raw: &RawSettings, smtp: &ImportedSmtp) -> bool {
-    let is_unshared = raw.is_smtp_guessed || raw.get(SHARE_PASSWORD) == json!(false);
+    let is_empty = smtp
+        .password
+        .as_ref()
+        .is_some_and(|it| it.reveal().is_empty());
+    let is_unshared = is_empty || raw.is_smtp_guessed || raw.get(SHARE_PASSWORD) == json!(false);
     is_unshared && is_other_host(raw, smtp)
 }
 
@@ -450,10 +455,10 @@ mod tests {
     }
 
     #[test]
-    fn empty_password_means_no_login() {
+    fn empty_password_is_a_password() {
         for (password, expected) in [
-            (json!(""), None),
-            (json!(null), None),
+            (json!(""), Some("")),
+            (json!(null), Some("")),
             (json!(" a "), Some(" a ")),
         ] {
             let smtp = smtp(json!({ "email_notify_smtp_password": password })).unwrap();

@@ -83,7 +83,7 @@ impl CertificateHistory {
     /// always show any certificate, because there is no password to protect.
     pub(crate) fn apply(&self, relay: &Relay) -> Relay {
         let mut relay = relay.clone();
-        if relay.trust == TrustPolicy::Opportunistic && relay.login.is_some() {
+        if relay.trust == TrustPolicy::Opportunistic && relay.has_secret() {
             if self.verified.contains(&key(&relay)) || is_listed(&relay) {
                 relay.require_certificate(TrustPolicy::VerifiedBefore);
             } else if self.is_unreadable {

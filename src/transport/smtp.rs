@@ -34,7 +34,7 @@ use tls::Tls;
 
 use self::stage::Stage;
 use crate::address;
-use crate::config::{Credential, Relay, Security, TrustPolicy};
+use crate::config::{Credential, Login, Relay, Security, TrustPolicy};
 use crate::error::ClientError;
 use crate::logging::Log;
 use crate::notify::outcome::DeliveryOutcome;
@@ -182,9 +182,12 @@ impl Session {
             connection.ehlo(&self.transports)?;
         }
         self.handshake = connection.stream.tls().and_then(Handshake::from_connection);
-        if self.relay.login.is_some() {
+        if let Some(is_optional) = self.relay.login.as_ref().map(Login::is_optional) {
             self.fetch_token(deadline)?;
-            connection.log_in(&mut self.transports)?;
+            match connection.log_in(&mut self.transports) {
+                Err(_) if is_optional && !connection.is_over => {}
+                result => result?,
+            }
         }
         let place = self.relay.host_and_port();
         let took_ms = begun.elapsed().as_millis();
@@ -203,7 +206,7 @@ impl Session {
             Some(fault) => Verification::Waived(fault.cause_and_advice(&self.relay)),
             None => Verification::Passed,
         });
-        if self.verification == Some(Verification::Passed) && self.relay.login.is_some() {
+        if self.verification == Some(Verification::Passed) && self.relay.has_secret() {
             self.relay.require_certificate(TrustPolicy::VerifiedBefore);
             self.tls = None;
         }

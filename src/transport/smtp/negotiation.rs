@@ -59,7 +59,8 @@ impl Negotiation {
             left: None,
             names: ehlo_names(relay, &machine.nodename().to_string_lossy()),
             name: 0,
-            may_use_helo: relay.login.is_none() && relay.security != Security::Starttls,
+            may_use_helo: relay.login.as_ref().is_none_or(Login::is_optional)
+                && relay.security != Security::Starttls,
             uses_helo: false,
             has_tls: relay.security != Security::None,
             logins: relay.login.as_ref().map_or_else(Vec::new, login_forms),

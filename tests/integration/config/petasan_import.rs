@@ -11,7 +11,7 @@ use crate::support::certificates::Authority;
 use crate::support::cluster::{Cluster, mode};
 use crate::support::consul::Fault;
 use crate::support::petasan::{PASSWORD, mail_settings, petasan};
-use crate::support::relay::{Mail, Tls};
+use crate::support::relay::{Mail, Relay, Stage, Tls, fault_reply};
 
 /// Makes the mail server require TLS and PetaSAN's login, and makes petanotify trust its
 /// certificate.
@@ -459,5 +459,26 @@ fn password_appears_in_no_output() {
                 "{secret} stands in {name}"
             );
         }
+    }
+}
+
+#[test]
+fn empty_password_is_tried_and_its_refusal_stops_no_mail() {
+    let setups: [fn(&Relay); 3] = [
+        |it| it.require_login("petasan@example.org", ""),
+        |_| {},
+        |it| {
+            it.offer_mechanisms("PLAIN LOGIN");
+            it.fault(Stage::Auth, fault_reply("535 5.7.8 no"));
+        },
+    ];
+    for set_up in setups {
+        let cluster = petasan();
+        cluster.write_config("");
+        let mut settings = mail_settings(&cluster, &json!(3));
+        settings["email_notify_smtp_password"] = json!("");
+        cluster.consul.put("PetaSAN/Config", &settings);
+        set_up(&cluster.relay);
+        assert_eq!(cluster.pass(0).len(), 1);
     }
 }
