@@ -92,7 +92,8 @@ pub(super) const DISCORD: Service = Service {
         );
         // Discord reads `text` if the URL ends with /slack, and `content` otherwise.
         vec![Request::json(
-            target.url,
+            // Without `wait`, Discord answers before it has saved the message.
+            target.url.changed("", &[("wait", Some("true"))]),
             &json!({"content": text, "text": text, "allowed_mentions": mentions::allowed_in_discord(alert, target)}),
         )]
     },

@@ -620,6 +620,17 @@ fn group_that_became_a_supergroup_gets_the_alert_once() {
 }
 
 #[test]
+fn discord_is_asked_to_confirm_and_keeps_the_other_parameters() {
+    let server = Server::start((200, r#"{"id":"1"}"#));
+    let url = format!(
+        "http://{}/api/webhooks/1/x?wait=false&thread_id=7",
+        server.address
+    );
+    cluster_with(&url, "").pass(0);
+    assert_eq!(server.only_request().query, "thread_id=7&wait=true");
+}
+
+#[test]
 fn forum_of_discord_gets_a_thread_for_the_alert() {
     let server = Server::start((400, r#"{"code":220001}"#));
     server.except(|request| text_at(request, "/thread_name").map(|_| (204, "")));
