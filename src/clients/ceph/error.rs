@@ -229,16 +229,11 @@ fn advice_for_stderr(settings: &config::Ceph, code: Option<i32>, stderr: &str) -
             format!("is {conf} there, and may this user read it? else set ceph.conf")
         } else if says("rados_initialize failed with error code: -22") {
             "ceph.name must be a whole name such as client.petanotify".to_owned()
-        } else if says("[errno 5]") || says("auth: error parsing file") {
+        } else if says("[errno 5]") || says("auth: error parsing file") || says("Malformed input") {
             // `ceph` can't parse the key in the keyring. Up to release 18.2, it reports this as
-            // error 5. Release 20.2 reports "error parsing file". Perhaps the key is damaged, or
-            // this `ceph` is too old for a new type of key.
+            // error 5, whether the key is damaged or of a newer type.
             format!(
-                "this `ceph` cannot read the key of {name}{keyring}: is the key whole, and this `ceph` as new as the cluster?"
-            )
-        } else if says("Malformed input") {
-            format!(
-                "this `ceph` cannot decode the key of {name}{keyring} or the cluster's answer: is it as new as the cluster? \
+                "this `ceph` cannot read the key of {name}{keyring}: is the key whole, and this `ceph` as new as the cluster? \
                  Ceph 20.2.4 makes keys of the type aes256k, which older clients cannot read"
             )
         } else if says("EACCES") {

@@ -716,7 +716,8 @@ fn failure_is_reported_in_the_words_of_the_cli_and_what_to_do() {
         (
             with_name("echo '[errno 5] error connecting to the cluster' >&2; exit 1"),
             "ceph status: exit 1: [errno 5] error connecting to the cluster; \
-             this `ceph` cannot read the key of client.petanotify (/etc/k): is the key whole, and this `ceph` as new as the cluster?",
+             this `ceph` cannot read the key of client.petanotify (/etc/k): is the key whole, and this `ceph` as new as the cluster? \
+             Ceph 20.2.4 makes keys of the type aes256k, which older clients cannot read",
         ),
         // This is how Ceph 20.2 reports a key that it can't parse.
         (
@@ -726,7 +727,8 @@ fn failure_is_reported_in_the_words_of_the_cli_and_what_to_do() {
                  echo '[errno 13] RADOS permission denied (error connecting to the cluster)' >&2; exit 13",
             ),
             "ceph status: exit 13: [errno 13] RADOS permission denied (error connecting to the cluster); \
-             this `ceph` cannot read the key of client.petanotify (/etc/k): is the key whole, and this `ceph` as new as the cluster?",
+             this `ceph` cannot read the key of client.petanotify (/etc/k): is the key whole, and this `ceph` as new as the cluster? \
+             Ceph 20.2.4 makes keys of the type aes256k, which older clients cannot read",
         ),
         (cli("exit 7"), "ceph status: exit 7"),
         (
