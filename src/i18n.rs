@@ -24,6 +24,9 @@ pub(crate) fn builtin_source(language: Language) -> &'static str {
     }
 }
 
+/// A release that removes a message adds its name to this file.
+const REMOVED: &str = include_str!("i18n/removed.txt");
+
 /// Variables that administrators' catalogs may use, although the built-in messages do not. They are
 /// the arguments of the command in `$command`.
 const ARGUMENT_VARIABLES: &[(&str, &[&str])] = &[
@@ -202,6 +205,7 @@ pub(crate) fn find_mistakes(written: &str, language: Language) -> Vec<String> {
     for entry in parsed.body {
         if let Entry::Message(message) = entry
             && !ours.has_message(message.id.name)
+            && !is_removed(message.id.name)
         {
             mistakes.push(format!("there is no message {}", message.id.name));
         }
@@ -215,6 +219,17 @@ pub(crate) fn find_mistakes(written: &str, language: Language) -> Vec<String> {
         mistakes.extend(unknown.map(|it| format!("the message {name} has no variable ${it}")));
     }
     mistakes
+}
+
+fn is_removed(name: &str) -> bool {
+    let lines = REMOVED.lines().filter(|line| !line.starts_with('#'));
+    lines.flat_map(str::split_whitespace).any(|it| it == name)
+}
+
+/// Returns the messages in an administrator's file that only earlier releases have used.
+pub(crate) fn find_removed(written: &str) -> Vec<&str> {
+    let names = message_variables(written).into_keys();
+    names.filter(|name| is_removed(name)).collect()
 }
 
 /// Returns the variables that an administrator may use in each message.
@@ -305,6 +320,17 @@ pub(crate) mod tests {
         for language in Language::ALL {
             assert_eq!(of(language), english, "{}", language.as_str());
         }
+    }
+
+    #[test]
+    fn removed_message_is_no_mistake_but_a_misspelt_one_is() {
+        let written = "osds-all-unresponsive = None\nnodes-dwon-title = Gone\n";
+        assert_eq!(find_removed(written), ["osds-all-unresponsive"]);
+        assert_eq!(
+            replacing(written).1,
+            ["there is no message nodes-dwon-title"]
+        );
+        assert_eq!(find_removed(builtin_source(Language::English)), [""; 0]);
     }
 
     #[test]

@@ -29,7 +29,11 @@ pub(super) fn likely_mistake(key: &Key, given: &RawValue, value: &Json) -> Optio
         RawValue::Nothing => return None,
     };
     match key.name {
-        "ceph.command" | "consul.address" | "consul.nodes_prefix" | "state.file"
+        "ceph.command"
+        | "fallback.command"
+        | "consul.address"
+        | "consul.nodes_prefix"
+        | "state.file"
             if matches!(given, RawValue::One(_)) && is_never_a_name(written) =>
         {
             Some(format!(

@@ -43,6 +43,10 @@ pub(super) fn read(path: &Path, text: &str, raw: &mut RawSettings) {
         let message = "it is unclear what belongs to this value, which is read up to the first # or the end of the line; write NAME = \"VALUE\"";
         raw.warn_at("", &Origin::File { line }, message);
     }
+    for &line in &document.invalid_tables {
+        let message = "these braces are no valid TOML, so their entries are read one by one; write { NAME = \"VALUE\", NAME = 75 }";
+        raw.warn_at("", &Origin::File { line }, message);
+    }
     let mut unknown = Vec::new();
     for section in in_file_order(&document) {
         let meant = stand_in(&normalize_name(&section.name), section);

@@ -455,6 +455,13 @@ pub(super) fn synonym(name: &str) -> &str {
     known.map_or(name, |(_, meant)| meant)
 }
 
+/// Returns whether a key with this name takes a list in any section. The section may be left out.
+pub(super) fn takes_list(name: &str) -> bool {
+    let last = |it: &str| it.rsplit('.').next().map(str::to_lowercase);
+    KEYS.iter()
+        .any(|key| matches!(key.kind, List(_)) && last(key.name) == last(name))
+}
+
 /// What people call a key that holds a URL.
 const URL_WORDS: [&str; 6] = ["url", "uri", "link", "runbook", "dashboard", "wiki"];
 

@@ -79,7 +79,23 @@ recipient = { address = "a@b.c" severity = critical => recipient[0].address = "a
 checks.capacity.growth = true => checks.capacity.growth = "now"
 checks.capacity.growth = "on" => checks.capacity.growth = "now"
 checks.capacity.growth = "never" => checks.capacity.growth = "off"
-checks.capacity.growth = "" => checks.capacity.growth = "off"
+checks.capacity.growth = "" => checks.capacity.growth = "now"
+ha.mode = " " => ha.mode = "auto"
+ceph.settle_timeout = "" => ceph.settle_timeout = "15s"
+fallback.command = "true" => fallback.command = ["true"]
+recipient = { webhook = "https://a/b", body = "ON" } => recipient[0].body = "ON"
+recipient = { webhook = "https://a/b", body = "OFF" } => recipient[0].body = "OFF"
+checks.capacity.pools = { vms 75 } => checks.capacity.pools."vms" = 75.0
+checks.capacity.pools = { vms = 75, rbd 80 } => checks.capacity.pools."vms" = 75.0
+checks.capacity.pools = { vms 75, "my pool" 80 } => checks.capacity.pools."my pool" = 80.0
+checks.capacity.pools = { / vms = 75, # ours / rbd 80 / } => checks.capacity.pools."rbd" = 80.0
+smtp = { host = "a.org", port 25 } => smtp.port = 25
+smtp = { host == "a.org" } => smtp.host = "a.org"
+smtp = { host = "a.org", port = 25 }} => smtp.port = 25
+smtp = { host = a.org, port 25 } => smtp.host = "a.org"
+smtp = { host "a.org:25", security none } => smtp.security = "none"
+recipient = { address = "a@b.c", "d@e.f", checks ["osds"] } => recipient[0].address = ["a@b.c", "d@e.f"]
+recipient = { address = a@b.c, quiet_hours = fri 22:00-07:00, sat 10:00-12:00 } => recipient[0].quiet_hours = "fri 22:00-07:00, sat 10:00-12:00"
 ceph.settle_timeout = true => ceph.settle_timeout = "15s"
 smtp.security = "" => smtp.security = "starttls"
 smtp.verify = "" => smtp.verify = true
@@ -210,7 +226,8 @@ checks.osds.hosts = { ceph-a = node1 } => checks.osds.hosts."ceph-a" = "node1"
 "#;
 
 const MISTAKES: &str = r#"
-checks.capacity.pools = { vms 75 } => line 1: this is no setting and left out; write NAME = "VALUE", or # in front of a comment
+checks.capacity.pools = { vms = 75, rbd } => line 1: this is no setting and left out; write NAME = "VALUE", or # in front of a comment
+[[recipient]] / address = "None" => line 1, recipient[0]: left out, for it has no address
 mail.url = "https://a" => line 1, mail.url: unknown key, ignored; did you mean mail.link?
 [smtp] / host mail => line 2: this is no setting and left out; write NAME = "VALUE", or # in front of a comment
 [smtp] / ] / host = "mail" => line 2: this is no setting and left out; write NAME = "VALUE", or # in front of a comment
@@ -267,11 +284,14 @@ cluster] / name = "lab" => line 1: this is taken for the heading of a section; w
 const LIKELY_MISTAKES: &str = r#"
 [checks.capacity.pools] / warn_percent = 70 => line 2, checks.capacity.pools.warn_percent: this is read as a name in checks.capacity.pools, not as the setting checks.capacity.warn_percent; move the line to the section of that setting
 [checks.osds.hosts] / hold = "5m" => line 2, checks.osds.hosts.hold: this is read as a name in checks.osds.hosts, not as the setting checks.osds.hold; move the line to the section of that setting
-checks.capacity.pools = { a = 70, a = 80 } => line 1, checks.capacity.pools: this name is there twice; the last one counts
+[checks.capacity.pools] / a = 70 / a = 80 => line 3, checks.capacity.pools: this name is there twice; the last one counts
 mail.link = https://a/b # ours => none
 [[recipient]] / address = "a@b.c" / quiet_hours = false / webhook = false / mention = "off" => none
 [[maintenance]] / hours = "sat 2-4" / nodes = false => line 1, maintenance[0]: silences nothing, for its list of nodes is empty
-ha.mode = "" => line 1, ha.mode: the value is empty, which means off; write "off", or remove the line
+ha.mode = "" => line 1, ha.mode: the value is empty, so the default counts; write "off" to switch it off, or remove the line
+checks.capacity.pools = { vms 75 } => line 1: these braces are no valid TOML, so their entries are read one by one; write { NAME = "VALUE", NAME = 75 }
+[[recipient]] / address = false => line 1, recipient[0]: left out, for it has no address
+fallback.command = false => line 1, fallback.command: this cannot be switched on or off, so "false" is taken as a name; remove the line for the default
 checks.osds.enabled = "" => line 1, checks.osds.enabled: the value is empty, so it stays on; write true or false
 consul.address = false => line 1, consul.address: this cannot be switched on or off, so "false" is taken as a name; remove the line for the default
 [checks.capacity] / warn_percent = 0.7 / clear_margin_percent = 0.02 => line 2, checks.capacity.warn_percent: 0.7 means 0.7 %, not 70 %; write 70, or "0.7%"
@@ -1019,6 +1039,36 @@ fn webhook_and_its_key_stand_in_files_of_their_own() {
 }
 
 #[test]
+fn bad_entry_in_braces_drops_no_neighbour() {
+    for bad in [
+        "rbd",
+        "rbd =",
+        "= 80",
+        "80",
+        "\"rbd\"",
+        "rbd = many",
+        "rbd == 80",
+        "rbd 80 90",
+        "rbd = \"80",
+        "",
+    ] {
+        for entries in [
+            ["a = 70", bad, "b = 75"],
+            [bad, "a = 70", "b = 75"],
+            ["a = 70", "b = 75", bad],
+        ] {
+            let text = format!("checks.capacity.pools = {{ {} }}", entries.join(", "));
+            let pools = settings_with(&text, &[]).checks.pools.percent_by_pool;
+            assert_eq!(
+                [pools.get("a"), pools.get("b")],
+                [Some(&70.0), Some(&75.0)],
+                "{text}"
+            );
+        }
+    }
+}
+
+#[test]
 fn off_is_no_name() {
     for key in [
         "ha.standby_for",
@@ -1029,7 +1079,6 @@ fn off_is_no_name() {
         "metrics.labels",
         "heartbeat.url",
         "heartbeat.url_file",
-        "fallback.command",
         "smtp.username",
         "checks.health.ignore",
         "checks.capacity.pools",

@@ -55,17 +55,19 @@ impl RawSettings {
     pub(super) fn read_setting(&mut self, name: &str, given: &RawValue, line: usize) {
         let origin = Origin::File { line };
         let switch = find_key(name).and_then(|key| switch::read(key, given));
-        if given.is_blank() && find_key(name).is_some_and(switch::is_on_by_default) {
+        if let Some(key) =
+            find_key(name).filter(|it| given.is_blank() && switch::is_on_by_default(it))
+        {
             // A template that lacks a variable must not turn a check or a verification off.
-            let message = match switch {
-                Some(_) => "the value is empty, which means off; write \"off\", or remove the line",
-                None => "the value is empty, so it stays on; write true or false",
+            let message = match key.kind {
+                ValueKind::Flag => "the value is empty, so it stays on; write true or false",
+                _ => {
+                    "the value is empty, so the default counts; write \"off\" to switch it off, or remove the line"
+                }
             };
             self.warn_at(name, &origin, message);
-        } else if given.is_blank() || switch == Some(Switch::Unset) {
-            return self.read_empty(name, given, &origin);
         }
-        if given.is_empty() && switch.is_none() {
+        if given.is_empty() || switch == Some(Switch::Unset) {
             return self.read_empty(name, given, &origin);
         }
         let plain = without_index(name);

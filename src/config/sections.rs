@@ -11,6 +11,7 @@ use serde_json::json;
 
 use super::hours::Hours;
 use super::raw::RawSettings;
+use super::switch::is_never_a_name;
 use super::value::{RawValue, split_scheme};
 use super::{
     Checks, Consul, Heartbeat, KeyName, Labels, Mail, MaintenanceWindow, Metrics, Notify, Origin,
@@ -188,12 +189,17 @@ fn build_recipients(raw: &mut RawSettings) -> Vec<Recipient> {
         if chat.is_none() && !names.iter().any(|name| raw.is_configured(name)) {
             let origin = Origin::File { line };
             let message = "left out, for it has no address";
-            // A template may leave a recipient blank, as in `address = ""`.
+            // A template may leave a recipient blank or switch it off. But `None` is what a template
+            // writes for a variable that is missing.
+            let is_on_purpose = |given: &&RawValue| {
+                given.is_blank()
+                    || matches!(given, RawValue::One(word) if is_never_a_name(word.trim()))
+            };
             let empty: Vec<_> = names
                 .iter()
                 .filter_map(|name| raw.empty.get(&**name))
                 .collect();
-            if !empty.is_empty() && empty.iter().all(|given| matches!(given, RawValue::One(_))) {
+            if !empty.is_empty() && empty.iter().all(is_on_purpose) {
                 raw.warn_at(&section, &origin, message);
             } else {
                 raw.error(&section, &origin, message);

@@ -1,4 +1,4 @@
-//! Decides what `false`, `"off"`, `""` and `true` mean for a setting that is not a flag.
+//! Decides what `false`, `"off"` and `true` mean for a setting that is not a flag.
 
 use super::keys::Key;
 use super::value::{RawValue, ValueKind, parse_flag};
@@ -20,8 +20,8 @@ pub(super) fn read(key: &Key, given: &RawValue) -> Option<Switch> {
     let RawValue::One(text) = given else {
         return None;
     };
-    let word = if given.is_blank() { "off" } else { text.trim() };
-    let is_on = parse_flag(word)?;
+    let word = text.trim();
+    let is_on = parse_flag(word).filter(|_| !is_always_text(key))?;
     if has_value_off(key) {
         return Some(match (is_on, is_on_by_default(key)) {
             (false, _) => Switch::Off,
@@ -44,6 +44,11 @@ pub(super) fn is_on_by_default(key: &Key) -> bool {
         ValueKind::Flag => key.default == Some("true"),
         _ => has_value_off(key) && key.default != Some("\"off\""),
     }
+}
+
+/// `ON` may be the body for a siren, and `true` is a program.
+fn is_always_text(key: &Key) -> bool {
+    matches!(key.kind, ValueKind::Template) || key.name.ends_with(".command")
 }
 
 fn has_value_off(key: &Key) -> bool {

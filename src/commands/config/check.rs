@@ -36,16 +36,20 @@ use crate::runtime::as_service::{Output, Privileges, ServiceUnit, run_in_unit};
 use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::terminal::Style;
-use crate::text::{count, format_bytes, format_duration, shell_quote};
+use crate::text::{count, format_bytes, format_duration, list_first, shell_quote};
 use crate::{i18n, safe_fs};
 
 const FILE: Subject = Subject("config", "file");
+const TEMPLATES: Subject = Subject("config", "templates");
 const METRICS: Subject = Subject("metrics", "textfile");
 const HEARTBEAT: Subject = Subject("heartbeat", "server");
 const STATE: Subject = Subject("state", "folder");
 
 /// With less free space than this, the state may soon not fit on its disk.
 const LOW_SPACE_BYTES: u64 = 100 * 1024 * 1024;
+
+/// A warning names at most this many messages.
+const MAX_NAMED: usize = 10;
 
 const MAKE_ROOM: &str = "Make room on that disk:\n  df -h";
 
@@ -220,7 +224,20 @@ fn check_settings(
             .chain(others.filter(|(_, it)| it.exists()))
     });
     for (language, file) in files {
-        let (problems, grade) = match wording::read_catalog(&file) {
+        let written = wording::read_catalog(&file);
+        let removed = written
+            .as_deref()
+            .map(i18n::find_removed)
+            .unwrap_or_default();
+        if !removed.is_empty() {
+            let names = list_first(removed.into_iter().map(str::to_owned), MAX_NAMED);
+            let detail = format!(
+                "{}: ignored, because this release no longer has them: {names}",
+                file.display()
+            );
+            found.push(TEMPLATES.warning(detail, "Remove these messages from the file."));
+        }
+        let (problems, grade) = match written {
             Ok(text) => (i18n::find_mistakes(&text, language), mistake),
             Err(error) => (vec![format!("{error:#}")], Subject::warning as _),
         };
@@ -230,13 +247,11 @@ fn check_settings(
             language.as_str()
         );
         let file = file.display();
-        found.extend(problems.iter().map(|problem| {
-            grade(
-                Subject("config", "templates"),
-                format!("{file}: {problem}"),
-                &advice,
-            )
-        }));
+        found.extend(
+            problems
+                .iter()
+                .map(|problem| grade(TEMPLATES, format!("{file}: {problem}"), &advice)),
+        );
     }
     found
 }

@@ -1,6 +1,8 @@
 //! The sections and settings of a configuration file as they are written, and the reader for valid
 //! TOML.
 
+use std::collections::BTreeSet;
+
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
@@ -17,6 +19,8 @@ pub(super) struct Document {
     pub(super) broken_headings: Vec<usize>,
     /// The numbers of the lines whose value lacks quotes, and may begin or end elsewhere.
     pub(super) unclear_values: Vec<usize>,
+    /// The numbers of the lines at which a table in braces begins that is not valid TOML.
+    pub(super) invalid_tables: BTreeSet<usize>,
 }
 
 /// A table of TOML, whether it is written with a heading, in braces or with dotted keys.
@@ -49,6 +53,7 @@ impl Document {
             invalid_lines: Vec::new(),
             broken_headings: Vec::new(),
             unclear_values: Vec::new(),
+            invalid_tables: BTreeSet::new(),
         };
         document.begin(String::new(), 1);
         document

@@ -8,11 +8,17 @@ use std::iter;
 use toml::de::{DeTable, DeValue};
 
 use super::document::{Document, ROOT, Setting, Source, dotted_name};
+use crate::config::keys::takes_list;
 use crate::config::value::{INVISIBLE, QUOTES, RawValue, unquote};
 
 /// No setting nests brackets deeper. The limit keeps a file full of open brackets from being
 /// searched to its end once for each of them.
 const MAX_DEPTH: usize = 8;
+
+/// What people write between the entries in braces.
+const SEPARATORS: [char; 3] = [',', ';', '\n'];
+
+const CLOSING: [char; 2] = ['}', ']'];
 
 const MULTI_LINE_QUOTES: [&str; 2] = ["\"\"\"", "'''"];
 
@@ -98,7 +104,12 @@ fn add(document: &mut Document, section: usize, name: String, value: &str, line:
             add(document, section, name.clone(), part, line);
         }
         return;
-    } else if let Some(entries) = table_entries(value) {
+    } else if let Some(parts) = split_table(value) {
+        document.invalid_tables.insert(line);
+        let entries: Vec<_> = parts.iter().filter_map(|it| parse_entry(it)).collect();
+        if entries.len() < parts.len() {
+            document.invalid_lines.push(line);
+        }
         return add_table(document, section, &name, &entries, line);
     } else {
         document.invalid_lines.push(line);
@@ -153,28 +164,78 @@ fn without_brackets(value: &str) -> &str {
     inner.strip_suffix(close).unwrap_or(inner)
 }
 
-/// Returns the names and values in braces. A value ends only where the next name begins, so `82,5`
-/// is read as it is on a line of its own.
-fn table_entries(value: &str) -> Option<Vec<(&str, &str)>> {
-    // The colon in `22:00` follows no name.
-    let is_name = |name: &str| {
-        name.starts_with(QUOTES) || (name.contains(char::is_alphabetic) && !name.contains(' '))
-    };
-    let parts = split_outside_brackets(without_brackets(value), |before, rest| {
-        let lacks_comma = before.ends_with(|c: char| c.is_ascii_digit() || "\"']}".contains(c));
-        let next = rest.strip_prefix(|c| ",;\n".contains(c) || (c == ' ' && lacks_comma));
-        next.and_then(parse_assignment)
-            .is_some_and(|(name, _)| is_name(name))
-    });
-    parts
-        .filter(|it| !it.is_empty())?
+/// Returns the entries in braces, also those that make no sense.
+fn split_table(value: &str) -> Option<Vec<&str>> {
+    let parts = split_outside_brackets(without_brackets(value), |entry, rest| {
+        let may_be_whole = entry.ends_with(|c: char| c.is_ascii_digit() || "\"']}".contains(c));
+        match (rest.strip_prefix(SEPARATORS), rest.strip_prefix(' ')) {
+            (Some(next), _) => begins_entry(next) || !is_continued_by(entry, next),
+            (_, Some(next)) => may_be_whole && parse_entry(entry).is_some() && begins_entry(next),
+            _ => rest.starts_with(CLOSING),
+        }
+    })?;
+    // No bracket is open where an entry begins, so a closing one there is a slip.
+    let entries = parts
         .into_iter()
-        .map(parse_assignment)
-        .collect()
+        .map(|it| trim_separators(it.trim_start_matches(CLOSING)));
+    Some(Vec::from_iter(entries.filter(|it| !it.is_empty()))).filter(|it| !it.is_empty())
 }
 
-/// Splits wherever `is_boundary` accepts the texts before and after. Returns `None` if brackets are
-/// nested too deeply.
+/// Returns the name and the value of an entry in braces. The `=` between them may be missing.
+fn parse_entry(entry: &str) -> Option<(&str, &str)> {
+    // The colon in `22:00` follows no name.
+    let is_name = |name: &str| {
+        name.starts_with(QUOTES)
+            || (name.contains(char::is_alphabetic) && !name.contains([' ', '=', '@']))
+    };
+    let entry = trim_separators(entry);
+    let without_equals = || {
+        let (at, _) = outside_quotes(entry).find(|(_, c)| c.is_whitespace())?;
+        let (name, value) = (&entry[..at], entry[at..].trim_start());
+        (is_name(name) && !value.starts_with('=')).then_some((name, value))
+    };
+    // A pool may be called `1`, or have a blank in its name.
+    let assignment =
+        parse_assignment(entry).map(|(name, value)| (name, value.trim_start_matches(['=', ' '])));
+    (assignment.filter(|(name, _)| is_name(name)))
+        .or_else(without_equals)
+        .or(assignment)
+}
+
+/// Without `=`, only a value in TOML's notation tells `port 25` from the rest of a text, such as
+/// `sat 10:00` or `every week`.
+fn begins_entry(text: &str) -> bool {
+    let end = outside_quotes(text).find(|(_, c)| SEPARATORS.contains(c) || "[{".contains(*c));
+    let (first, rest) = text.split_at(end.map_or(text.len(), |(at, _)| at));
+    let first = first.trim();
+    if let Some((name, _)) = parse_assignment(first)
+        && (name.starts_with(QUOTES) || (name.contains(char::is_alphabetic) && !name.contains(' ')))
+    {
+        return true;
+    }
+    parse_entry(first).is_some_and(|(_, value)| {
+        is_toml(value) && (value.starts_with(QUOTES) || !value.contains(':'))
+    }) || (rest.starts_with(['[', '{']) && !first.is_empty() && !first.contains(' '))
+}
+
+/// Returns whether what follows a comma may belong to the value of `entry`, as it would on a line
+/// of its own: the rest of a list, of a text without quotes, or of `82,5`.
+fn is_continued_by(entry: &str, next: &str) -> bool {
+    let Some((name, value)) = parse_entry(entry).filter(|(_, value)| !value.is_empty()) else {
+        return false;
+    };
+    let is_digit = |c: char| c.is_ascii_digit();
+    !is_toml(value)
+        || (takes_list(name) && value.starts_with(QUOTES))
+        || (value.ends_with(is_digit) && next.starts_with(is_digit))
+}
+
+fn trim_separators(text: &str) -> &str {
+    text.trim_matches(|c| is_blank(c) || SEPARATORS.contains(&c))
+}
+
+/// Splits wherever `is_boundary` accepts the part so far and the rest of the text. Returns `None` if
+/// brackets are nested too deeply.
 fn split_outside_brackets(
     text: &str,
     is_boundary: impl Fn(&str, &str) -> bool,
@@ -182,7 +243,7 @@ fn split_outside_brackets(
     let (mut depth, mut start) = (0, 0);
     let mut parts = Vec::new();
     for (at, c) in outside_quotes(text) {
-        if depth == 0 && is_boundary(&text[..at], &text[at..]) {
+        if depth == 0 && is_boundary(&text[start..at], &text[at..]) {
             parts.push(&text[start..at]);
             start = at;
         }
@@ -194,9 +255,7 @@ fn split_outside_brackets(
         }
     }
     parts.push(&text[start..]);
-    let bare = parts
-        .into_iter()
-        .map(|it| it.trim_matches(|c| is_blank(c) || ",;".contains(c)));
+    let bare = parts.into_iter().map(trim_separators);
     Some(bare.filter(|it| !it.is_empty()).collect())
 }
 
@@ -287,6 +346,8 @@ fn is_toml(value: &str) -> bool {
 /// belong to it. An open list ends before the next heading or setting.
 fn loose_value(start: &str, below: &[&str]) -> (String, usize) {
     let mut lines = vec![strip_comment(start)];
+    let in_braces = &below[..lines_until_closing_brace(start, below).unwrap_or(0)];
+    lines.extend(in_braces.iter().map(|line| strip_comment(line)));
     let mut depth = if start.starts_with('[') {
         depth_change(lines[0])
     } else {
@@ -309,6 +370,22 @@ fn loose_value(start: &str, below: &[&str]) -> (String, usize) {
         value.trim_end_matches(',')
     };
     (end.to_owned(), lines.len() - 1)
+}
+
+/// Returns how many lines of `below` belong to the braces that `start` leaves open. Returns `None`
+/// unless plain entries lead to the closing brace, because that brace may just be missing.
+fn lines_until_closing_brace(start: &str, below: &[&str]) -> Option<usize> {
+    let has = |line: &str, brace| outside_quotes(strip_comment(line)).any(|(_, c)| c == brace);
+    let is_plain = |line: &&&str| {
+        !has(line, '{')
+            && !MULTI_LINE_QUOTES.iter().any(|it| line.contains(it))
+            && parse_heading(line.trim()).is_none()
+    };
+    if !start.starts_with('{') || has(start, '}') {
+        return None;
+    }
+    let mut entries = below.iter().take_while(is_plain);
+    Some(entries.position(|line| has(line, '}'))? + 1)
 }
 
 fn depth_change(line: &str) -> i64 {

@@ -49,7 +49,9 @@ class HiddenOutages(Reader):
 
     def install_behind_firewall(self):
         """Starts petanotify anew, on a node that reaches the monitors and the manager, but no OSD."""
-        addresses = [it["addr"] for osd in self.ceph.json("osd", "dump")["osds"] for it in osd["public_addrs"]["addrvec"]]
+        addresses = [
+            it["addr"] for osd in self.ceph.json("osd", "dump")["osds"] for it in osd["public_addrs"]["addrvec"]
+        ]
         ports = ", ".join(it.split(":")[1] for it in addresses)
         rule = f"meta skgid {WALLED_GROUP} tcp dport {{ {ports} }} reject"
         run(["nft", f"table inet wall {{ chain out {{ type filter hook output priority 0; {rule}; }}; }}"])
