@@ -66,7 +66,10 @@ impl Subscription {
         let is_theirs = if entity.is_contact() {
             !matches!(entity, Entity::Contact(name) if *name == self.reader)
         } else {
-            self.checks.len() == CheckName::ALL.len() || self.checks.contains(&entity.check())
+            self.checks.len() == CheckName::ALL.len()
+                || self.checks.contains(&entity.check())
+                || (entity.is_of_osds_that_never_started()
+                    && self.checks.contains(&CheckName::Osds))
         };
         let wakes = self.wake == Wake::Today && problem.pressing_since.is_some();
         (problem.severity >= self.severity || wakes) && is_theirs

@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use std::slice;
 
 use crate::config::{CheckName, Hosts, Severity};
+use crate::facts::OsdId;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::Effect;
 use crate::monitor::harm::Urgency;
@@ -74,7 +75,16 @@ impl Cluster {
             )
         };
         let finding = problem.detail.finding().filter(|_| !silences.is_empty());
-        is_named || finding.is_some_and(|it| self.is_only_about(entity, it, &is_at_rest))
+        let covers_id = |id: &OsdId| {
+            silences
+                .iter()
+                .any(|it| it.scope.covers_osd(*id, None, hosts))
+        };
+        let are_ids_named = entity.is_of_osds_that_never_started()
+            && is_each(&self.topology.never_started, covers_id);
+        is_named
+            || are_ids_named
+            || finding.is_some_and(|it| self.is_only_about(entity, it, &is_at_rest))
     }
 
     /// Returns whether a health check concerns nothing but daemons on the machines that

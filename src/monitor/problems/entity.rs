@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::config::CheckName;
 use crate::facts::{GatewayKind, OsdId};
-use crate::monitor::codes::RECENT_CRASH;
+use crate::monitor::codes::{OSD_NEVER_STARTED, RECENT_CRASH};
 use crate::monitor::{Category, Topic};
 use crate::text::natural_cmp;
 
@@ -325,6 +325,12 @@ impl Entity {
     /// for an alert, and a pass without a problem does not mean that all is well.
     pub(crate) fn is_polled_rarely(&self) -> bool {
         self.is_event() || self.nature() == Nature::RareCondition
+    }
+
+    /// Returns whether this stands for the ids that have never been up. It is a health check, but
+    /// silences and subscriptions for OSDs cover it, too.
+    pub(crate) fn is_of_osds_that_never_started(&self) -> bool {
+        self.health_code() == Some(OSD_NEVER_STARTED)
     }
 
     /// Returns the code of Ceph's health check that this stands for.
