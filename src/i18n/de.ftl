@@ -383,6 +383,8 @@ solved-finding = { $kind ->
     [health-pool-without-osds] keinem Pool fehlen mehr OSDs
     [health-new-pool-without-osds] keinem Pool fehlen mehr OSDs
     [health-osd-never-started] kein neues OSD wartet mehr auf seinen ersten Start
+    [health-large-omap] Ceph meldet keine großen Omap-Objekte mehr
+    [health-upgrade-unfinished] das Upgrade der OSDs ist abgeschlossen
     [health-unfound] Ceph findet wieder alle Objekte
    *[other] Ceph hat die Warnung { $name } aufgehoben
 }
@@ -1062,6 +1064,8 @@ health-certificate-invalid = ein Zertifikat ist abgelaufen oder ungültig
 health-certificate = ein Zertifikat läuft bald ab
 health-upgrade = das Upgrade steht still
 health-versions = Daemons laufen mit mehreren alten Ceph-Versionen
+health-large-omap = Objekte haben zu viele Omap-Schlüssel
+health-upgrade-unfinished = dem Upgrade der OSDs fehlt der letzte Schritt
 health-capabilities = ein Schlüssel hat ungültige Rechte
 health-insecure-keys = Ceph nutzt einen unsicheren Schlüsseltyp
 health-osds-down = OSDs sind ausgefallen
@@ -1142,6 +1146,8 @@ step-cephadm-log = Den Fehler beheben, den cephadm protokolliert hat ({ $command
 step-certificate = Das Zertifikat erneuern. { $command } nennt es.
 step-upgrade = Die Ursache beheben und dann fortfahren: { $command }
 step-versions = Das Upgrade abschließen. { $command } zeigt, welche Daemons zurückliegen.
+step-require-osd-release = Wenn keine Rückkehr zur alten Version mehr geplant ist, das Upgrade abschließen. Das lässt sich nicht rückgängig machen: { $command }
+step-large-omap = Im Cluster-Log nach "Large omap object found" suchen; dort steht jedes Objekt. Ist es der Index eines S3-Buckets, ein Resharding des Buckets ausführen. Die Warnung endet nach dem nächsten Deep Scrub.
 step-capabilities = Die Rechte dieses Schlüssels korrigieren: { $command }
 step-rotate-keys = Auf den neuen Schlüsseltyp umstellen, wie es die Release Notes Ihrer Ceph-Version beschreiben.
 step-start-osds = Die ausgefallenen OSDs ({ $command }) oder ihre Maschinen starten.

@@ -348,6 +348,8 @@ solved-finding = { $kind ->
     [health-pool-without-osds] 已没有缺少 OSD 的 Pool
     [health-new-pool-without-osds] 已没有缺少 OSD 的 Pool
     [health-osd-never-started] 已没有等待首次启动的新 OSD
+    [health-large-omap] Ceph 不再报告过大的 omap 对象
+    [health-upgrade-unfinished] OSD 的升级已完成
     [health-unfound] Ceph 又能找到所有对象
    *[other] Ceph 已解除警告 { $name }
 }
@@ -987,6 +989,8 @@ health-certificate-invalid = 有证书已过期或无效
 health-certificate = 有证书即将过期
 health-upgrade = 升级已停止
 health-versions = 守护进程运行着多个旧版本的 Ceph
+health-large-omap = 有对象的 omap 键过多
+health-upgrade-unfinished = OSD 的升级还缺最后一步
 health-capabilities = 有密钥的权限无效
 health-insecure-keys = Ceph 使用了不安全的密钥类型
 health-osds-down = 有 OSD 离线
@@ -1066,6 +1070,8 @@ step-cephadm-log = 排除 cephadm 记录的错误（{ $command }），之后它�
 step-certificate = 更新该证书。{ $command } 会列出它。
 step-upgrade = 排除原因后继续：{ $command }
 step-versions = 完成升级。{ $command } 会显示哪些守护进程版本落后。
+step-require-osd-release = 确定不会回退到旧版本后，请完成升级。此操作无法撤销：{ $command }
+step-large-omap = 在集群日志中搜索 "Large omap object found"，其中列出了每个对象。如果它是 S3 存储桶的索引，请对该存储桶重新分片。下一次深度清洗后警告才会消失。
 step-capabilities = 更正该密钥的权限：{ $command }
 step-rotate-keys = 按照您所用 Ceph 版本的发行说明，改用新的密钥类型。
 step-start-osds = 启动离线的 OSD（{ $command }）或其所在的机器。

@@ -24,6 +24,7 @@ pub(crate) struct Arguments {
     pub monitor: Word,
     pub osd: Word,
     pub host: Word,
+    pub release: Word,
 }
 
 impl From<&Names> for Arguments {
@@ -36,6 +37,7 @@ impl From<&Names> for Arguments {
             monitor: word(&names.monitor, "NAME"),
             osd: word(&names.osd, "N"),
             host: word(&names.host, "HOST"),
+            release: word(&names.release, "RELEASE"),
         }
     }
 }
@@ -48,6 +50,7 @@ pub(super) fn of_code(step: CodeStep, names: &Names) -> Vec<Command> {
         metadata_server,
         osd,
         host,
+        release,
         ..
     } = names.into();
     match step {
@@ -77,6 +80,7 @@ pub(super) fn of_code(step: CodeStep, names: &Names) -> Vec<Command> {
         Step::Quota => vec![SetAnyQuota, PoolQuotas],
         Step::Repair | Step::RepairFailed => vec![InconsistentObjects(group)],
         Step::RepairCopy | Step::RewriteCopy => vec![RepairGroup(group)],
+        Step::RequireOsdRelease => vec![RequireOsdRelease(release)],
         Step::SlowOsds => vec![OsdLatencies],
         Step::Snaptrim => vec![DeepScrub(group)],
         Step::StartOsds => vec![OsdsDown],

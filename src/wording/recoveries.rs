@@ -33,7 +33,10 @@ pub(super) fn recovery_titles(
         )];
     }
     let (what, of): (&str, Vec<String>) = match (&cause.problem.detail, cause.entity) {
-        (_, Entity::Class(_)) if is_removed => ("report", cause_titles(catalog, cluster, cause)),
+        (ProblemDetail::Storage(reading), Entity::Class(class)) if is_removed => (
+            "report",
+            vec![phrases::storage_title(catalog, Some(class), reading)],
+        ),
         (ProblemDetail::Storage(_) | ProblemDetail::Full(_), _) => {
             let again = storage_recovery_title(catalog, cluster, cause);
             if let Some(again) = again.or_else(|| raised_threshold_title(catalog, cause)) {

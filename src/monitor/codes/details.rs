@@ -16,6 +16,8 @@ pub(crate) struct Names {
     /// Only the number.
     pub osd: Option<String>,
     pub host: Option<String>,
+    /// The release of Ceph that all OSDs run, such as `squid`.
+    pub release: Option<String>,
 }
 
 impl Names {
@@ -50,6 +52,7 @@ impl Names {
             monitor: name_after("mon."),
             osd: name_after("osd."),
             host: name_after("host "),
+            release: name_after("all OSDs are running "),
         }
     }
 }

@@ -144,6 +144,8 @@ pub(super) static TABLE: &[Row] = &[
     mail(&["CACHE_POOL_NEAR_FULL"], No, Step::CachePool).title("health-cache-pool").after(hours(1)),
     mail(&["OSD_OUT_OF_ORDER_FULL"], No, Step::RatioOrder).only_title("health-ratio-order"),
     quote(&["MANY_OBJECTS_PER_PG"], &[Space]),
+    mail(&["LARGE_OMAP_OBJECTS"], No, Step::LargeOmap).title("health-large-omap")
+        .after(hours(12)).from(OsdFindings),
 
     // Disks and other hardware.
     mail(&["DEVICE_HEALTH_TOOMANY"], Today, Step::FailingDisks)
@@ -172,6 +174,8 @@ pub(super) static TABLE: &[Row] = &[
     mail(&["CEPHADM_CERT_ERROR"], No, Step::Certificate).only_title("health-certificate"),
     mail(&["UPGRADE_*"], No, Step::Upgrade).title("health-upgrade").counts_as_failure(),
     mail(&["DAEMON_OLD_VERSION"], No, Step::Versions).when(Form::Error).only_title("health-versions"),
+    mail(&["OSD_UPGRADE_FINISHED"], No, Step::RequireOsdRelease).only_title("health-upgrade-unfinished")
+        .after(hours(12)),
     quote(&["HOST_IN_MAINTENANCE", "CEPHADM_PAUSED", "CEPHADM_AGENT_DOWN", "NVMEOF_SINGLE_GATEWAY"], &[Osds]),
     quote(&["CEPHADM_CHECK_MTU", "CEPHADM_CHECK_LINKSPEED", "CEPHADM_CHECK_PUBLIC_MEMBERSHIP"],
         &[Osds, Clients]),
