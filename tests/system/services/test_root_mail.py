@@ -20,7 +20,8 @@ from tests.system.parts.machines import into_private_network
 from tests.system.parts.petanotify import Petanotify
 from tests.system.parts.processes import Daemon, answers, end_orderly_on_signals, private_folder, run, wait_until
 
-# As on Proxmox VE, Postfix trusts the loopback network and has no relay host.
+# As on Proxmox VE, Postfix trusts the loopback network and has no relay host. It discards the mail to the quick start's
+# own recipient.
 MAIN_CF = """\
 compatibility_level = 3.6
 queue_directory = {folder}/queue
@@ -33,6 +34,7 @@ inet_protocols = ipv4
 myhostname = pve1.example.org
 mynetworks = 127.0.0.0/8
 alias_maps =
+default_transport = discard
 """
 
 MASTER_CF = """\
@@ -45,6 +47,7 @@ bounce    unix  - - n - 0 bounce
 defer     unix  - - n - 0 bounce
 proxymap  unix  - - n - - proxymap
 local     unix  - n n - - local
+discard   unix  - - n - - discard
 """
 
 
@@ -72,8 +75,10 @@ class RootMail(unittest.TestCase):
 
     def setUp(self):
         (recipe,) = [block for block in blocks("man/mail-and-chat.md", "toml") if "root@localhost" in block]
+        quick_start = blocks("man/setup-ceph.md", "toml")[0]
         self.ceph = CephStandIn(self.folder / "ceph")
-        settings = {"cluster": {"name": "prod"}, "ceph": self.ceph.settings()} | tomllib.loads(recipe)
+        # A repeated key is an error here, as it is for a reader who pastes both.
+        settings = {"ceph": self.ceph.settings()} | tomllib.loads(f"{quick_start}\n{recipe}")
         self.petanotify = Petanotify(self.folder / "petanotify", settings)
 
     def report(self):
