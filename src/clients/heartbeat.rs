@@ -88,7 +88,7 @@ pub(crate) fn probe(url: &Secret, timeout: Duration) -> Result<(), ClientError> 
     };
     Err(ClientError::new(
         format!("{message}, so it would never raise the alarm"),
-        "Give the address that it shows for the check, see heartbeat.url.",
+        "Give the address that it shows for the check, see heartbeat.url_file.",
     ))
 }
 

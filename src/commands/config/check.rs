@@ -168,7 +168,7 @@ fn check_credential_modes(service: &ServiceUnit, found: &[Diagnostic]) -> Vec<Di
         .filter(|file| is_world_readable(file))
         .map(|file| {
             let file = file.to_string_lossy();
-            let advice = format!("Run: chmod o-rwx {}", shell_quote(&file));
+            let advice = format!("Run: chmod 600 {}", shell_quote(&file));
             FILE.warning(
                 format!("everybody on this machine may read {file}"),
                 &advice,
@@ -295,7 +295,7 @@ fn check_heartbeat(context: &Context) -> Vec<Diagnostic> {
         Ok(()) => HEARTBEAT.ok(format!("{shown} answers")),
         Err(mut error) => {
             error.message = format!("{shown}: {}", error.message);
-            HEARTBEAT.failed(error, "See heartbeat.url.")
+            HEARTBEAT.failed(error, "See heartbeat.url_file.")
         }
     }]
 }

@@ -32,7 +32,7 @@ fn advise_lone_watcher(context: &Context) -> Option<Diagnostic> {
     let is_alone = !context.settings.shares_state() && context.heartbeat_url().is_none();
     let found = format!("unless {node} has a standby, nobody hears of its death");
     let advice =
-        format!("Set heartbeat.url here, or ha.standby_for = \"{node}\" on a second node.");
+        format!("Set heartbeat.url_file here, or ha.standby_for = \"{node}\" on a second node.");
     is_alone.then(|| STANDBY.note(found, &advice))
 }
 
