@@ -444,7 +444,9 @@ fn deserialize_sender<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Mail
 impl Relay {
     /// Returns whether the login has a password or token, which a false server could steal.
     pub(crate) fn has_secret(&self) -> bool {
-        self.login.as_ref().is_some_and(|it| !it.is_optional())
+        self.login
+            .as_ref()
+            .is_some_and(|it| !it.has_empty_password())
     }
 
     pub(crate) fn require_certificate(&mut self, reason: TrustPolicy) {

@@ -10,7 +10,7 @@ use ureq::http::Uri;
 use ureq::http::uri::Authority;
 
 use super::keys::Key;
-use super::switch::is_never_a_name;
+use super::switch::is_switch_word;
 use super::value::{RawValue, ValueKind, is_host, split_port, split_scheme};
 use crate::text::quote;
 
@@ -34,7 +34,7 @@ pub(super) fn likely_mistake(key: &Key, given: &RawValue, value: &Json) -> Optio
         | "consul.address"
         | "consul.nodes_prefix"
         | "state.file"
-            if matches!(given, RawValue::One(_)) && is_never_a_name(written) =>
+            if matches!(given, RawValue::One(_)) && is_switch_word(written) =>
         {
             Some(format!(
                 "this cannot be switched on or off, so {} is taken as a name; remove the line for the default",

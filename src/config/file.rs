@@ -44,7 +44,7 @@ pub(super) fn read(path: &Path, text: &str, raw: &mut RawSettings) {
         raw.warn_at("", &Origin::File { line }, message);
     }
     for &line in &document.invalid_tables {
-        let message = "these braces are no valid TOML, so their entries are read one by one; write { NAME = \"VALUE\", NAME = 75 }";
+        let message = "these braces are not valid TOML, so their entries are read one by one; write { NAME = \"VALUE\", NAME = 75 }";
         raw.warn_at("", &Origin::File { line }, message);
     }
     let mut unknown = Vec::new();

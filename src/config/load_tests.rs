@@ -93,6 +93,16 @@ smtp = { host = "a.org", port 25 } => smtp.port = 25
 smtp = { host == "a.org" } => smtp.host = "a.org"
 smtp = { host = "a.org", port = 25 }} => smtp.port = 25
 smtp = { host = a.org, port 25 } => smtp.host = "a.org"
+smtp = { host = a.org, security none } => smtp.host = "a.org"
+smtp = { host = "a.org", security = none, timeout 10s } => smtp.security = "none"
+checks.capacity.pools = { vms = 75%, rbd 80% } => checks.capacity.pools."vms" = 75.0
+checks.capacity.pools = { my big pool = 75, rbd = 80 } => checks.capacity.pools."my big pool" = 75.0
+checks.osds.hosts = { a = node1, b node2 } => checks.osds.hosts."a" = "node1"
+checks.osds.hosts = { a = node1, 10.0.0.1 = node2 } => checks.osds.hosts."a" = "node1"
+recipient = { address = a@b.c, severity critical } => recipient[0].severity = "critical"
+cluster = { name = site1 rack 5 } => cluster.name = "site1 rack 5"
+cluster = { name = Prod, rack 2 } => cluster.name = "Prod, rack 2"
+maintenance = { hours = sat 2-4, why = ticket 4711 step 2 } => maintenance[0].why = "ticket 4711 step 2"
 smtp = { host "a.org:25", security none } => smtp.security = "none"
 recipient = { address = "a@b.c", "d@e.f", checks ["osds"] } => recipient[0].address = ["a@b.c", "d@e.f"]
 recipient = { address = a@b.c, quiet_hours = fri 22:00-07:00, sat 10:00-12:00 } => recipient[0].quiet_hours = "fri 22:00-07:00, sat 10:00-12:00"
@@ -289,7 +299,7 @@ mail.link = https://a/b # ours => none
 [[recipient]] / address = "a@b.c" / quiet_hours = false / webhook = false / mention = "off" => none
 [[maintenance]] / hours = "sat 2-4" / nodes = false => line 1, maintenance[0]: silences nothing, for its list of nodes is empty
 ha.mode = "" => line 1, ha.mode: the value is empty, so the default counts; write "off" to switch it off, or remove the line
-checks.capacity.pools = { vms 75 } => line 1: these braces are no valid TOML, so their entries are read one by one; write { NAME = "VALUE", NAME = 75 }
+checks.capacity.pools = { vms 75 } => line 1: these braces are not valid TOML, so their entries are read one by one; write { NAME = "VALUE", NAME = 75 }
 [[recipient]] / address = false => line 1, recipient[0]: left out, for it has no address
 fallback.command = false => line 1, fallback.command: this cannot be switched on or off, so "false" is taken as a name; remove the line for the default
 checks.osds.enabled = "" => line 1, checks.osds.enabled: the value is empty, so it stays on; write true or false

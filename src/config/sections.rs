@@ -11,7 +11,7 @@ use serde_json::json;
 
 use super::hours::Hours;
 use super::raw::RawSettings;
-use super::switch::is_never_a_name;
+use super::switch::is_switch_word;
 use super::value::{RawValue, split_scheme};
 use super::{
     Checks, Consul, Heartbeat, KeyName, Labels, Mail, MaintenanceWindow, Metrics, Notify, Origin,
@@ -193,7 +193,7 @@ fn build_recipients(raw: &mut RawSettings) -> Vec<Recipient> {
             // writes for a variable that is missing.
             let is_on_purpose = |given: &&RawValue| {
                 given.is_blank()
-                    || matches!(given, RawValue::One(word) if is_never_a_name(word.trim()))
+                    || matches!(given, RawValue::One(word) if is_switch_word(word.trim()))
             };
             let empty: Vec<_> = names
                 .iter()

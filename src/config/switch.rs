@@ -71,10 +71,10 @@ fn is_optional(key: &Key) -> bool {
 fn may_be_name(key: &Key, word: &str) -> bool {
     let takes_any_word =
         matches!(key.kind, ValueKind::Text | ValueKind::File) || key.name.ends_with(".language");
-    word.len() == 1 || (takes_any_word && !is_never_a_name(word))
+    word.len() == 1 || (takes_any_word && !is_switch_word(word))
 }
 
-pub(super) fn is_never_a_name(word: &str) -> bool {
+pub(super) fn is_switch_word(word: &str) -> bool {
     ["false", "off", "true", "on"]
         .iter()
         .any(|it| word.eq_ignore_ascii_case(it))

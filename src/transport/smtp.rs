@@ -182,7 +182,7 @@ impl Session {
             connection.ehlo(&self.transports)?;
         }
         self.handshake = connection.stream.tls().and_then(Handshake::from_connection);
-        if let Some(is_optional) = self.relay.login.as_ref().map(Login::is_optional) {
+        if let Some(is_optional) = self.relay.login.as_ref().map(Login::has_empty_password) {
             self.fetch_token(deadline)?;
             match connection.log_in(&mut self.transports) {
                 Err(_) if is_optional && !connection.is_over => {}

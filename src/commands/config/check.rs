@@ -232,7 +232,7 @@ fn check_settings(
         if !removed.is_empty() {
             let names = list_first(removed.into_iter().map(str::to_owned), MAX_NAMED);
             let detail = format!(
-                "{}: ignored, because this release no longer has them: {names}",
+                "{}: this release no longer has these messages, and ignores them: {names}",
                 file.display()
             );
             found.push(TEMPLATES.warning(detail, "Remove these messages from the file."));

@@ -8,8 +8,8 @@ use std::iter;
 use toml::de::{DeTable, DeValue};
 
 use super::document::{Document, ROOT, Setting, Source, dotted_name};
-use crate::config::keys::takes_list;
-use crate::config::value::{INVISIBLE, QUOTES, RawValue, unquote};
+use crate::config::keys::{find_key, is_section, takes_list};
+use crate::config::value::{INVISIBLE, QUOTES, RawValue, ValueKind, unquote};
 
 /// No setting nests brackets deeper. The limit keeps a file full of open brackets from being
 /// searched to its end once for each of them.
@@ -93,6 +93,7 @@ fn add(document: &mut Document, section: usize, name: String, value: &str, line:
     {
         return document.add(section, &name, line, parsed, &Source::new(&text, line));
     }
+    let braces = Braces::new(&dotted_name(&document.sections[section].name, &name));
     let given = if !has_braces(value) {
         guess_value(value)
     } else if let Some(parts) = split_outside_brackets(without_brackets(value), |_, rest| {
@@ -104,9 +105,9 @@ fn add(document: &mut Document, section: usize, name: String, value: &str, line:
             add(document, section, name.clone(), part, line);
         }
         return;
-    } else if let Some(parts) = split_table(value) {
+    } else if let Some(parts) = braces.split(value) {
         document.invalid_tables.insert(line);
-        let entries: Vec<_> = parts.iter().filter_map(|it| parse_entry(it)).collect();
+        let entries: Vec<_> = parts.iter().filter_map(|it| braces.parse(it)).collect();
         if entries.len() < parts.len() {
             document.invalid_lines.push(line);
         }
@@ -164,70 +165,96 @@ fn without_brackets(value: &str) -> &str {
     inner.strip_suffix(close).unwrap_or(inner)
 }
 
-/// Returns the entries in braces, also those that make no sense.
-fn split_table(value: &str) -> Option<Vec<&str>> {
-    let parts = split_outside_brackets(without_brackets(value), |entry, rest| {
-        let may_be_whole = entry.ends_with(|c: char| c.is_ascii_digit() || "\"']}".contains(c));
-        match (rest.strip_prefix(SEPARATORS), rest.strip_prefix(' ')) {
-            (Some(next), _) => begins_entry(next) || !is_continued_by(entry, next),
-            (_, Some(next)) => may_be_whole && parse_entry(entry).is_some() && begins_entry(next),
-            _ => rest.starts_with(CLOSING),
+/// Reads the entries in the braces of one section, or of a key such as `checks.capacity.pools`.
+struct Braces {
+    name: String,
+    /// Set if the entries have names of their own, such as those of pools, and are no settings.
+    has_free_names: bool,
+}
+
+impl Braces {
+    fn new(name: &str) -> Self {
+        let name = name.to_ascii_lowercase();
+        let key = find_key(&name);
+        Braces {
+            has_free_names: key.is_some_and(|it| matches!(it.kind, ValueKind::Table(..))),
+            name,
         }
-    })?;
-    // No bracket is open where an entry begins, so a closing one there is a slip.
-    let entries = parts
-        .into_iter()
-        .map(|it| trim_separators(it.trim_start_matches(CLOSING)));
-    Some(Vec::from_iter(entries.filter(|it| !it.is_empty()))).filter(|it| !it.is_empty())
-}
-
-/// Returns the name and the value of an entry in braces. The `=` between them may be missing.
-fn parse_entry(entry: &str) -> Option<(&str, &str)> {
-    // The colon in `22:00` follows no name.
-    let is_name = |name: &str| {
-        name.starts_with(QUOTES)
-            || (name.contains(char::is_alphabetic) && !name.contains([' ', '=', '@']))
-    };
-    let entry = trim_separators(entry);
-    let without_equals = || {
-        let (at, _) = outside_quotes(entry).find(|(_, c)| c.is_whitespace())?;
-        let (name, value) = (&entry[..at], entry[at..].trim_start());
-        (is_name(name) && !value.starts_with('=')).then_some((name, value))
-    };
-    // A pool may be called `1`, or have a blank in its name.
-    let assignment =
-        parse_assignment(entry).map(|(name, value)| (name, value.trim_start_matches(['=', ' '])));
-    (assignment.filter(|(name, _)| is_name(name)))
-        .or_else(without_equals)
-        .or(assignment)
-}
-
-/// Without `=`, only a value in TOML's notation tells `port 25` from the rest of a text, such as
-/// `sat 10:00` or `every week`.
-fn begins_entry(text: &str) -> bool {
-    let end = outside_quotes(text).find(|(_, c)| SEPARATORS.contains(c) || "[{".contains(*c));
-    let (first, rest) = text.split_at(end.map_or(text.len(), |(at, _)| at));
-    let first = first.trim();
-    if let Some((name, _)) = parse_assignment(first)
-        && (name.starts_with(QUOTES) || (name.contains(char::is_alphabetic) && !name.contains(' ')))
-    {
-        return true;
     }
-    parse_entry(first).is_some_and(|(_, value)| {
-        is_toml(value) && (value.starts_with(QUOTES) || !value.contains(':'))
-    }) || (rest.starts_with(['[', '{']) && !first.is_empty() && !first.contains(' '))
-}
 
-/// Returns whether what follows a comma may belong to the value of `entry`, as it would on a line
-/// of its own: the rest of a list, of a text without quotes, or of `82,5`.
-fn is_continued_by(entry: &str, next: &str) -> bool {
-    let Some((name, value)) = parse_entry(entry).filter(|(_, value)| !value.is_empty()) else {
-        return false;
-    };
-    let is_digit = |c: char| c.is_ascii_digit();
-    !is_toml(value)
-        || (takes_list(name) && value.starts_with(QUOTES))
-        || (value.ends_with(is_digit) && next.starts_with(is_digit))
+    /// Returns the entries, also those that make no sense.
+    fn split<'a>(&self, value: &'a str) -> Option<Vec<&'a str>> {
+        let parts = split_outside_brackets(without_brackets(value), |entry, rest| {
+            let may_lack_comma =
+                entry.ends_with(|c: char| c.is_ascii_digit() || "\"']}".contains(c));
+            match (rest.strip_prefix(SEPARATORS), rest.strip_prefix(' ')) {
+                (Some(next), _) => self.begins_entry(next) || !self.is_continued_by(entry, next),
+                (_, Some(next)) => {
+                    may_lack_comma && self.parse(entry).is_some() && self.begins_entry(next)
+                }
+                _ => rest.starts_with(CLOSING),
+            }
+        })?;
+        // No bracket is open where an entry begins, so a closing one there is a slip.
+        let entries = parts
+            .into_iter()
+            .map(|it| trim_separators(it.trim_start_matches(CLOSING)));
+        Some(Vec::from_iter(entries.filter(|it| !it.is_empty()))).filter(|it| !it.is_empty())
+    }
+
+    /// Returns the name and the value of an entry. The `=` between them may be missing.
+    fn parse<'a>(&self, entry: &'a str) -> Option<(&'a str, &'a str)> {
+        // The colon in `22:00` follows no name.
+        let is_name = |name: &str| {
+            name.starts_with(QUOTES)
+                || (name.contains(char::is_alphabetic) && !name.contains([' ', '=', '@']))
+        };
+        let entry = trim_separators(entry);
+        let without_equals = || {
+            let (at, _) = outside_quotes(entry).find(|(_, c)| c.is_whitespace())?;
+            let (name, value) = (&entry[..at], entry[at..].trim_start());
+            (is_name(name) && !value.starts_with('=')).then_some((name, value))
+        };
+        let assignment = parse_assignment(entry)
+            .map(|(name, value)| (name, value.trim_start_matches(['=', ' '])));
+        // A pool may be called `1`, or have blanks in its name.
+        (assignment.filter(|(name, _)| self.has_free_names || is_name(name)))
+            .or_else(without_equals)
+            .or(assignment)
+    }
+
+    /// Returns whether the text begins with `name =`, or with the name of one of this section's
+    /// settings, as in `port 25`. Any other words may be the rest of a text without quotes.
+    fn begins_entry(&self, text: &str) -> bool {
+        let is_assigned = parse_assignment(text).is_some_and(|(name, _)| {
+            name.starts_with(QUOTES) || (name.contains(char::is_alphabetic) && !name.contains(' '))
+        });
+        let word = text.split_whitespace().next().unwrap_or_default();
+        let name = dotted_name(&self.name, &word.to_ascii_lowercase());
+        is_assigned || (!word.is_empty() && (find_key(&name).is_some() || is_section(&name)))
+    }
+
+    /// Returns whether what follows a comma may belong to the value of `entry`, as it would on a
+    /// line of its own: the rest of a list, of a text without quotes, or of `82,5`.
+    fn is_continued_by(&self, entry: &str, next: &str) -> bool {
+        let Some((name, value)) = self.parse(entry).filter(|(_, value)| !value.is_empty()) else {
+            return false;
+        };
+        let is_digit = |c: char| c.is_ascii_digit();
+        (!is_toml(value) && self.may_have_comma(name))
+            || (takes_list(name) && value.starts_with(QUOTES))
+            || (value.ends_with(is_digit) && next.starts_with(is_digit))
+    }
+
+    fn may_have_comma(&self, name: &str) -> bool {
+        use ValueKind::{File, List, Parsed, Template, Text};
+        let key = find_key(&dotted_name(&self.name, &name.to_ascii_lowercase()));
+        !self.has_free_names
+            && key.is_none_or(|it| {
+                it.name != "smtp.host"
+                    && matches!(it.kind, File | List(_) | Parsed(..) | Template | Text)
+            })
+    }
 }
 
 fn trim_separators(text: &str) -> &str {

@@ -59,7 +59,7 @@ impl Negotiation {
             left: None,
             names: ehlo_names(relay, &machine.nodename().to_string_lossy()),
             name: 0,
-            may_use_helo: relay.login.as_ref().is_none_or(Login::is_optional)
+            may_use_helo: relay.login.as_ref().is_none_or(Login::has_empty_password)
                 && relay.security != Security::Starttls,
             uses_helo: false,
             has_tls: relay.security != Security::None,
