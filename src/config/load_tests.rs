@@ -102,6 +102,7 @@ checks.osds.hosts = { a = node1, 10.0.0.1 = node2 } => checks.osds.hosts."a" = "
 recipient = { address = a@b.c, severity critical } => recipient[0].severity = "critical"
 cluster = { name = site1 rack 5 } => cluster.name = "site1 rack 5"
 cluster = { name = Prod, rack 2 } => cluster.name = "Prod, rack 2"
+cluster = { name = 1, Berlin } => cluster.name = "1, Berlin"
 maintenance = { hours = sat 2-4, why = ticket 4711 step 2 } => maintenance[0].why = "ticket 4711 step 2"
 smtp = { host "a.org:25", security none } => smtp.security = "none"
 recipient = { address = "a@b.c", "d@e.f", checks ["osds"] } => recipient[0].address = ["a@b.c", "d@e.f"]

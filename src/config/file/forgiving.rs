@@ -241,7 +241,8 @@ impl Braces {
             return false;
         };
         let is_digit = |c: char| c.is_ascii_digit();
-        (!is_toml(value) && self.may_have_comma(name))
+        let is_enclosed = is_toml(value) && (value.starts_with(QUOTES) || value.ends_with(CLOSING));
+        (!is_enclosed && self.may_have_comma(name))
             || (takes_list(name) && value.starts_with(QUOTES))
             || (value.ends_with(is_digit) && next.starts_with(is_digit))
     }
