@@ -127,7 +127,7 @@ impl<'a> Notification<'a> {
     pub fn new(source: MailSource<'a>, pending: &'a QueuedMail) -> Option<Self> {
         let topic_state = source.cluster.topic(pending.topic())?;
         let to = pending.address().map(recipient_key).unwrap_or_default();
-        let known = source
+        let told = source
             .log
             .get(&to, pending.topic())
             .cloned()
@@ -138,8 +138,8 @@ impl<'a> Notification<'a> {
             topic_state,
             incident: topic_state.incident.as_ref()?,
             queued: pending,
-            diff: ProblemDiff::new(topic_state, &pending.subscription, &known, pending.since),
-            last_notified: known,
+            diff: ProblemDiff::new(topic_state, &pending.subscription, &told, pending.since),
+            last_notified: told,
             was_woken: Topic::ALL
                 .iter()
                 .filter_map(|it| source.log.get(&to, *it))
@@ -156,7 +156,7 @@ impl<'a> Notification<'a> {
         Comparison {
             cluster: self.cluster,
             topic: self.queued.topic(),
-            known: &self.last_notified,
+            told: &self.last_notified,
             diff: &self.diff,
             now: self.now,
         }
@@ -187,10 +187,10 @@ impl<'a> Notification<'a> {
         matches!(
             self.queued.row,
             Some(SendReason::Repeat | SendReason::SecondPerson)
-        ) && self.is_unanswered(self.queued.topic())
+        ) && self.is_unacknowledged(self.queued.topic())
     }
 
-    fn is_unanswered(&self, topic: Topic) -> bool {
+    fn is_unacknowledged(&self, topic: Topic) -> bool {
         let call = Call::of(self.cluster, topic).for_reader(
             self.cluster,
             topic,
@@ -349,7 +349,7 @@ impl<'a> Notification<'a> {
         }
         let numbers = match self.takeover() {
             Some(_) => {
-                &(1..=*number).collect::<BTreeSet<_>>() - &pages::unanswered(self.comparison())
+                &(1..=*number).collect::<BTreeSet<_>>() - &pages::unacknowledged(self.comparison())
             }
             None if self.ends_pages() => pages::ended(self.comparison()),
             None => (1..=*number).collect(),

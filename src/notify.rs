@@ -5,9 +5,9 @@
 //! - [`diff`] compares that with what is wrong now.
 //! - [`extent`] measures whether the outage has grown.
 //! - [`news`] names each difference, and since when it has been so.
-//! - [`on_call`] adds whether somebody has answered what is urgent.
+//! - [`on_call`] adds whether somebody has acknowledged what is urgent.
 //! - [`wake_today`] adds what calls a recipient with `wake = "today"`.
-//! - [`pages`] follows which alerts of a pager are answered or over.
+//! - [`pages`] follows which alerts of a pager are acknowledged or over.
 //! - [`deadlines`] is the table that gives each a deadline.
 //! - [`decide`] sends a mail at the earliest one.
 //! - [`plan`] builds the [`queue`].

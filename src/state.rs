@@ -176,8 +176,8 @@ impl State {
         let Some(name) = name else { return };
         let former = self.name.as_deref().unwrap_or(DEFAULT_CLUSTER_NAME);
         if former != name {
-            for known in self.notified.values_mut() {
-                known.open_alerts.record_former_name(former);
+            for told in self.notified.values_mut() {
+                told.open_alerts.record_former_name(former);
             }
         }
         self.name = Some(name);
@@ -433,11 +433,11 @@ mod tests {
             clock: last,
             ..State::default()
         };
-        let known = LastNotified {
+        let told = LastNotified {
             mails: vec![then],
             ..LastNotified::default()
         };
-        state.notified.set("ops@example.org", Topic::Outage, known);
+        state.notified.set("ops@example.org", Topic::Outage, told);
         let to = "boss@example.org".parse().ok().map(Destination::Mail);
         let pending = QueuedMail::new(
             to,
@@ -652,8 +652,8 @@ mod tests {
             }
         }
         let outage = state.cluster.topic(Topic::Outage).unwrap();
-        let known = state.notified.by_topic(Topic::Outage);
-        assert_eq!((outage.announced().count(), known.count()), (3000, 100));
+        let told = state.notified.by_topic(Topic::Outage);
+        assert_eq!((outage.announced().count(), told.count()), (3000, 100));
         let text = serialize(&state).unwrap();
         assert_eq!(parse(&text), Ok(state));
         let mut packer = DeflateEncoder::new(Vec::new(), Compression::fast());

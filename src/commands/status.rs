@@ -180,16 +180,16 @@ fn incident_to_json(state: &State, category: Category) -> Option<Value> {
         .problems
         .iter()
         .find(|(entity, problem)| entity.category() == category && problem.changed > 0)?;
-    let known = || {
+    let told = || {
         state
             .notified
             .by_topic(category.topic())
-            .map(|(_, known)| known)
+            .map(|(_, told)| told)
     };
-    let last = known().filter_map(|known| known.mails.last()).max();
+    let last = told().filter_map(|told| told.mails.last()).max();
     let mut shown = json!({
         "id": incident.id_of(category), "began": incident.began, "raised": incident.began,
-        "alerts": known().map(|known| known.number).max().unwrap_or(0),
+        "alerts": told().map(|told| told.number).max().unwrap_or(0),
         "last_alert": last.unwrap_or(&incident.began),
     });
     if let Some(ack) = incident.acks.get(&category) {

@@ -102,17 +102,17 @@ fn merge_diverged(own: &mut State, ours: State, theirs: State, same: u64) {
     later.cluster.revision = revision.saturating_add(1);
     apply_remote_changes(&mut later, &earlier.changes, earlier.members);
     for (topic, topic_state) in earlier.cluster.topics {
-        for (to, known) in earlier.notified.by_topic(topic) {
+        for (to, told) in earlier.notified.by_topic(topic) {
             let other = later.notified.get(to, topic).cloned().unwrap_or_default();
-            let joined = merge_last_notified(other, known.clone(), same);
+            let joined = merge_last_notified(other, told.clone(), same);
             later.notified.set(to, topic, joined);
         }
         // If the incident has ended in one of the copies, forget what recipients knew about it
         // before its end. But that end has closed no alert whose id it did not know.
         let kept = later.cluster.topic(topic);
         let ended = kept.and_then(|it| it.ended).max(topic_state.ended);
-        later.notified.retain(|_, of, known| {
-            of != topic || known.last_activity() > ended || known.has_unshared_alerts(same)
+        later.notified.retain(|_, of, told| {
+            of != topic || told.last_activity() > ended || told.has_unshared_alerts(same)
         });
         let last = later.cluster.revision;
         let joined = later.cluster.topics.entry(topic).or_default();
@@ -164,7 +164,7 @@ fn is_delivered(mail: &QueuedMail, log: &NotificationLog) -> bool {
         return false;
     };
     log.get(&recipient_key(to), mail.topic())
-        .is_some_and(|known| known.is_result_of(sent))
+        .is_some_and(|told| told.is_result_of(sent))
 }
 
 fn merge_topic(later: &mut TopicState, mut earlier: TopicState, same: u64, revision: u64) {

@@ -147,7 +147,7 @@ impl Layout<'_> {
             (*it, is_new.then_some(ProblemLabel::New))
         });
         let listed: Vec<Labelled<'_>> = new
-            .chain(self.outline.known.iter().map(|it| (*it, None)))
+            .chain(self.outline.told.iter().map(|it| (*it, None)))
             .chain(
                 self.outline
                     .eased
@@ -241,7 +241,7 @@ impl Layout<'_> {
         view.push(Block::Lines(unsaid(
             lines.describe_active(&self.related_problems()),
         )));
-        let still = unsaid(lines.describe_active(&self.outline.known));
+        let still = unsaid(lines.describe_active(&self.outline.told));
         view.push(Block::Section(tr!(catalog, "heading-still"), still));
         let returns = lines.describe_returns(&self.outline.active());
         view.push(Block::Section(tr!(catalog, "heading-back"), returns));
@@ -271,7 +271,7 @@ impl Layout<'_> {
                 .outline
                 .new
                 .iter()
-                .chain(&self.outline.known)
+                .chain(&self.outline.told)
                 .all(is_of_osds)
         {
             view.push(Block::Lines(vec![tr!(catalog, "fullest-osd-line")]));
@@ -445,7 +445,7 @@ impl WebhookMessage {
                 && !notification.cluster.assessment().wakes()
                 && !Topic::ALL
                     .into_iter()
-                    .any(|it| notification.is_unanswered(it)),
+                    .any(|it| notification.is_unacknowledged(it)),
             pages: notification.pager_keys(),
             events: notification.check_events(),
         }

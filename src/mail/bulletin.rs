@@ -93,7 +93,7 @@ impl Bulletin<'_> {
 pub(super) fn calm_answer(cluster: &Cluster, sender: &SenderSettings) -> String {
     let writer = AnswerWriter {
         cluster,
-        counted: cluster.assessment().unacknowledged(),
+        counted: cluster.assessment().unattended(),
         catalog: &sender.catalog,
         zone: &sender.zone,
     };

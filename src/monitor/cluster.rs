@@ -159,7 +159,8 @@ pub struct Cluster {
         skip_serializing_if = "is_default",
         deserialize_with = "deserialize_or_default"
     )]
-    pub(super) last_known_harm: Option<Harm>,
+    #[serde(rename = "last_known_harm")]
+    pub(super) last_seen_harm: Option<Harm>,
     #[serde(
         skip_serializing_if = "is_default",
         deserialize_with = "deserialize_or_default"

@@ -6,7 +6,7 @@
 //!
 //! | function | additional wait |
 //! | --- | --- |
-//! | `news::harms` | "new harm" for a known harm that has doubled: `FOLLOW_UP_HOLD` after the last mail |
+//! | `news::harms` | "new harm" for a told harm that has doubled: `FOLLOW_UP_HOLD` after the last mail |
 //! | `news::of_new_problems` | "first failure" without a calm period before it: `FOLLOW_UP_WINDOW` after the last alert |
 //! | `news::relief` | instead of `REST`: `LONG_REST` after relapses, or `ALL_CLEAR_WAIT` if the all-clear is near |
 //! | `news::settled` | "all-clear" and "failure is over": up to `LONG_REST` while copies are missing or the recovery is unconfirmed |
@@ -116,7 +116,7 @@ impl SendReason {
         self.entry().2 == Audience::GoodNews
     }
 
-    /// Returns whether the news is about whether somebody has answered, and not about the cluster.
+    /// Returns whether the news is about whether somebody has acknowledged, and not about the cluster.
     pub(crate) fn is_on_call(self) -> bool {
         matches!(
             self,
@@ -124,7 +124,7 @@ impl SendReason {
         )
     }
 
-    /// Returns whether a second person who was woken gets it even though nothing is unanswered.
+    /// Returns whether a second person who was woken gets it even though all is acknowledged.
     pub(super) fn is_release(self) -> bool {
         self.is_relief()
             || matches!(

@@ -344,7 +344,7 @@ impl<'a> ProblemDiff<'a> {
     }
 }
 
-/// Returns whether to report a known problem again, because it got worse, because more is known, or
+/// Returns whether to report a told problem again, because it got worse, because more is known, or
 /// because it began after the recipient's last mail.
 fn needs_another_report(
     problem: &Problem,

@@ -102,7 +102,7 @@ impl Planner<'_> {
             self.log.retain(|to, _, _| people.contains(to));
         }
         self.log.adopt_harms(cluster.assessment(), |_| true);
-        self.log.record_answered(cluster.assessment());
+        self.log.record_attended(cluster.assessment());
         let mut plan = Plan::default();
         // Earlier releases could queue several mails to a recipient about the same topic. Keep one
         // of them.
@@ -243,21 +243,21 @@ impl Planner<'_> {
         let duties = rules.recipients.iter().map(|to| (to, own_duty(to)));
         for (recipient, duty) in duties.filter(|(_, it)| it.call != Call::Calm) {
             let to = recipient_key(&recipient.address);
-            let known = self.log.get(&to, topic);
+            let told = self.log.get(&to, topic);
             let mail = waiting.get(&(Some(to), topic));
             let is_stuck = |it: &QueuedMail| {
                 it.held_until.is_none()
                     && (it.attempts > 0 || it.has_waited(UNDELIVERABLE_AFTER, now))
             };
             let has_failed =
-                mail.is_some_and(is_stuck) && !known.is_some_and(|it| duty.has_reached(it));
+                mail.is_some_and(is_stuck) && !told.is_some_and(|it| duty.has_reached(it));
             failed.extend(has_failed.then_some(recipient.after));
             if recipient.is_person() || recipient.is_pager() {
                 let is_subscribed = recipient
                     .checks
                     .iter()
                     .any(|it| (*it == CheckName::Capacity) == (topic == Topic::Capacity));
-                awake += usize::from(known.is_some_and(|it| is_awake(cluster, it, recipient.wake)));
+                awake += usize::from(told.is_some_and(|it| is_awake(cluster, it, recipient.wake)));
                 reachable.extend((is_subscribed && !has_failed).then_some(recipient.after));
             }
         }
@@ -296,14 +296,14 @@ impl Planner<'_> {
         is_queued: bool,
         now: Timestamp,
     ) -> bool {
-        let is_known = |entity: &Entity| {
+        let is_told = |entity: &Entity| {
             self.log
                 .by_topic(topic)
                 .any(|(_, last_notified)| last_notified.listed.contains(entity))
         };
         cluster.topics.get_mut(&topic).is_some_and(|topic_state| {
             let before = topic_state.problems.len();
-            topic_state.expire_one_off_problems(is_queued, is_known, now);
+            topic_state.expire_one_off_problems(is_queued, is_told, now);
             topic_state.problems.len() < before
         })
     }
@@ -353,12 +353,12 @@ impl Planner<'_> {
         // without a recipient, which waits until one is known. But queue none if somebody was
         // already notified of the last change.
         let last_change = cluster.topic(topic).map_or(0, TopicState::last_change);
-        let is_known = self.log.by_topic(topic).any(|(_, last_notified)| {
+        let is_told = self.log.by_topic(topic).any(|(_, last_notified)| {
             let dropped = last_notified.recent_drop(now);
             last_notified.revision >= last_change
                 || dropped.is_some_and(|dropped| dropped.revision >= last_change)
         });
-        if is_known {
+        if is_told {
             return Vec::new();
         }
         let subscription = Subscription::default();
@@ -389,16 +389,16 @@ impl Planner<'_> {
         let to = recipient_key(&recipient.address);
         let subscription = Subscription::for_recipient(recipient);
         let needed_since = since.unwrap_or(now);
-        let mut known = self.log.get(&to, topic).cloned().unwrap_or_default();
-        let mut diff = ProblemDiff::new(topic_state, &subscription, &known, needed_since);
+        let mut told = self.log.get(&to, topic).cloned().unwrap_or_default();
+        let mut diff = ProblemDiff::new(topic_state, &subscription, &told, needed_since);
         let unconfirmed = before.as_ref().and_then(|mail| mail.unconfirmed.as_ref());
-        let if_read = unconfirmed.map(|sent| assume_delivered(&known, sent, topic_state, &diff));
-        let read = if_read.as_ref().unwrap_or(&known);
+        let if_read = unconfirmed.map(|sent| assume_delivered(&told, sent, topic_state, &diff));
+        let read = if_read.as_ref().unwrap_or(&told);
         let is_urgent = is_urgent(
             Comparison {
                 cluster,
                 topic,
-                known: &known,
+                told: &told,
                 diff: &diff,
                 now,
             },
@@ -409,19 +409,19 @@ impl Planner<'_> {
         // changes.
         let has_changed = unconfirmed.is_some_and(|sent| sent.digest != diff.digest());
         if has_changed {
-            known = read.clone();
-            diff = ProblemDiff::new(topic_state, &subscription, &known, needed_since);
+            told = read.clone();
+            diff = ProblemDiff::new(topic_state, &subscription, &told, needed_since);
         }
         let mut other_topics = Topic::ALL.into_iter().filter(|it| *it != topic);
         let is_awake_elsewhere = other_topics.any(|it| {
             self.log.get(&to, it).is_some_and(LastNotified::is_awake)
-                && !cluster.assessment().is_answered(it)
+                && !cluster.assessment().is_attended(it)
         });
         let input = DecisionInput {
             comparison: Comparison {
                 cluster,
                 topic,
-                known: &known,
+                told: &told,
                 diff: &diff,
                 now,
             },
@@ -503,12 +503,12 @@ impl Planner<'_> {
                 sent.answers.is_some_and(|it| it.is_calm) && !self.queue.iter().any(is_relief);
             // The answers of this mail replace those of the other topic.
             for other in Topic::ALL.into_iter().filter(|it| *it != topic) {
-                if let Some(mut known) = self.log.get(&to, other).cloned() {
-                    known.keep_harms(sent);
-                    if calms && !mail.is_to_pager() && known.is_alarm_over(cluster.assessment()) {
-                        known.calm_down();
+                if let Some(mut told) = self.log.get(&to, other).cloned() {
+                    told.keep_harms(sent);
+                    if calms && !mail.is_to_pager() && told.is_alarm_over(cluster.assessment()) {
+                        told.calm_down();
                     }
-                    self.log.set(&to, other, known);
+                    self.log.set(&to, other, told);
                 }
             }
         }
@@ -586,7 +586,7 @@ fn is_urgent(found: Comparison<'_>, read: &LastNotified) -> bool {
     }
     // Whoever was woken must learn that they may go back to bed (promise 4).
     if (Comparison {
-        known: read,
+        told: read,
         ..found
     })
     .is_relief()
@@ -636,7 +636,7 @@ fn assume_delivered(
     let harm = last_notified.harm();
     let mut open_alerts = last_notified.open_alerts.clone();
     open_alerts.extend(sent.open_alerts.clone());
-    let mut known = LastNotified {
+    let mut told = LastNotified {
         // The recipient may have got only one of the last two mails. Assume that it is the one that
         // reported less harm. The next mail then repeats a report rather than omitting it.
         harm: Some(sent.harm.map_or(harm, |text| text.min(harm))),
@@ -655,8 +655,8 @@ fn assume_delivered(
         open_alerts,
         ..read
     };
-    known.keep_harms(sent);
-    known
+    told.keep_harms(sent);
+    told
 }
 
 pub fn recipient_name(to: Option<&Address>) -> String {
@@ -704,10 +704,10 @@ mod tests {
             play.recipient.checks = vec![CheckName::Nodes, CheckName::Osds];
         });
         let evening = asleep.down("node5").told("2026-11-22T21:50:00Z");
-        let known = evening.told("2026-11-22T22:10:00Z").told("02:13");
+        let told = evening.told("2026-11-22T22:10:00Z").told("02:13");
         let stuck =
             |play: &mut Play| _ = play.health.pg_states.insert("undersized+peered".into(), 1);
-        let worse = known.with(stuck).pass("02:14");
+        let worse = told.with(stuck).pass("02:14");
         assert_eq!(worse.due().len(), 1);
     }
 

@@ -52,7 +52,7 @@ impl SentMail {
             .filter(|_| mail.to.as_ref().is_some_and(Destination::is_webhook));
         let events =
             incident.map(|incident| last_notified.open_alerts.events(mail, &diff, incident));
-        let harms = harms_known_after(cluster, log, mail);
+        let harms = harms_told_after(cluster, log, mail);
         let answers = answers_of(cluster, log, mail, &last_notified);
         let is_relief = last_notified.was_urgent() && answers.is_calm && !answers.is_urgent;
         // A mail that only takes back "now" leaves the thread open for the all-clear.
@@ -66,7 +66,7 @@ impl SentMail {
         let found = Comparison {
             cluster,
             topic,
-            known: &last_notified,
+            told: &last_notified,
             diff: &diff,
             now,
         };
@@ -100,7 +100,7 @@ impl SentMail {
 }
 
 /// A mail takes back no harm that this pass cannot see, unless an earlier pass saw its end.
-fn harms_known_after(cluster: &Cluster, log: &NotificationLog, mail: &QueuedMail) -> HarmKinds {
+fn harms_told_after(cluster: &Cluster, log: &NotificationLog, mail: &QueuedMail) -> HarmKinds {
     let assessment = cluster.assessment();
     let to = mail.address().map(recipient_key).unwrap_or_default();
     let earlier = Topic::ALL
@@ -123,17 +123,17 @@ fn answers_of(
     let to = mail.address().map(recipient_key).unwrap_or_default();
     // If the reason has a thread of its own, one mail there is enough to take "now" back.
     let is_owned_elsewhere = Topic::ALL.into_iter().any(|other| {
-        let known = log.get(&to, other);
+        let told = log.get(&to, other);
         other != mail.topic()
             && assessment.wakes_for(other)
-            && known.is_some_and(LastNotified::was_urgent)
+            && told.is_some_and(LastNotified::was_urgent)
     });
     let is_takeover = mail.row == Some(SendReason::TakenOver);
     let wakes = assessment.wakes_for(mail.topic()) || (assessment.wakes() && !is_owned_elsewhere);
     // Whoever was woken for an acknowledged harm hears of its end, too (promise 4).
     let is_unrelieved = before.was_urgent()
         && !assessment.wakes()
-        && (!before.is_alarm_over(assessment) || assessment.is_answered(mail.topic()));
+        && (!before.is_alarm_over(assessment) || assessment.is_attended(mail.topic()));
     Answers {
         is_urgent: wakes || is_unrelieved,
         is_calm: !(assessment.wakes() || (is_takeover && is_unrelieved)),

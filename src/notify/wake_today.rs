@@ -14,8 +14,8 @@ use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::Harm;
 use crate::monitor::problems::problem::Problem;
 
-fn is_unanswered(problem: &Problem) -> bool {
-    problem.is_active() && problem.awaits_answer() && !problem.is_acknowledged()
+fn is_unacknowledged(problem: &Problem) -> bool {
+    problem.is_active() && problem.is_unattended() && !problem.is_acknowledged()
 }
 
 /// Returns whether the topic needs this recipient today, and nobody has acknowledged that.
@@ -24,7 +24,7 @@ pub(crate) fn is_needed(cluster: &Cluster, topic: Topic, subscription: &Subscrip
         reason.sources.all().any(|entity| {
             cluster.problem(entity).is_some_and(|problem| {
                 // An acknowledged problem may cause a harm that is not acknowledged.
-                let is_open = is_unanswered(problem) || reason.statement.kind().is_some();
+                let is_open = is_unacknowledged(problem) || reason.statement.kind().is_some();
                 is_open
                     && problem.is_reported()
                     && problem.pressing_since.is_some()
@@ -32,26 +32,26 @@ pub(crate) fn is_needed(cluster: &Cluster, topic: Topic, subscription: &Subscrip
             })
         })
     };
-    let reasons = cluster.assessment().unacknowledged().reasons();
+    let reasons = cluster.assessment().unattended().reasons();
     subscription.wake == Wake::Today && reasons.into_iter().any(|it| it.topic == topic && calls(it))
 }
 
-fn was_woken_by(known: &LastNotified, (entity, problem): ProblemRef<'_>) -> bool {
-    known.listed.contains(entity)
+fn was_woken_by(told: &LastNotified, (entity, problem): ProblemRef<'_>) -> bool {
+    told.listed.contains(entity)
         && problem
             .pressing_since
-            .is_some_and(|it| Some(&it) <= known.mails.last())
+            .is_some_and(|it| Some(&it) <= told.mails.last())
 }
 
 /// Returns whether the recipient was woken for today's need, and has not heard of a takeover.
-pub(crate) fn is_awake(cluster: &Cluster, known: &LastNotified, wake: Wake) -> bool {
-    let mut listed = known
+pub(crate) fn is_awake(cluster: &Cluster, told: &LastNotified, wake: Wake) -> bool {
+    let mut listed = told
         .listed
         .iter()
         .filter_map(|(it, _)| Some((it, cluster.problem(it)?)));
     wake == Wake::Today
-        && known.answers.is_none_or(|it| it.taker.is_none())
-        && listed.any(|it| was_woken_by(known, it))
+        && told.answers.is_none_or(|it| it.taker.is_none())
+        && listed.any(|it| was_woken_by(told, it))
 }
 
 impl Comparison<'_> {
@@ -63,7 +63,9 @@ impl Comparison<'_> {
     /// Consul may miss a node a minute after Ceph has missed its OSDs.
     pub(super) fn became_pressing(self, subscription: &Subscription) -> Option<News> {
         let is_news = |it: &ProblemRef<'_>| {
-            is_unanswered(it.1) && it.1.pressing_since.is_some() && !was_woken_by(self.known, *it)
+            is_unacknowledged(it.1)
+                && it.1.pressing_since.is_some()
+                && !was_woken_by(self.told, *it)
         };
         (self.is_called_today(subscription) && self.diff.unchanged.iter().any(is_news))
             .then(|| SendReason::Worse.since(self.now))
@@ -75,7 +77,7 @@ impl Comparison<'_> {
         let is_over =
             self.ends_call_for_today(subscription.wake) && !self.is_called_today(subscription);
         let has_rest = || self.diff.active().next().is_some() && !self.diff.is_failure_over();
-        let mut doubts = self.cluster.assessment().unacknowledged().doubts();
+        let mut doubts = self.cluster.assessment().unattended().doubts();
         let do_clients_work =
             doubts.next().is_none() && self.cluster.harm_hold.harm < Harm::Waiting;
         (is_over && has_rest() && do_clients_work).then(|| SendReason::FailureOver.since(self.now))
@@ -84,7 +86,7 @@ impl Comparison<'_> {
     /// Returns whether a message of this row rings, although nobody has to act now.
     pub(crate) fn rings_for_today(self, subscription: &Subscription, row: SendReason) -> bool {
         let is_pressing =
-            |(_, it): &ProblemRef<'_>| is_unanswered(it) && it.pressing_since.is_some();
+            |(_, it): &ProblemRef<'_>| is_unacknowledged(it) && it.pressing_since.is_some();
         let has_news = || {
             self.diff.new.iter().any(is_pressing) || self.became_pressing(subscription).is_some()
         };
@@ -98,6 +100,6 @@ impl Comparison<'_> {
                 .diff
                 .resolved
                 .iter()
-                .any(|it| was_woken_by(self.known, *it))
+                .any(|it| was_woken_by(self.told, *it))
     }
 }

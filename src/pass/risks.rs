@@ -73,7 +73,7 @@ pub(super) fn send_if_due(
     let state = &locked.state;
     let log = &state.history.risks;
     // The mail says that nobody has to get up.
-    let is_calm = state.cluster.assessment().unacknowledged().urgency() == Urgency::No;
+    let is_calm = state.cluster.assessment().unattended().urgency() == Urgency::No;
     let is_due = context.settings.reports_risks && log.is_mail_due(context.now);
     if !is_due || !is_calm || may_be_sent_twice(state) || Instant::now() >= until {
         return;

@@ -58,9 +58,9 @@ impl State {
             let topic = it.category.topic();
             let mut harms =
                 cluster.harms_caused_by(topic, |entity| is_named(cluster, &selected, entity));
-            // The administrator answers the last mail, and the counts may have dipped since.
-            let told = self.notified.by_topic(topic).map(|(_, known)| known);
-            if let Some(last) = told.max_by_key(|known| known.revision) {
+            // The administrator reacts to the last mail, and the counts may have dipped since.
+            let told = self.notified.by_topic(topic).map(|(_, told)| told);
+            if let Some(last) = told.max_by_key(|it| it.revision) {
                 harms = harms.at_least_as(&last.alarm.objects);
             }
             ack_action(ack, cluster, it, harms)
@@ -187,7 +187,7 @@ fn ack_action(
             |it: &Problem| earlier.is_some_and(|known| it.unbroken_since() > known.at);
         // Known problems may have led to new harm, which needs a new answer.
         meant.any(|(_, it)| !it.is_acknowledged_by_name() || has_returned(it))
-            || !cluster.assessment().known_harms.has_all_of(&harms)
+            || !cluster.assessment().attended_harms.has_all_of(&harms)
             || earlier.is_none_or(is_reworded)
     } else {
         meant.any(|(_, it)| it.is_acknowledged()) || (only.is_empty() && earlier.is_some())

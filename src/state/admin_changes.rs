@@ -158,7 +158,7 @@ impl State {
                     (Some(harms), None) => self.cluster.unacknowledge_harms(harms),
                     (None, _) => self.cluster.inherit_acknowledgements(),
                 }
-                self.notified.record_answered(self.cluster.assessment());
+                self.notified.record_attended(self.cluster.assessment());
             }
             AdminAction::Drop { mails, revision } => {
                 for mail in mails {

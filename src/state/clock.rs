@@ -115,10 +115,10 @@ impl ClockJump {
         for mail in &mut state.queue.0 {
             self.shift_mail(mail);
         }
-        for known in state.notified.values_mut() {
-            self.shift_past(&mut known.mails);
-            self.shift_past(&mut known.alerted);
-            self.shift_past(known.dropped.as_mut().map(|dropped| &mut dropped.at));
+        for told in state.notified.values_mut() {
+            self.shift_past(&mut told.mails);
+            self.shift_past(&mut told.alerted);
+            self.shift_past(told.dropped.as_mut().map(|dropped| &mut dropped.at));
         }
         for change in &mut state.changes {
             self.shift_change(change);

@@ -54,7 +54,7 @@ impl<'a> Brief<'a> {
         topics.sort_by_key(|topic| {
             Reverse((
                 takeover(*topic).is_some(),
-                assessment.unacknowledged().urgency_from(*topic),
+                assessment.unattended().urgency_from(*topic),
                 *topic == Topic::Outage,
             ))
         });

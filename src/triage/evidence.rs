@@ -79,12 +79,12 @@ fn quoted_problems<'a>(outline: &Outline<'a>) -> Vec<QuotedProblem<'a>> {
     }
     let mut groups = CauseGroup::group(&outline.new);
     if outline.reader.topic == Topic::Outage {
-        let known = CauseGroup::group(&outline.known);
+        let told = CauseGroup::group(&outline.told);
         let mut harms = CauseGroup::group(&evidence_of_harm(outline.cluster));
         harms.retain(|harm| {
             groups
                 .iter()
-                .chain(&known)
+                .chain(&told)
                 .all(|it| it.entity != harm.entity)
         });
         groups.extend(harms);

@@ -247,12 +247,12 @@ impl<'a> CauseGroup<'a> {
         self.entities.iter().all(|(_, it)| it.is_background())
     }
 
-    /// Returns the reasons that count beside this fault. A known harm counts only beside its own
+    /// Returns the reasons that count beside this fault. An attended harm counts only beside its own
     /// sources.
     pub(crate) fn assessment<'c>(&self, cluster: &'c Cluster) -> &'c Assessment {
         let whole = cluster.assessment();
         let is_own = |it: &&Reason| {
-            it.is_known
+            it.is_attended
                 && it.is_urgent()
                 && self
                     .entities
@@ -262,7 +262,7 @@ impl<'a> CauseGroup<'a> {
         if !whole.wakes() && whole.reasons().iter().any(is_own) {
             whole
         } else {
-            whole.unacknowledged()
+            whole.unattended()
         }
     }
 

@@ -79,14 +79,14 @@ fn withheld<'a>(outline: &Outline<'a>) -> Vec<(ProblemRef<'a>, ProblemLabel)> {
 }
 
 fn suspect_disks<'a>(outline: &Outline<'a>) -> Vec<SuspectDisk<'a>> {
-    // A mail without news is about the known problems, and blocked data may wait for any OSD.
+    // A mail without news is about the told problems, and blocked data may wait for any OSD.
     let is_about_all = outline.new.is_empty() || outline.cluster.assessment().are_pools_blocked();
     // Name each disk that a step says to replace, or the reader may pull the wrong one.
-    let known = outline
-        .known
+    let told = outline
+        .told
         .iter()
         .filter(|(_, it)| is_about_all || it.cause.blames_disk());
-    let mut problems: Vec<_> = outline.new.iter().chain(known).copied().collect();
+    let mut problems: Vec<_> = outline.new.iter().chain(told).copied().collect();
     problems.sort_by_key(|(entity, _)| *entity);
     SuspectDisk::among(outline.cluster, &problems)
 }

@@ -16,7 +16,7 @@ pub(crate) struct Outline<'a> {
     /// The active problems that the reader's last mail lacks.
     pub new: Vec<ProblemRef<'a>>,
     /// The active problems that the reader knows of.
-    pub known: Vec<ProblemRef<'a>>,
+    pub told: Vec<ProblemRef<'a>>,
     /// The active problems that are no longer severe enough for this reader.
     pub eased: Vec<ProblemRef<'a>>,
     /// The problems that disappeared only minutes ago, and may return.
@@ -46,17 +46,17 @@ impl<'a> Outline<'a> {
     fn with_agenda(cluster: &'a Cluster, agenda: Agenda<'a>, reader: Reader<'a>) -> Self {
         let diff = &reader.diff;
         let (new, recovering_new) = partition_active(&diff.new);
-        let (mut known, recovering_known) = partition_active(&diff.unchanged);
-        known.retain(|(entity, _)| !is_included(entity, &diff.new));
+        let (mut told, recovering_told) = partition_active(&diff.unchanged);
+        told.retain(|(entity, _)| !is_included(entity, &diff.new));
         let (eased, recovering_eased) = partition_active(&diff.eased);
         Outline {
             cluster,
             agenda,
             reader,
             new,
-            known,
+            told,
             eased,
-            recovering: [recovering_new, recovering_known, recovering_eased].concat(),
+            recovering: [recovering_new, recovering_told, recovering_eased].concat(),
         }
     }
 
@@ -76,9 +76,9 @@ impl<'a> Outline<'a> {
         self.assessment().urgency()
     }
 
-    /// Returns the new problems, and then the known ones.
+    /// Returns the new problems, and then the told ones.
     pub(crate) fn active(&self) -> Vec<ProblemRef<'a>> {
-        [&self.new[..], &self.known].concat()
+        [&self.new[..], &self.told].concat()
     }
 
     /// Sorts groups into the order of the agenda. Those without steps come last.

@@ -34,7 +34,7 @@ pub(crate) fn describe_headline(
     let bare = fault_titles(catalog, cluster, lead);
     let mut alternatives = Vec::new();
     if let Some(next) = next {
-        // To make room for a known fault, a new lead is shortened by one step at most.
+        // To make room for a told fault, a new lead is shortened by one step at most.
         let usable = if lead.is_news && !next.is_news {
             leads.len().min(2)
         } else {

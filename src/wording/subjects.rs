@@ -191,7 +191,7 @@ fn reminder_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
 
 /// Returns alternative headlines for a mail that takes back "now" while the incident goes on.
 fn relief_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
-    let solved = beside_known_harm(outline, catalog);
+    let solved = beside_attended_harm(outline, catalog);
     if !solved.is_empty() {
         return solved;
     }
@@ -221,9 +221,9 @@ fn relief_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
 }
 
 /// Says what has ended, if only an acknowledged harm is left. That harm is as urgent as before.
-fn beside_known_harm(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
+fn beside_attended_harm(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
     let (cluster, diff) = (outline.cluster, &outline.reader.diff);
-    let is_harm_left = cluster.assessment().is_answered(outline.reader.topic)
+    let is_harm_left = cluster.assessment().is_attended(outline.reader.topic)
         && diff.active().all(|(_, it)| it.is_acknowledged());
     let ended: Vec<_> = diff
         .all()

@@ -405,9 +405,9 @@ fn mail_can_be_composed_from_any_state() {
     let outage = play.state.cluster.topics.get_mut(&Topic::Outage).unwrap();
     outage.incident.as_mut().unwrap().id = hostile.to_owned();
     let to = play.to().to_string();
-    let mut known = play.state.notified.get(&to, Topic::Outage).unwrap().clone();
-    (known.number, known.thread) = (u32::MAX, Some(hostile.to_owned()));
-    play.state.notified.set(&to, Topic::Outage, known);
+    let mut told = play.state.notified.get(&to, Topic::Outage).unwrap().clone();
+    (told.number, told.thread) = (u32::MAX, Some(hostile.to_owned()));
+    play.state.notified.set(&to, Topic::Outage, told);
     let due = play.due();
     let sender = SenderSettings {
         html: true,

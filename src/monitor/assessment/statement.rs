@@ -206,7 +206,7 @@ impl Statement {
     }
 
     /// Returns whether it is urgent only because of what an earlier pass saw.
-    pub(crate) fn repeats_last_known(&self) -> bool {
+    pub(crate) fn repeats_last_seen(&self) -> bool {
         matches!(
             self,
             Statement::Clients(

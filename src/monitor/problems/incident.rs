@@ -350,7 +350,7 @@ impl TopicState {
                 continue;
             }
             if ack.is_none() {
-                (problem.acknowledged, problem.is_known_cause) = (None, false);
+                (problem.acknowledged, problem.is_acknowledged_cause) = (None, false);
             } else if problem.changed <= revision {
                 problem.acknowledged = problem.announced_severity();
             }
@@ -379,13 +379,13 @@ impl TopicState {
     pub(crate) fn expire_one_off_problems(
         &mut self,
         is_queued: bool,
-        is_known: impl Fn(&Entity) -> bool,
+        is_told: impl Fn(&Entity) -> bool,
         now: Timestamp,
     ) {
         self.problems.retain(|entity, problem| {
             let age = age(problem.since, now);
             let is_over = if is_queued {
-                age >= UNREPORTED_EVENT_RETENTION && is_known(entity)
+                age >= UNREPORTED_EVENT_RETENTION && is_told(entity)
             } else {
                 age >= EVENT_RETENTION
             };

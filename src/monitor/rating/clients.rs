@@ -94,7 +94,7 @@ fn of_pools(cluster: &Cluster, access: ClientAccess) -> Vec<Clients> {
         }
         ClientAccess::NoMonitor => Clients::NoMonitor {
             is_confirmed: is_monitor_outage_confirmed(cluster),
-            were_harmed: last_known_harm(cluster).is_some(),
+            were_harmed: last_seen_harm(cluster).is_some(),
         },
         ClientAccess::Unknown => return of_unknown_pools(cluster),
     }]
@@ -119,7 +119,7 @@ fn of_harmed_pools(cluster: &Cluster, access: ClientAccess) -> Vec<Clients> {
     let is_hang_unexplained = cluster.harm_counts.is_hang_wider_than_blocked_data()
         && !cluster
             .active(Category::Osds)
-            .any(|(_, it)| it.is_known_cause);
+            .any(|(_, it)| it.is_acknowledged_cause);
     [
         is_blocked.then(|| Clients::Blocked(found.pools.blocked.clone())),
         in_doubt.then(|| Clients::InDoubt(found.pools.in_doubt.clone())),
@@ -137,14 +137,14 @@ fn of_harmed_pools(cluster: &Cluster, access: ClientAccess) -> Vec<Clients> {
 fn is_monitor_outage_confirmed(cluster: &Cluster) -> bool {
     let mut blind = cluster.unresolved(Category::Other);
     let are_nodes_down = cluster.active(Category::Nodes).next().is_some();
-    (are_nodes_down && last_known_harm(cluster).is_none())
+    (are_nodes_down && last_seen_harm(cluster).is_none())
         || blind.any(|(_, problem)| problem.has_lasted() && problem.detail.is_of_silent_monitors())
 }
 
-fn last_known_harm(cluster: &Cluster) -> Option<Harm> {
+fn last_seen_harm(cluster: &Cluster) -> Option<Harm> {
     let harms = lasting_harms(cluster).map(|(_, harm)| harm);
     harms
-        .chain(cluster.last_known_harm)
+        .chain(cluster.last_seen_harm)
         .max()
         .filter(|it| *it >= Harm::Waiting)
 }
@@ -153,7 +153,7 @@ fn last_known_harm(cluster: &Cluster) -> Option<Harm> {
 fn of_unknown_pools(cluster: &Cluster) -> Vec<Clients> {
     let found = &cluster.consequences;
     let in_doubt = &found.pools.in_doubt;
-    let mut harms = Vec::from_iter(last_known_harm(cluster).map(Clients::WereBlocked));
+    let mut harms = Vec::from_iter(last_seen_harm(cluster).map(Clients::WereBlocked));
     harms.extend((in_doubt.count > 0).then(|| Clients::InDoubt(in_doubt.clone())));
     if !harms.is_empty() {
         return harms;

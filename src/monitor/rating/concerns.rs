@@ -15,10 +15,10 @@ impl Cluster {
     /// Returns whether clients suffer, or did minutes ago, unless that is acknowledged. Their
     /// warnings outlast the harm.
     pub(in crate::monitor) fn have_clients_suffered(&self) -> bool {
-        let is_known = self.assessment.urgency() == Urgency::Now && !self.assessment.wakes();
+        let is_attended = self.assessment.urgency() == Urgency::Now && !self.assessment.wakes();
         let harm = self
             .impact
-            .filter(|_| !is_known)
+            .filter(|_| !is_attended)
             .map_or(Harm::None, Impact::harm);
         harm.max(self.harm_hold.harm) >= Harm::Waiting
     }

@@ -72,7 +72,7 @@ impl Cluster {
         let health = health.and_then(|it| it.as_ref().ok());
         let sightings = health.map(|it| sightings::count(it, &self.consequences));
         self.harm_counts = self.harm_counts.after(sightings.unwrap_or_default());
-        self.remember_last_known(before.0, &before.1, health);
+        self.remember_last_seen(before.0, &before.1, health);
         match self.impact {
             Some(impact) if impact.lacks_copies() => _ = self.lacks_copies_since.get_or_insert(now),
             Some(impact) if impact.data == DataRedundancy::Unknown => {}
@@ -163,8 +163,8 @@ impl Cluster {
         (Impact { data, ..shown }, found)
     }
 
-    /// Keeps what was last known about clients while Ceph cannot tell.
-    fn remember_last_known(
+    /// Keeps what was last seen of clients while Ceph cannot tell.
+    fn remember_last_seen(
         &mut self,
         before: Option<Impact>,
         had: &Consequences,
@@ -176,7 +176,7 @@ impl Cluster {
         self.clients_were_fine =
             is_unknown && (self.clients_were_fine || was.is_some_and(ClientAccess::seems_fine));
         // Monitors that answer know by themselves whether any other harm has ended.
-        let known = match was {
+        let seen = match was {
             Some(ClientAccess::Waiting) => Some(Harm::Waiting),
             Some(ClientAccess::Unreachable) if had.has(Restriction::Pools) || health.is_none() => {
                 Some(Harm::Unreachable)
@@ -186,7 +186,7 @@ impl Cluster {
         };
         let lacks_reports = health.is_none_or(|it| it.is_stale || pg_states::any(it, &[&UNKNOWN]));
         let is_blind = lacks_reports && (is_unknown || access == Some(ClientAccess::NoMonitor));
-        self.last_known_harm = known.or(self.last_known_harm).filter(|_| is_blind);
+        self.last_seen_harm = seen.or(self.last_seen_harm).filter(|_| is_blind);
     }
 
     fn read_quorum_and_warnings(

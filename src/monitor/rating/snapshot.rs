@@ -1,5 +1,5 @@
 //! Takes the snapshot that an acknowledgement is: the harms that mails have reported, and that the
-//! named problems may cause. [`known`](super::known) later only looks harms up in it.
+//! named problems may cause. [`attended`](super::attended) later only looks harms up in it.
 
 use std::collections::BTreeSet;
 
@@ -52,7 +52,7 @@ impl Cluster {
     }
 
     /// Returns the reported harms that an acknowledgement of the named problems includes: those of
-    /// which it leaves no report, or no failure, unanswered. If it names the whole topic, that is all.
+    /// which it leaves no report, or no failure, unattended. If it names the whole topic, that is all.
     pub(crate) fn harms_caused_by(
         &self,
         topic: Topic,
@@ -88,7 +88,7 @@ impl Cluster {
             .is_some();
         let has_unseen = topic == Topic::Outage
             && has_called
-            && (is_whole || reasons.clone().any(|it| it.statement.repeats_last_known()));
+            && (is_whole || reasons.clone().any(|it| it.statement.repeats_last_seen()));
         let unseen = self.unseen_harms().filter(|_| has_unseen);
         reasons.flat_map(Reason::snapshot).chain(unseen).collect()
     }
@@ -116,16 +116,16 @@ impl Cluster {
             .filter(|it| it.is_urgent() && it.is_among(harms));
         let causes: BTreeSet<&Entity> = reasons.flat_map(|it| &it.sources.failures).collect();
         for (entity, problem) in self.topics.values_mut().flat_map(|it| &mut it.problems) {
-            problem.is_known_cause |= causes.contains(entity) && problem.changed <= revision;
+            problem.is_acknowledged_cause |= causes.contains(entity) && problem.changed <= revision;
         }
         self.reassess();
         // A harm that the very next pass finds must start a call of its own.
         for (topic, topic_state) in &mut self.topics {
-            let is_answered = self.assessment.is_answered(*topic);
-            if let Some(incident) = topic_state.incident.as_mut().filter(|_| is_answered) {
+            let is_attended = self.assessment.is_attended(*topic);
+            if let Some(incident) = topic_state.incident.as_mut().filter(|_| is_attended) {
                 incident.called = None;
             }
-            let is_calm = self.assessment.unacknowledged().urgency_from(*topic) == Urgency::No;
+            let is_calm = self.assessment.unattended().urgency_from(*topic) == Urgency::No;
             if let Some(incident) = topic_state.incident.as_mut().filter(|_| is_calm) {
                 incident.called_today = None;
             }
@@ -149,7 +149,7 @@ impl Cluster {
         self.reassess();
     }
 
-    /// Up to release 1.5, an acknowledgement had no harms, and answered those that began before it.
+    /// Up to release 1.5, an acknowledgement had no harms, and covered those that began before it.
     pub(crate) fn inherit_acknowledgements(&mut self) {
         self.acknowledged = Some(AcknowledgedHarms::default());
         self.reassess();
@@ -162,7 +162,7 @@ impl Cluster {
                 let revision = u64::try_from(ack.at.as_millisecond()).unwrap_or(0);
                 self.acknowledge_harms(&self.inherited_harms(topic, ack), revision);
             }
-            let open = self.assessment.unacknowledged();
+            let open = self.assessment.unattended();
             let urgent = open
                 .reasons
                 .iter()

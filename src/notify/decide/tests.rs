@@ -73,7 +73,7 @@ fn topology(names: &str) -> Topology {
 /// A recipient who gets every mail at once, and the cluster that the mails are about.
 struct Reader {
     cluster: Cluster,
-    known: LastNotified,
+    told: LastNotified,
     notify: Notify,
     /// Set if no mail says that nobody has to act.
     is_awake: bool,
@@ -83,7 +83,7 @@ impl Reader {
     fn new() -> Self {
         Reader {
             cluster: Cluster::default(),
-            known: LastNotified::default(),
+            told: LastNotified::default(),
             is_awake: false,
             notify: Notify {
                 remind_every: None,
@@ -122,11 +122,11 @@ impl Reader {
         cluster.assume(of_pools.into_iter().chain(of_files), now);
         let revision_of_mail = cluster.next_revision(now);
         let (subscription, topic_state) = (Subscription::default(), &cluster.topics[&topic]);
-        let diff = &ProblemDiff::new(topic_state, &subscription, &self.known, now);
+        let diff = &ProblemDiff::new(topic_state, &subscription, &self.told, now);
         let comparison = Comparison {
             cluster,
             topic,
-            known: &self.known,
+            told: &self.told,
             diff,
             now,
         };
@@ -140,7 +140,7 @@ impl Reader {
         }
         .decide();
         if let Decision::Send(kind, _) = decision {
-            self.known = self.known.after_mail(&SentMail {
+            self.told = self.told.after_mail(&SentMail {
                 is_on_call: false,
                 alarm: Default::default(),
                 id: String::new(),

@@ -67,19 +67,19 @@ impl StoredLog {
         let mut stored = StoredLog::default();
         for (to, topics) in &log.0 {
             let mut categories = BTreeMap::new();
-            for (topic, known) in topics {
-                stored.add(&known.listed);
-                for (category, list) in &known.listed.0 {
+            for (topic, told) in topics {
+                stored.add(&told.listed);
+                for (category, list) in &told.listed.0 {
                     let listed = ProblemList([(*category, Arc::clone(list))].into());
-                    let known = known.clone();
-                    categories.insert(*category, LastNotified { listed, ..known });
+                    let told = told.clone();
+                    categories.insert(*category, LastNotified { listed, ..told });
                 }
-                if known.listed.0.is_empty() {
+                if told.listed.0.is_empty() {
                     categories.extend(
                         topic
                             .categories()
                             .next()
-                            .map(|category| (category, known.clone())),
+                            .map(|category| (category, told.clone())),
                     );
                 }
             }
@@ -119,10 +119,10 @@ impl StoredLog {
             let mut entities: Vec<(Entity, Severity)> = Vec::new();
             for (severity, names) in stored {
                 // Skip problems that only a later release knows.
-                let known = names
+                let told = names
                     .iter()
                     .filter_map(|name| Entity::from_key(category, &name.0));
-                entities.extend(known.map(|entity| (entity, severity)));
+                entities.extend(told.map(|entity| (entity, severity)));
             }
             entities.sort();
             if !entities.is_empty() {
@@ -146,12 +146,12 @@ impl StoredLog {
         let mut log = NotificationLog::default();
         for (to, categories) in self.told {
             let topics = log.0.entry(to).or_default();
-            for (category, mut known) in categories {
-                known.listed = join(&[known.listed.key()]);
+            for (category, mut told) in categories {
+                told.listed = join(&[told.listed.key()]);
                 let topic = category.topic();
                 let whole = match topics.remove(&topic) {
-                    Some(earlier) => merge_categories(earlier, known),
-                    None => known,
+                    Some(earlier) => merge_categories(earlier, told),
+                    None => told,
                 };
                 topics.insert(topic, whole);
             }

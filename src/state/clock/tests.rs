@@ -114,9 +114,9 @@ fn fill(state: &mut State) {
         mail.held_until = Some(THEN);
         mail.released = Some(THEN);
     }
-    for known in state.notified.values_mut() {
-        known.alerted = Some(THEN);
-        known.dropped = Some(DroppedMail {
+    for told in state.notified.values_mut() {
+        told.alerted = Some(THEN);
+        told.dropped = Some(DroppedMail {
             at: THEN,
             revision: 0,
         });

@@ -1,4 +1,4 @@
-//! Decides which reasons administrators already know of, so that these wake nobody.
+//! Decides which reasons are attended: acknowledged, silenced or muted. These wake nobody.
 //!
 //! An acknowledgement is a [`snapshot`](super::snapshot). It holds for a harm of the same kind that
 //! has no further object and is no larger. A silence or a mute covers only its own problems, so a
@@ -33,49 +33,53 @@ impl Cluster {
         entities.iter().filter_map(|it| self.problem(it))
     }
 
-    /// Completes an assessment with what administrators know of it.
-    pub(super) fn mark_known(&self, assessment: &mut Assessment) {
+    /// Completes an assessment with what administrators have attended to.
+    pub(super) fn mark_attended(&self, assessment: &mut Assessment) {
         let acknowledged = self.acknowledged_harms();
         for reason in &mut assessment.reasons {
-            reason.is_known = self.is_known(reason, &acknowledged);
+            reason.is_attended = self.is_attended(reason, &acknowledged);
         }
 
         let urgent = || assessment.reasons.iter().filter(|it| it.is_urgent());
         let is_reopened = |kind| {
             urgent().any(|it| {
-                !it.is_known && it.statement.kind() == Some(kind) && it.is_among(&acknowledged)
+                !it.is_attended && it.statement.kind() == Some(kind) && it.is_among(&acknowledged)
             })
         };
-        assessment.known_harms = (acknowledged.iter().filter(|(kind, _)| !is_reopened(*kind)))
-            .chain(urgent().filter(|it| it.is_known).filter_map(Reason::harm))
+        assessment.attended_harms = (acknowledged.iter().filter(|(kind, _)| !is_reopened(*kind)))
+            .chain(
+                urgent()
+                    .filter(|it| it.is_attended)
+                    .filter_map(Reason::harm),
+            )
             .collect();
         assessment.urgent_harms = urgent().filter_map(Reason::harm).collect();
-        if assessment.reasons.iter().any(|it| it.is_known) {
+        if assessment.reasons.iter().any(|it| it.is_attended) {
             let mut rest = assessment.clone();
-            rest.reasons.retain(|it| !it.is_known);
-            assessment.unacknowledged = Some(rest.into());
+            rest.reasons.retain(|it| !it.is_attended);
+            assessment.unattended = Some(rest.into());
         }
     }
 
-    /// An acknowledgement of a node also answers for its OSDs.
-    pub(super) fn is_answered(&self, problem: &Problem) -> bool {
+    /// An acknowledgement of a node also covers its OSDs.
+    pub(super) fn counts_as_acknowledged(&self, problem: &Problem) -> bool {
         let node = problem
             .machine
             .clone()
             .and_then(|it| self.problem(&Entity::Node(it)))
             .filter(|it| it.is_active());
-        problem.is_known_cause
+        problem.is_acknowledged_cause
             || problem.is_acknowledged_by_name()
             || node.is_some_and(Problem::is_acknowledged_by_name)
     }
 
-    fn is_known(&self, reason: &Reason, acknowledged: &Harms) -> bool {
+    fn is_attended(&self, reason: &Reason, acknowledged: &Harms) -> bool {
         let failures = || self.problems_of(&reason.sources.failures);
         let reports = || self.problems_of(&reason.sources.reports);
         let is_each_report =
             |is_so: fn(&Problem) -> bool| reports().next().is_some() && reports().all(is_so);
         if is_each_report(|it| it.is_silenced() || it.is_muted)
-            && !failures().any(|it| it.is_active() || it.awaits_answer())
+            && !failures().any(|it| it.is_active() || it.is_unattended())
         {
             return true;
         }
@@ -86,7 +90,7 @@ impl Cluster {
         // Without an extent to compare, a harm stays as it was until something else fails.
         let is_as_it_was = |kind| {
             let further = failures()
-                .filter(|it| it.awaits_answer() || has_failed_again(it))
+                .filter(|it| it.is_unattended() || has_failed_again(it))
                 .map(Problem::last_onset)
                 .max();
             (further.is_none() || reason.is_urgent())
@@ -97,7 +101,7 @@ impl Cluster {
         };
         // Requests for blocked data hang at once. A hang that begins much later has another cause.
         let is_late_hang = |it: &Problem| {
-            it.awaits_answer()
+            it.is_unattended()
                 && it.detail.effect() == Some(Effect::Waiting)
                 && reason
                     .since
@@ -106,7 +110,7 @@ impl Cluster {
         match reason.statement.kind() {
             _ if reports().any(is_late_hang) => false,
             // Such a harm is one problem, which may have got worse since.
-            Some(HarmKind::Problem | HarmKind::Space) if reports().any(Problem::awaits_answer) => {
+            Some(HarmKind::Problem | HarmKind::Space) if reports().any(Problem::is_unattended) => {
                 false
             }
             Some(kind) if reason.is_urgent() && self.witness() == Witness::Manager => {
@@ -115,7 +119,7 @@ impl Cluster {
             }
             // The pass is blind, or the harm can wait.
             Some(kind) => is_as_it_was(kind),
-            None if reason.statement.repeats_last_known() => {
+            None if reason.statement.repeats_last_seen() => {
                 let lasting = self.spells.harms.iter().filter(|it| it.ended.is_none());
                 let mut kinds = lasting
                     .map(|it| it.kind)
@@ -123,11 +127,13 @@ impl Cluster {
                     .peekable();
                 kinds.peek().is_some() && kinds.all(is_as_it_was)
             }
-            None => reports().next().is_some() && reports().all(|it| self.is_answered(it)),
+            None => {
+                reports().next().is_some() && reports().all(|it| self.counts_as_acknowledged(it))
+            }
         }
     }
 
-    /// Returns the latest acknowledgement of a known reason, or `None` if it is only silenced.
+    /// Returns the latest acknowledgement of an attended reason, or `None` if it is only silenced.
     pub(crate) fn ack_of(&self, reason: &Reason) -> Option<&Ack> {
         let incident = self.topic(reason.topic)?.incident.as_ref()?;
         let own = reason
@@ -148,7 +154,7 @@ impl Cluster {
         for reason in &self.assessment.reasons {
             let (sources, is_urgent) = (&reason.sources, reason.is_urgent());
             let reports = || self.problems_of(&sources.reports);
-            let of_reports = match reason.is_known {
+            let of_reports = match reason.is_attended {
                 false if reports().all(Problem::is_acknowledged_by_name) => Bearing::NewHarm,
                 true if reports().all(Problem::is_silenced) => Bearing::Background,
                 true if reason.statement.answer() == Answer::Clients => Bearing::AcknowledgedHarm,
@@ -162,7 +168,7 @@ impl Cluster {
             let failures = sources
                 .failures
                 .iter()
-                .filter(|_| is_urgent || !reason.is_known);
+                .filter(|_| is_urgent || !reason.is_attended);
             for (entity, bearing) in of_reports.chain(failures.map(|it| (it, Bearing::Current))) {
                 let highest = bearings.entry(entity).or_insert(bearing);
                 *highest = bearing.max(*highest);
