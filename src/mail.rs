@@ -179,13 +179,13 @@ impl<'a> Notification<'a> {
     fn takeover(&self) -> Option<&'a Ack> {
         self.incident
             .last_ack()
-            .filter(|_| self.queued.row == Some(SendReason::TakenOver))
+            .filter(|_| self.queued.send_reason == Some(SendReason::TakenOver))
     }
 
     /// Returns whether the mail is sent because nobody has acknowledged what is urgent.
     fn is_call(&self) -> bool {
         matches!(
-            self.queued.row,
+            self.queued.send_reason,
             Some(SendReason::Repeat | SendReason::SecondPerson)
         ) && self.is_unacknowledged(self.queued.topic())
     }
@@ -201,10 +201,12 @@ impl<'a> Notification<'a> {
 
     fn rings_for_today(&self) -> bool {
         let QueuedMail {
-            row, subscription, ..
+            send_reason,
+            subscription,
+            ..
         } = self.queued;
         self.urgency() == Urgency::Today
-            && row.is_some_and(|it| self.comparison().rings_for_today(subscription, it))
+            && send_reason.is_some_and(|it| self.comparison().rings_for_today(subscription, it))
     }
 
     fn is_relief(&self) -> bool {
@@ -365,7 +367,11 @@ impl<'a> Notification<'a> {
     }
 
     fn ends_pages(&self) -> bool {
-        self.queued.is_to_pager() && self.queued.row.is_some_and(SendReason::is_good_news)
+        self.queued.is_to_pager()
+            && self
+                .queued
+                .send_reason
+                .is_some_and(SendReason::is_good_news)
     }
 
     pub(crate) fn check_events(&self) -> Vec<CheckEvent> {

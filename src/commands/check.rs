@@ -86,8 +86,10 @@ fn dry_run(context: &Context, format: cli::OutputFormat) -> Result<Completion, C
             "would mail {}: {subject}",
             context.settings.label(&to)
         ));
-        mails.push(json!({"to": to, "subject": subject, "reason": mail.row.map(SendReason::name)}));
-        reasons.extend(mail.row);
+        mails.push(
+            json!({"to": to, "subject": subject, "reason": mail.send_reason.map(SendReason::name)}),
+        );
+        reasons.extend(mail.send_reason);
     }
     let others = state.queue.len() - mails.len();
     for (recipient, news) in pass::damage::due(context, &state, &evaluation.routing) {

@@ -41,7 +41,7 @@ pub(crate) enum EventKind {
         more: u32,
         #[serde(rename = "fate")]
         outcome: MailOutcome,
-        /// The name of the row that made the mail due.
+        /// The name of the send reason that made the mail due.
         #[serde(default, skip_serializing_if = "is_default")]
         reason: Option<String>,
     },
@@ -150,7 +150,7 @@ impl Event {
             subject: subject.map(str::to_owned),
             to: vec![recipient_name(mail.address())],
             more: 0,
-            reason: mail.row.map(|it| it.name().to_owned()),
+            reason: mail.send_reason.map(|it| it.name().to_owned()),
             outcome,
         };
         let origin = fnv1a(format!("{}/{}", mail.id, mail.attempts).as_bytes());

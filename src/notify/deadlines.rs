@@ -1,5 +1,5 @@
-//! The table that says when a mail leaves. Each piece of [`News`] has a row, and so a deadline. The
-//! mail leaves at the earliest one, and carries all the news.
+//! The table that says when a mail leaves. Each piece of [`News`] has a [`SendReason`], and so a
+//! deadline. The mail leaves at the earliest one, and carries all the news.
 //!
 //! A deadline is a start time plus the wait in the table. The function that finds the news chooses
 //! the start time. These functions postpone it, by waits that depend on the cluster or the settings:
@@ -16,7 +16,7 @@
 //!
 //! During quiet hours, [`plan`](super::plan) may also hold a mail that is due.
 //!
-//! The table keeps the five promises of the guide. petanotify-alerts(7) describes each row, and a
+//! The table keeps the five promises of the guide. petanotify-alerts(7) describes each reason, and a
 //! test compares the two.
 
 use std::time::Duration;
@@ -26,8 +26,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::monitor::timing::{FOLLOW_UP_HOLD, FOLLOW_UP_WINDOW, LONG_REST, RECOVERY_GRACE, REST};
 
-/// Why a mail is sent: one row of the table. Of several rows that are due, the first names the
-/// mail. The aliases are rows of release 1.5, which a queued mail may have.
+/// Why a mail is sent. Of several reasons that are due, the first names the mail. The aliases are
+/// reasons of release 1.5, which a queued mail may have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SendReason {
@@ -150,12 +150,12 @@ impl SendReason {
         self.is_release() || matches!(self, SendReason::PartSolved | SendReason::Undelivered)
     }
 
-    /// Returns news of this row, whose wait begins at `time`.
+    /// Returns news with this reason, whose wait begins at `time`.
     pub(super) fn since(self, time: Timestamp) -> News {
         let deadline = later(time, self.entry().1);
         News {
             deadline,
-            row: self,
+            send_reason: self,
         }
     }
 }
@@ -164,7 +164,7 @@ impl SendReason {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct News {
     pub deadline: Timestamp,
-    pub row: SendReason,
+    pub send_reason: SendReason,
 }
 
 pub(super) fn later(time: Timestamp, by: Duration) -> Timestamp {

@@ -253,7 +253,7 @@ impl<'a> ProblemDiff<'a> {
             .filter(|(_, problem)| problem.is_active())
     }
 
-    /// Returns a row if more machines are down than the recipient's mails have said.
+    /// Returns a send reason if more machines are down than the recipient's mails have said.
     pub(super) fn growth(
         &self,
         last_notified: &LastNotified,

@@ -109,16 +109,16 @@ impl Extent {
         }
     }
 
-    /// Returns the row for an outage that is larger than `reported`.
+    /// Returns the send reason for an outage that is larger than `reported`.
     pub(super) fn growth_since(&self, reported: &Extent) -> Option<SendReason> {
         if self.whole_machines > reported.whole_machines || self.nodes > reported.nodes {
             return Some(SendReason::LargerOutage);
         }
-        let row = if self.machines > FEW_MACHINES {
+        let send_reason = if self.machines > FEW_MACHINES {
             SendReason::FurtherProblem
         } else {
             SendReason::LargerOutage
         };
-        (self.machines > reported.machines).then_some(row)
+        (self.machines > reported.machines).then_some(send_reason)
     }
 }

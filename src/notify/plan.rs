@@ -63,15 +63,15 @@ impl Plan {
     /// Returns whether bad news of this topic waits for its deadline.
     fn has_pending_alert(&self, topic: Topic) -> bool {
         let waits = self.waits.iter().filter(|(_, of, _)| *of == topic);
-        let mut rows = waits.filter_map(|(.., wait)| Some(wait.next?.row));
-        rows.any(|row| {
-            !row.is_good_news()
+        let mut send_reasons = waits.filter_map(|(.., wait)| Some(wait.next?.send_reason));
+        send_reasons.any(|send_reason| {
+            !send_reason.is_good_news()
                 && ![
                     SendReason::Reminder,
                     SendReason::Repeat,
                     SendReason::SecondPerson,
                 ]
-                .contains(&row)
+                .contains(&send_reason)
         })
     }
 }
@@ -181,7 +181,7 @@ impl Planner<'_> {
         let informed: HashSet<Option<String>> = leaving.map(to).collect();
         self.queue.0.retain(|it| {
             let is_relief =
-                it.topic() == Topic::Capacity && it.row.is_some_and(SendReason::is_relief);
+                it.topic() == Topic::Capacity && it.send_reason.is_some_and(SendReason::is_relief);
             !is_relief || it.is_to_pager() || !informed.contains(&to(it))
         });
     }
@@ -448,9 +448,9 @@ impl Planner<'_> {
         }
         let may_wait = recipient.quiet_hours.is_some()
             && !is_urgent
-            && matches!(decision, Decision::Send(_, row) if !input.is_called(row));
+            && matches!(decision, Decision::Send(_, send_reason) if !input.is_called(send_reason));
         let quiet_until = may_wait.then(|| (rules.quiet_until)(recipient)).flatten();
-        // A takeover passes quiet hours because it makes no sound, so no louder row may name its mail.
+        // A takeover passes quiet hours because it makes no sound, so no louder reason may name its mail.
         let (decision, held_until) = match quiet_until {
             Some(_) if input.has_takeover() => (
                 Decision::Send(MailKind::Reminder, SendReason::TakenOver),
@@ -458,8 +458,8 @@ impl Planner<'_> {
             ),
             _ => (decision, quiet_until),
         };
-        let (kind, row) = match decision {
-            Decision::Send(kind, row) => (kind, row),
+        let (kind, send_reason) = match decision {
+            Decision::Send(kind, send_reason) => (kind, send_reason),
             Decision::Wait(reason) => return Planned::Nothing(reason),
         };
         let mut new = QueuedMail::new(
@@ -470,7 +470,7 @@ impl Planner<'_> {
             now,
         );
         (new.since, new.category) = (needed_since, diff.main_category(topic));
-        new.row = Some(row);
+        new.send_reason = Some(send_reason);
         let mut mail = refresh_queued(before, new, topic_state.last_change());
         mail.hold_until(held_until, now);
         Planned::Mail(Box::new(mail))
@@ -497,7 +497,7 @@ impl Planner<'_> {
         if let QueueExit::Delivered(sent) = &ending {
             // A relief that is still queued must find the "now" that it takes back.
             let is_relief = |it: &QueuedMail| {
-                it.row.is_some_and(SendReason::is_relief) && it.address() == mail.address()
+                it.send_reason.is_some_and(SendReason::is_relief) && it.address() == mail.address()
             };
             let calms =
                 sent.answers.is_some_and(|it| it.is_calm) && !self.queue.iter().any(is_relief);
@@ -556,11 +556,11 @@ fn refresh_queued(queued: Option<QueuedMail>, new: QueuedMail, last_change: u64)
     };
     (mail.kind, mail.since, mail.category) = (new.kind, new.since, new.category);
     mail.subscription = new.subscription;
-    mail.row = new
-        .row
+    mail.send_reason = new
+        .send_reason
         .filter(|it| *it != SendReason::Undelivered)
-        .or(mail.row.filter(|it| *it != SendReason::TakenOver))
-        .or(new.row);
+        .or(mail.send_reason.filter(|it| *it != SendReason::TakenOver))
+        .or(new.send_reason);
     if last_change > mail.tried {
         mail.next_attempt = None;
     }

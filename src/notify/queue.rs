@@ -66,14 +66,14 @@ pub struct QueuedMail {
     /// Each pass updates the kind until the mail is sent, because the situation may change while
     /// the mail waits.
     pub kind: MailKind,
-    /// The row of the table of deadlines that made the mail due. `None` if an earlier release
-    /// queued it.
+    /// What made the mail due. `None` if an earlier release queued it.
     #[serde(
+        rename = "row",
         default,
         deserialize_with = "deserialize_or_default",
         skip_serializing_if = "Option::is_none"
     )]
-    pub row: Option<SendReason>,
+    pub send_reason: Option<SendReason>,
     /// When the recipient first needed this mail.
     pub since: Timestamp,
     pub attempts: u32,
@@ -116,7 +116,7 @@ impl QueuedMail {
             category: topic.categories().next().unwrap_or(Category::Capacity),
             subscription,
             kind,
-            row: None,
+            send_reason: None,
             since: now,
             attempts: 0,
             last_attempt: None,

@@ -74,8 +74,8 @@ impl SentMail {
             .open_alerts
             .after_events(events.unwrap_or_default());
         if mail.is_to_pager() {
-            open_alerts.pages = pages::after_message(found, mail.row);
-            if pages::is_silent(mail.row) {
+            open_alerts.pages = pages::after_message(found, mail.send_reason);
+            if pages::is_silent(mail.send_reason) {
                 listed = pages::without_unpaged(found, &listed);
             }
         }
@@ -89,7 +89,7 @@ impl SentMail {
             answers: Some(answers),
             digest: diff.digest(),
             is_reminder: mail.kind == MailKind::Reminder,
-            is_on_call: mail.row.is_some_and(SendReason::is_on_call),
+            is_on_call: mail.send_reason.is_some_and(SendReason::is_on_call),
             is_good_news: found.is_good_news(),
             extent: Extent::measure(diff.active(), &cluster.topology).with_harms(&harms),
             harms: Some(harms),
@@ -128,7 +128,7 @@ fn answers_of(
             && assessment.wakes_for(other)
             && told.is_some_and(LastNotified::was_urgent)
     });
-    let is_takeover = mail.row == Some(SendReason::TakenOver);
+    let is_takeover = mail.send_reason == Some(SendReason::TakenOver);
     let wakes = assessment.wakes_for(mail.topic()) || (assessment.wakes() && !is_owned_elsewhere);
     // Whoever was woken for an acknowledged harm hears of its end, too (promise 4).
     let is_unrelieved = before.was_urgent()

@@ -83,14 +83,20 @@ impl Comparison<'_> {
         (is_over && has_rest() && do_clients_work).then(|| SendReason::FailureOver.since(self.now))
     }
 
-    /// Returns whether a message of this row rings, although nobody has to act now.
-    pub(crate) fn rings_for_today(self, subscription: &Subscription, row: SendReason) -> bool {
+    /// Returns whether a message with this reason rings, although nobody has to act now.
+    pub(crate) fn rings_for_today(
+        self,
+        subscription: &Subscription,
+        send_reason: SendReason,
+    ) -> bool {
         let is_pressing =
             |(_, it): &ProblemRef<'_>| is_unacknowledged(it) && it.pressing_since.is_some();
         let has_news = || {
             self.diff.new.iter().any(is_pressing) || self.became_pressing(subscription).is_some()
         };
-        self.is_called_today(subscription) && !row.is_release() && (row.renews_call() || has_news())
+        self.is_called_today(subscription)
+            && !send_reason.is_release()
+            && (send_reason.renews_call() || has_news())
     }
 
     /// Returns whether a mail would report the end of a problem that has woken the recipient.

@@ -39,7 +39,7 @@ pub(crate) struct Alert {
     #[serde(skip_serializing_if = "Severity::is_warning")]
     severity: Severity,
     pub subject: String,
-    /// The row of the table of deadlines that made the first of the mails due.
+    /// What made the first of the mails due.
     reason: Option<&'static str>,
     recipients: Vec<String>,
     /// Fields that programs search the log for, such as `check=osds`.
@@ -146,7 +146,7 @@ fn new_alerts(context: &Context, state: &State) -> Vec<Alert> {
                     .and_then(TopicState::severity)
                     .unwrap_or_default(),
                 subject: mail_subject(context, state, mail),
-                reason: mail.row.map(SendReason::name),
+                reason: mail.send_reason.map(SendReason::name),
                 recipients: Vec::from_iter(to),
                 details: log_fields(state, mail),
             }),

@@ -61,9 +61,9 @@ fn describe_wait(wait: &Wait, topic: Topic, now: Timestamp, zone: &TimeZone) -> 
     let reason = match &wait.reason {
         WaitReason::AllWell => return None,
         WaitReason::Notified(when) => {
-            let has_news = wait
-                .next
-                .is_some_and(|it| !matches!(it.row, SendReason::Reminder | SendReason::Repeat));
+            let has_news = wait.next.is_some_and(|it| {
+                !matches!(it.send_reason, SendReason::Reminder | SendReason::Repeat)
+            });
             let since = if has_news { "" } else { ", nothing new since" };
             format!("notified at {} about {about}{since}", at(*when))
         }
@@ -110,8 +110,15 @@ fn describe_wait(wait: &Wait, topic: Topic, now: Timestamp, zone: &TimeZone) -> 
         }
     };
     Some(match wait.next {
-        Some(News { deadline, row }) => {
-            format!("{reason}; next mail at {} ({})", at(deadline), row.name())
+        Some(News {
+            deadline,
+            send_reason,
+        }) => {
+            format!(
+                "{reason}; next mail at {} ({})",
+                at(deadline),
+                send_reason.name()
+            )
         }
         None => reason,
     })

@@ -11,7 +11,7 @@ const GUIDE: [&str; 4] = [
     include_str!("../../../man/troubleshooting.md"),
 ];
 
-const ROWS: [SendReason; SendReason::Reminder as usize + 1] = [
+const SEND_REASONS: [SendReason; SendReason::Reminder as usize + 1] = [
     SendReason::SecondPerson,
     SendReason::Harm,
     SendReason::Worse,
@@ -44,15 +44,15 @@ fn in_words(time: Duration) -> String {
 }
 
 #[test]
-fn manual_has_each_row_with_its_wait_and_no_other() {
+fn manual_has_each_send_reason_with_its_wait_and_no_other() {
     let table = MANUAL
         .split(".Ss The deadlines\n")
         .nth(1)
         .unwrap_or_default();
     let lines = table.lines().take_while(|it| *it != ".El");
     let listed: Vec<&str> = lines.filter_map(|it| it.strip_prefix(".It ")).collect();
-    let expected = ROWS.map(|row| {
-        let Entry(name, wait, audience) = row.entry();
+    let expected = SEND_REASONS.map(|send_reason| {
+        let Entry(name, wait, audience) = send_reason.entry();
         let wait = match wait {
             Duration::ZERO => "at once".to_owned(),
             _ => format!("after {}", in_words(wait)),
@@ -125,7 +125,7 @@ fn manual_has_the_durations_of_the_code() {
 }
 
 #[test]
-fn stored_rows_of_release_1_5_parse() {
+fn stored_send_reasons_of_release_1_5_parse() {
     let names = "second_person harm critical_problem larger_outage first_failure finding
         further_problem storm returning_harm back_again stays_down broken_promise not_restored
         all_clear failure_over relief relief_before_all_clear relief_after_relapses part_solved

@@ -547,11 +547,13 @@ fn good_news_does_not_postpone_the_next_failure() {
 }
 
 #[test]
-fn decision_names_its_row_or_the_earliest_deadline() {
+fn decision_names_its_send_reason_or_the_earliest_deadline() {
     let mut reader = Reader::new();
     let mut decide = |minute, names| match reader.decide(minute, names, Harm::None) {
-        Decision::Send(_, row) => (row, None),
-        Decision::Wait(Wait { next, .. }) => (next.unwrap().row, Some(next.unwrap().deadline)),
+        Decision::Send(_, send_reason) => (send_reason, None),
+        Decision::Wait(Wait { next, .. }) => {
+            (next.unwrap().send_reason, Some(next.unwrap().deadline))
+        }
     };
     assert_eq!(decide(0, "osd.11"), (SendReason::FirstFailure, None));
     assert_eq!(decide(1, "osd.11 osd.21"), (SendReason::LargerOutage, None));

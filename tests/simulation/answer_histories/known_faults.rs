@@ -15,7 +15,7 @@ pub(super) const IN_HISTORIES: KnownFaults = &[
 pub(super) const IN_RESTLESS_HISTORIES: KnownFaults = &[
     // This is the same as above.
     ("a mail reports an end again", &[(62, 1)]),
-    // The row "stays down" applies only once, but the judge expects it each time.
+    // The send reason "stays down" applies only once, but the judge expects it each time.
     (
         "promise 2: what came and went, and now stays down, gets no mail",
         &[(68, 2), (70, 1), (88, 1), (94, 4)],
