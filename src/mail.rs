@@ -46,12 +46,10 @@ use crate::monitor::problems::incident::{Ack, Incident, TopicState};
 use crate::monitor::problems::silence::Holder;
 use crate::monitor::{Topic, age};
 use crate::notify::check_events::CheckEvent;
-use crate::notify::deadlines::SendReason;
 use crate::notify::diff::{ProblemDiff, ProblemRef};
 use crate::notify::log::{LastNotified, NotificationLog, recipient_key};
 use crate::notify::news::Comparison;
-use crate::notify::on_call::{Call, is_awake};
-use crate::notify::open_alerts::page_keys;
+use crate::notify::on_call::{self, is_awake};
 use crate::notify::pages;
 use crate::notify::queue::{MailKind, QueuedMail};
 use crate::text::{fnv1a, format_clock_time, format_time, sanitize_name};
@@ -175,28 +173,8 @@ impl<'a> Notification<'a> {
         holders.filter(move |it| keys.contains(&it.key) && has_ended(it.key))
     }
 
-    /// Returns the acknowledgement that this mail is sent for.
     fn takeover(&self) -> Option<&'a Ack> {
-        self.incident
-            .last_ack()
-            .filter(|_| self.queued.send_reason == Some(SendReason::TakenOver))
-    }
-
-    /// Returns whether the mail is sent because nobody has acknowledged what is urgent.
-    fn is_call(&self) -> bool {
-        matches!(
-            self.queued.send_reason,
-            Some(SendReason::Repeat | SendReason::SecondPerson)
-        ) && self.is_unacknowledged(self.queued.topic())
-    }
-
-    fn is_unacknowledged(&self, topic: Topic) -> bool {
-        let call = Call::of(self.cluster, topic).for_reader(
-            self.cluster,
-            topic,
-            &self.queued.subscription,
-        );
-        matches!(call, Call::Open(_))
+        self.queued.takeover(self.incident)
     }
 
     fn rings_for_today(&self) -> bool {
@@ -326,52 +304,8 @@ impl<'a> Notification<'a> {
         }
     }
 
-    /// Returns the keys of the alerts that this mail opens, acknowledges or closes in a pager such as PagerDuty.
-    ///
-    /// Each new failure gets its own key. Otherwise, the pager would not ring for it while an
-    /// earlier alert is open. A key begins with the cluster's name, because incidents of two
-    /// clusters may have the same id.
-    pub(crate) fn pager_keys(&self) -> Vec<String> {
-        let incident = self
-            .last_notified
-            .thread_incident()
-            .unwrap_or(&self.incident.id);
-        let key = |cluster: &str, page: &str| format!("{}/{page}", sanitize_name(cluster));
-        let LastNotified {
-            number,
-            open_alerts,
-            ..
-        } = &self.last_notified;
-        if self.queued.kind != MailKind::Cleared && self.takeover().is_none() && !self.ends_pages()
-        {
-            let next = number.saturating_add(1);
-            return page_keys(incident, next..=next)
-                .map(|it| key(self.name, &it))
-                .collect();
-        }
-        let numbers = match self.takeover() {
-            Some(_) => {
-                &(1..=*number).collect::<BTreeSet<_>>() - &pages::unacknowledged(self.comparison())
-            }
-            None if self.ends_pages() => pages::ended(self.comparison()),
-            None => (1..=*number).collect(),
-        };
-        let inherited = open_alerts
-            .inherited_page_keys()
-            .filter(|_| !self.ends_pages());
-        let pages = page_keys(incident, numbers.into_iter()).chain(inherited);
-        let former = open_alerts.former_names.iter().map(String::as_str);
-        let names: BTreeSet<&str> = former.chain([self.name]).collect();
-        let keys = pages.flat_map(|page| names.iter().map(move |name| key(name, &page)));
-        keys.collect()
-    }
-
-    fn ends_pages(&self) -> bool {
-        self.queued.is_to_pager()
-            && self
-                .queued
-                .send_reason
-                .is_some_and(SendReason::is_good_news)
+    fn pager_keys(&self) -> Vec<String> {
+        pages::pager_keys(self.comparison(), self.queued, self.incident, self.name)
     }
 
     pub(crate) fn check_events(&self) -> Vec<CheckEvent> {
@@ -419,7 +353,10 @@ impl<'a> Notification<'a> {
             self.is_relief(),
             self.last_notified.was_relieved,
             self.queued.attempts == 0,
-            (self.is_call(), self.takeover().is_some()),
+            (
+                on_call::is_call(self.cluster, self.queued),
+                self.takeover().is_some(),
+            ),
         );
         format!(
             "{topic} {kind:?} {released:?} {number} {severity:?} {delay:?} {is_good} {digest} {thread:?}"

@@ -20,6 +20,7 @@ use crate::monitor::timing::{LONG_REST, UNREACHED_FOR};
 use crate::monitor::{Category, Topic, age};
 use crate::notify::diff::ProblemRef;
 use crate::notify::log::recipient_key;
+use crate::notify::on_call;
 use crate::notify::queue::MailKind;
 use crate::text::{format_clock_time, format_time, one_line, sanitize_name};
 use crate::tr;
@@ -132,7 +133,8 @@ impl Layout<'_> {
 
     fn call_block(&self) -> Block {
         let catalog = &*self.sender.catalog;
-        let step = self.notification.is_call().then(|| {
+        let is_call = on_call::is_call(self.notification.cluster, self.notification.queued);
+        let step = is_call.then(|| {
             let command = Command::TakeOver(Word::new(&self.notification.incident.id));
             StepText::with_command(&tr!(catalog, "step-take-over"), command)
         });
@@ -440,12 +442,16 @@ impl WebhookMessage {
             ) && !notification.has_only_recoveries(),
             is_report: false,
             is_takeover: notification.takeover().is_some(),
-            ends_pages: notification.ends_pages(),
+            ends_pages: notification.queued.ends_pages(),
             ends_ringing: notification.was_woken
                 && !notification.cluster.assessment().wakes()
-                && !Topic::ALL
-                    .into_iter()
-                    .any(|it| notification.is_unacknowledged(it)),
+                && !Topic::ALL.into_iter().any(|it| {
+                    on_call::is_open_for(
+                        notification.cluster,
+                        it,
+                        &notification.queued.subscription,
+                    )
+                }),
             pages: notification.pager_keys(),
             events: notification.check_events(),
         }

@@ -15,6 +15,7 @@ use super::diff::Subscription;
 use super::log::{SentMail, recipient_key};
 use super::outcome::FailedAttempt;
 use crate::config::Destination;
+use crate::monitor::problems::incident::{Ack, Incident};
 use crate::monitor::timing::MAX_RETRY_PAUSE;
 use crate::monitor::{Category, Topic, age};
 use crate::stored::deserialize_or_default;
@@ -181,6 +182,17 @@ impl QueuedMail {
         let is_time = |next| next <= now || age(now, next) > MAX_RETRY_PAUSE;
         let is_free = self.to.is_some() && self.held_until.is_none();
         is_free && self.next_attempt.is_none_or(is_time)
+    }
+
+    /// Returns the acknowledgement that this mail is sent for.
+    pub(crate) fn takeover<'a>(&self, incident: &'a Incident) -> Option<&'a Ack> {
+        incident
+            .last_ack()
+            .filter(|_| self.send_reason == Some(SendReason::TakenOver))
+    }
+
+    pub(crate) fn ends_pages(&self) -> bool {
+        self.is_to_pager() && self.send_reason.is_some_and(SendReason::is_good_news)
     }
 }
 
