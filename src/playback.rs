@@ -2,8 +2,9 @@
 //! thousands of passes, or stop between two steps. Other tests run the real pass with
 //! [`run_simulated`](crate::app::run_simulated).
 //!
-//! The steps and their order are those of [`crate::pass`]. The caller plays the cluster and the
-//! mail server. The history of incidents and the record of failing servers are not kept.
+//! It calls the pure steps of [`crate::pass`], in the same order. The caller plays the cluster and
+//! the mail server. There are no weekly maintenance windows, and the history of incidents and the
+//! record of failing servers are not kept.
 
 use std::time::Duration;
 
@@ -82,7 +83,7 @@ impl<'a> PlayedPass<'a> {
             self.now,
             patience,
         );
-        while let (Some(Ok(health)), Some(Ok(tree))) = (&mut observed.health, &observed.osds)
+        while let (Some(Ok(health)), Some(Ok(tree))) = (&mut observed.health, &mut observed.osds)
             && let Some(wait) = settling.next_wait((health, tree), self.now + waited, waited)
         {
             waited += wait;
@@ -103,7 +104,8 @@ impl<'a> PlayedPass<'a> {
             notify: self.notify,
             nodes_prefix: "PetaSAN/Nodes/",
         };
-        state.cluster.evaluate(observed, rules, self.now);
+        state.begin_planned_silences(&[], || TimeZone::UTC, self.now);
+        state.evaluate(observed, rules, self.now);
         self.plan(state);
     }
 

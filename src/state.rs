@@ -30,7 +30,10 @@ use crate::history::History;
 use crate::history::event::MailOutcome;
 use crate::mail::{MailSource, Notification};
 use crate::monitor::Topic;
+use crate::monitor::checks::EvaluationRules;
 use crate::monitor::cluster::Cluster;
+use crate::monitor::evaluation::Observations;
+use crate::monitor::names::missing_pools;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::incident::TopicState;
 use crate::notify::contacts::Contacts;
@@ -190,6 +193,24 @@ impl State {
         let time = self.clock.map_or(0, |clock| clock.wall.as_millisecond());
         let next = self.serial.saturating_add(1);
         self.serial = next.max(u64::try_from(time).unwrap_or(0));
+    }
+
+    /// Updates the problems with the answers of this pass.
+    pub(crate) fn evaluate(
+        &mut self,
+        observed: Observations,
+        rules: EvaluationRules<'_>,
+        now: Timestamp,
+    ) {
+        // A harm that begins in this pass must not count as reported. But only a state of release
+        // 1.4, which records answers, shows the whole assessment of its last pass.
+        self.notified
+            .adopt_harms(self.cluster.assessment(), |it| it.answers.is_some());
+        let space = observed.space.iter().flatten();
+        self.cluster.missing_pools = space
+            .flat_map(|it| missing_pools(&rules.checks.pools, it))
+            .collect();
+        self.cluster.evaluate(observed, rules, now);
     }
 
     pub fn plan_mails(&mut self, rules: &MailRules<'_>, now: Timestamp) -> Plan {

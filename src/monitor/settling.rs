@@ -70,13 +70,14 @@ impl<'a> Settling<'a> {
     }
 
     /// Returns how long to wait before asking again, or `None` if these answers count. Sets
-    /// [`Health::is_current`] and [`Health::may_be_frozen`].
+    /// [`Health::is_current`] and [`Health::may_be_frozen`], and marks the ids that never started.
     pub(crate) fn next_wait(
         &mut self,
-        (health, tree): (&mut Health, &OsdTree),
+        (health, tree): (&mut Health, &mut OsdTree),
         received_at: Timestamp,
         waited: Duration,
     ) -> Option<Duration> {
+        tree.set_never_started(&self.before.topology.never_started);
         self.down.take_if(|(ids, _)| !tree.down.keys().eq(&*ids));
         let (_, changed) =
             (self.down).get_or_insert_with(|| (tree.down.keys().copied().collect(), waited));
@@ -390,7 +391,7 @@ mod tests {
             let mut health = with(groups);
             let mut settling = Settling::new(&before, None, &checks, NOW, 2 * PG_STATS_LAG);
             let mut waited = Duration::ZERO;
-            while let Some(wait) = settling.next_wait((&mut health, &tree), NOW, waited) {
+            while let Some(wait) = settling.next_wait((&mut health, &mut tree), NOW, waited) {
                 waited += wait;
             }
             let first = Impact::from_health(&health, |_| false, before.impact);

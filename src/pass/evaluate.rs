@@ -12,7 +12,6 @@ use crate::config::Severity;
 use crate::monitor::Category;
 use crate::monitor::checks::EvaluationRules;
 use crate::monitor::evaluation::Observations;
-use crate::monitor::names::missing_pools;
 use crate::monitor::problems::incident::TopicState;
 use crate::notify::contacts::Contacts;
 use crate::notify::deadlines::SendReason;
@@ -84,19 +83,8 @@ pub(crate) fn evaluate(
     };
     state.resolve_working_contacts(context.now);
     catch_up_history(context, state);
-    // A harm that begins in this pass must not count as reported. But only a state of release 1.4,
-    // which records answers, shows the whole assessment of its last pass.
-    state
-        .notified
-        .adopt_harms(state.cluster.assessment(), |it| it.answers.is_some());
-    state.cluster.missing_pools = observed
-        .space
-        .iter()
-        .flatten()
-        .flat_map(|it| missing_pools(&settings.checks.pools, it))
-        .collect();
     let disks = observed.disks.clone();
-    state.cluster.evaluate(observed, rules, context.now);
+    state.evaluate(observed, rules, context.now);
     if let Some(disks) = &disks {
         state.history.damage.observe(disks, state.cluster.revision);
     }

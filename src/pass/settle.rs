@@ -28,7 +28,6 @@ pub(super) fn settle(
     let begin = Instant::now();
     let mut has_waited = false;
     while let (Some(Ok(health)), Some(Ok(tree))) = (&mut answers.health, &mut answers.osd_tree) {
-        tree.set_never_started(&before.topology.never_started);
         let Some(wait) = settling.next_wait((health, tree), answers.received_at, begin.elapsed())
         else {
             break;
