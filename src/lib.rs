@@ -27,6 +27,27 @@
 //! 7. The state is saved again. [`report::metrics`] are written, and [`clients::heartbeat`] reports
 //!    that the pass was complete.
 //!
+//! # Terms
+//! The glossary in `man/alerts.md` has the words that users see.
+//!
+//! | term | meaning |
+//! | --- | --- |
+//! | entity | What can have a problem, such as an OSD, a node or a health code. |
+//! | problem | What is wrong with one entity. It is stored until its all-clear. |
+//! | topic | Capacity or outage. Each has its own incident and mail thread. |
+//! | assessment | What all problems together mean for clients, data and urgency. |
+//! | reason | One statement of the assessment, with the problems behind it. |
+//! | harm | An effect on clients or data, with its kind, objects and extent. |
+//! | spell | The time for which a harm or a statement has held. |
+//! | witness | The last part of Ceph that has answered: none, the monitors or the manager. |
+//! | send reason | Why a mail is due. It decides the deadline. |
+//! | relief | The mail "no longer urgent". |
+//! | answered | Ceph, Consul or a server has replied. Never said of people. |
+//! | acknowledged | Covered by `petanotify ack`. |
+//! | attended | Acknowledged, silenced or muted, so that it wakes nobody. |
+//! | told | Reported to this recipient by their last mail. |
+//! | last seen | As it was when Ceph last answered. |
+//!
 //! # Layers
 //! A module imports only modules that come later in this list. A test enforces that.
 //!

@@ -1,5 +1,5 @@
-//! Updates the problems from the answers of Ceph and Consul. This file has only the order of the
-//! steps.
+//! Updates the problems from the answers of Ceph and Consul: the [`Observations`] of a pass, the
+//! order of the steps, and the small steps that belong to no check.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -92,14 +92,13 @@ struct Candidates {
 }
 
 impl StateStore {
-    /// Creates a store, without touching the disk. While the state file `first` can't be written,
-    /// the state is saved in `second`. By default, `second` is in the same folder. That helps only
-    /// if the problem is the file itself, and not the folder or the disk.
-    pub fn new(first: PathBuf, second: Option<PathBuf>) -> Self {
-        let second = second.unwrap_or_else(|| with_suffix(&first, ".second"));
+    /// Creates a store, without touching the disk. While `regular_file` can't be written, the state
+    /// is saved in `fallback_file`. By default, that is in the same folder, which helps only if the
+    /// problem is the file itself, and not the folder or the disk.
+    pub fn new(regular_file: PathBuf, fallback_file: Option<PathBuf>) -> Self {
         StateStore {
-            regular_file: first,
-            fallback_file: second,
+            fallback_file: fallback_file.unwrap_or_else(|| with_suffix(&regular_file, ".second")),
+            regular_file,
             is_temporary: false,
         }
     }
@@ -136,10 +135,10 @@ impl StateStore {
             LockHolder::Pass => (".lock", "run"),
             LockHolder::Change => (".change.lock", "petanotify"),
         };
-        let [first, second] =
+        let [regular, fallback] =
             [&self.regular_file, &self.fallback_file].map(|file| with_suffix(file, suffix));
-        let (file, path) = open_lock(first)
-            .or_else(|error| open_lock(second).map_err(|_| error))
+        let (file, path) = open_lock(regular)
+            .or_else(|error| open_lock(fallback).map_err(|_| error))
             .map_err(LockError::Unusable)?;
         let begin = Instant::now();
         while let Err(error) = FileExt::try_lock_exclusive(&file) {
@@ -172,9 +171,9 @@ impl StateStore {
         }
     }
 
-    /// Returns the newest state from three files: the state file, its backup, and `second`, which
-    /// is used while the state file can't be written. Renames files that can't be used, for example
-    /// because they are broken, or because a later release wrote them.
+    /// Returns the newest state from three files: the state file, its backup, and the fallback
+    /// file, which is used while the state file can't be written. Renames files that can't be used,
+    /// for example because they are broken, or because a later release wrote them.
     pub(crate) fn load(&self, lock: &mut Lock, now: Clock) -> LoadedState {
         let found = self.find_newest(|path, reason| set_aside(path, reason, now.wall));
         lock.is_state_file_unreadable = found.unread.is_some();
@@ -232,7 +231,7 @@ impl StateStore {
     }
 
     /// Returns the ids of the mails that petanotify 0.1 sent after it last saved its state. It kept
-    /// them in two files: one belongs to the state file and its backup, the other one to `second`.
+    /// them in two files: one for the state file and its backup, and one for the fallback file.
     fn sent_by_0_1(&self) -> Vec<u8> {
         let lists =
             [&self.regular_file, &self.fallback_file].map(|file| with_suffix(file, ".sent"));
@@ -273,7 +272,7 @@ impl StateStore {
     /// file becomes the backup.
     ///
     /// `petanotify check` first applies the changes that commands have saved meanwhile. If the
-    /// state file can't be written, saves the state in `second` instead, and returns the reason.
+    /// state file can't be written, saves the state in the fallback file, and returns the reason.
     pub(crate) fn save(
         &self,
         lock: &Lock,
@@ -302,7 +301,7 @@ impl StateStore {
             )
         };
         let Err(error) = home else {
-            // The state in `second` is now outdated. If the file can't be removed, its lower serial
+            // The fallback file is now outdated. If it can't be removed, its lower serial
             // shows that it is older.
             let _ = fs::remove_file(&self.fallback_file);
             return Ok(None);
@@ -311,21 +310,21 @@ impl StateStore {
             "cannot save the state to {}",
             self.regular_file.display()
         ));
-        let second = self.fallback_file.display();
+        let fallback = self.fallback_file.display();
         let in_fallback = create_parent_folder(&self.fallback_file)
             .and_then(|()| replace_atomically(&self.fallback_file, &text, None));
         if let Err(worse) = in_fallback {
-            return Err(error.context(format!("cannot save it to {second} either: {worse:#}")));
+            return Err(error.context(format!("cannot save it to {fallback} either: {worse:#}")));
         }
-        // If `second` is in another folder, that folder is in memory (`/run`), and a restart of the
-        // machine deletes the file.
+        // If the fallback file is in another folder, that is in memory (`/run`), and a restart of
+        // the machine deletes the file.
         let until = if folder_of(&self.fallback_file) == folder_of(&self.regular_file) {
             ""
         } else {
             " until the next start of this machine"
         };
         Ok(Some(error.context(format!(
-            "what is to be remembered is in {second}{until}"
+            "what is to be remembered is in {fallback}{until}"
         ))))
     }
 
@@ -448,7 +447,7 @@ mod tests {
         for (home, backup, second, serves) in [
             (Of(7), Of(6), Nothing, 7),
             (Of(7), Of(6), Of(9), 9),
-            // The second file could not be removed, although it is outdated. Its lower serial shows
+            // The fallback file could not be removed, although it is outdated. Its lower serial shows
             // that it is older.
             (Of(7), Of(6), Of(5), 7),
             (Of(7), Text("torn"), Text("torn"), 7),
