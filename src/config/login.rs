@@ -37,7 +37,8 @@ pub struct OAuth2 {
 }
 
 impl Login {
-    /// Only PetaSAN's settings can have an empty password. It may mean that the server needs no login.
+    /// Only PetaSAN's settings can have an empty password. It may mean that the server needs no
+    /// login.
     pub(crate) fn has_empty_password(&self) -> bool {
         matches!(&self.credential, Credential::Password(it) if it.reveal().is_empty())
     }

@@ -189,8 +189,8 @@ fn build_recipients(raw: &mut RawSettings) -> Vec<Recipient> {
         if chat.is_none() && !names.iter().any(|name| raw.is_configured(name)) {
             let origin = Origin::File { line };
             let message = "left out, for it has no address";
-            // A template may leave a recipient blank or switch it off. But `None` is what a template
-            // writes for a variable that is missing.
+            // A template may leave a recipient blank or switch it off. But `None` is what a
+            // template writes for a variable that is missing.
             let is_on_purpose = |given: &&RawValue| {
                 given.is_blank()
                     || matches!(given, RawValue::One(word) if is_switch_word(word.trim()))

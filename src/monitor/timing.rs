@@ -31,7 +31,8 @@ pub(crate) const REPORTS_LATE: Duration = Duration::from_secs(20);
 /// `mgr_stats_period` by itself, up to a minute.
 pub(crate) const MANAGER_DEAF: Duration = minutes(5);
 
-/// How often one OSD of each host is greeted. A round costs an `osd dump`, and a connection for each host.
+/// How often one OSD of each host is greeted. A round costs an `osd dump`, and a connection for
+/// each host.
 pub(crate) const GREETING_ROUND: Duration = minutes(60);
 
 /// How soon a round is repeated that could try no OSD, for example because `osd dump` failed.

@@ -16,8 +16,8 @@
 //!
 //! During quiet hours, [`plan`](super::plan) may also hold a mail that is due.
 //!
-//! The table keeps the five promises of the guide. petanotify-alerts(7) describes each reason, and a
-//! test compares the two.
+//! The table keeps the five promises of the guide. petanotify-alerts(7) describes each reason, and
+//! a test compares the two.
 
 use std::time::Duration;
 
@@ -116,7 +116,8 @@ impl SendReason {
         self.entry().2 == Audience::GoodNews
     }
 
-    /// Returns whether the news is about whether somebody has acknowledged, and not about the cluster.
+    /// Returns whether the news is about whether somebody has acknowledged, and not about the
+    /// cluster.
     pub(crate) fn is_on_call(self) -> bool {
         matches!(
             self,

@@ -450,7 +450,8 @@ impl Planner<'_> {
             && !is_urgent
             && matches!(decision, Decision::Send(_, send_reason) if !input.is_called(send_reason));
         let quiet_until = may_wait.then(|| (rules.quiet_until)(recipient)).flatten();
-        // A takeover passes quiet hours because it makes no sound, so no louder reason may name its mail.
+        // A takeover passes quiet hours because it makes no sound, so no louder reason may name its
+        // mail.
         let (decision, held_until) = match quiet_until {
             Some(_) if input.has_takeover() => (
                 Decision::Send(MailKind::Reminder, SendReason::TakenOver),

@@ -447,8 +447,8 @@ mod tests {
         for (home, backup, second, serves) in [
             (Of(7), Of(6), Nothing, 7),
             (Of(7), Of(6), Of(9), 9),
-            // The fallback file could not be removed, although it is outdated. Its lower serial shows
-            // that it is older.
+            // The fallback file could not be removed, although it is outdated. Its lower serial
+            // shows that it is older.
             (Of(7), Of(6), Of(5), 7),
             (Of(7), Text("torn"), Text("torn"), 7),
             (Text("torn"), Of(6), Nothing, 6),

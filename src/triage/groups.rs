@@ -247,8 +247,8 @@ impl<'a> CauseGroup<'a> {
         self.entities.iter().all(|(_, it)| it.is_background())
     }
 
-    /// Returns the reasons that count beside this fault. An attended harm counts only beside its own
-    /// sources.
+    /// Returns the reasons that count beside this fault. An attended harm counts only beside its
+    /// own sources.
     pub(crate) fn assessment<'c>(&self, cluster: &'c Cluster) -> &'c Assessment {
         let whole = cluster.assessment();
         let is_own = |it: &&Reason| {

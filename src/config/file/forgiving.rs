@@ -262,8 +262,8 @@ fn trim_separators(text: &str) -> &str {
     text.trim_matches(|c| is_blank(c) || SEPARATORS.contains(&c))
 }
 
-/// Splits wherever `is_boundary` accepts the part so far and the rest of the text. Returns `None` if
-/// brackets are nested too deeply.
+/// Splits wherever `is_boundary` accepts the part so far and the rest of the text. Returns `None`
+/// if brackets are nested too deeply.
 fn split_outside_brackets(
     text: &str,
     is_boundary: impl Fn(&str, &str) -> bool,

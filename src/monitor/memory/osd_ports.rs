@@ -103,8 +103,8 @@ impl OsdPorts {
         });
     }
 
-    /// Records which of the `watched` OSDs are silent, and forgets the silence of all others. An OSD
-    /// that could not be tried stays as it was.
+    /// Records which of the `watched` OSDs are silent, and forgets the silence of all others. An
+    /// OSD that could not be tried stays as it was.
     pub(super) fn record_silence(&mut self, watched: &[OsdId], greetings: &Greetings) {
         let silence = |osd: &OsdId| match (greetings.get(osd), self.silent_for.get(osd)) {
             (Some(true), _) | (None, None) => None,

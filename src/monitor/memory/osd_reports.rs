@@ -48,7 +48,8 @@ pub struct OsdReports {
 
 /// Whom a pass greets.
 pub(crate) struct GreetingPlan {
-    /// The OSDs that may be dead. Those that matter most come first, as there may not be time for all.
+    /// The OSDs that may be dead. Those that matter most come first, as there may not be time for
+    /// all.
     suspects: Vec<OsdId>,
     /// The OSDs of the hourly round, which are not under suspicion.
     round: BTreeSet<OsdId>,

@@ -221,8 +221,8 @@ fn of_gateway_on_dead_node(cluster: &Cluster) -> Option<Clients> {
     })
 }
 
-/// Returns a machine whose OSDs are all down, and on which an active metadata server may be. After a
-/// power failure, Ceph 16 lists such a server as active for another 80 s.
+/// Returns a machine whose OSDs are all down, and on which an active metadata server may be. After
+/// a power failure, Ceph 16 lists such a server as active for another 80 s.
 fn failed_host_of_metadata_server(cluster: &Cluster) -> Option<&Name> {
     let topology = &cluster.topology;
     let hosts: BTreeMap<_, _> = topology.daemons_of("mds").collect();

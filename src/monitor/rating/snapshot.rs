@@ -52,7 +52,8 @@ impl Cluster {
     }
 
     /// Returns the reported harms that an acknowledgement of the named problems includes: those of
-    /// which it leaves no report, or no failure, unattended. If it names the whole topic, that is all.
+    /// which it leaves no report, or no failure, unattended. If it names the whole topic, that is
+    /// all.
     pub(crate) fn harms_caused_by(
         &self,
         topic: Topic,
