@@ -31,7 +31,7 @@ const DEPENDENT_KEYS: [(&[&KeyName], &[&KeyName]); 5] = [
         &[key!("fallback.after"), key!("fallback.timeout")],
     ),
     (
-        &[key!("heartbeat.url"), key!("heartbeat.url_file")],
+        &[key!("heartbeat.url_file"), key!("heartbeat.url")],
         &[key!("heartbeat.fail"), key!("heartbeat.timeout")],
     ),
     (

@@ -346,7 +346,7 @@ smtp.from = "a@b.c" / fallback.command = "sendmail" => none
 smtp.host = "a" / smtp.oauth2.client_secret_file = "p" => line 2, smtp.oauth2.client_secret_file: has no effect without smtp.username
 [smtp] / host = "a" / username = "u" / password_file = "p" / oauth2.scope = "s" => line 4, smtp.password_file: not used, because smtp.oauth2 takes its place; remove one of them
 fallback.after = "1h" => line 1, fallback.after: has no effect without fallback.command
-heartbeat.fail = true => line 1, heartbeat.fail: has no effect without heartbeat.url
+heartbeat.fail = true => line 1, heartbeat.fail: has no effect without heartbeat.url_file
 consul.client_key_file = "k" => line 1, consul.client_key_file: has no effect without consul.client_certificate_file
 consul.address = "https://a" / consul.verify = false => line 2, consul.verify: Consul's certificate is not verified
 [[recipient]] / address = "" => line 1, recipient[0]: left out, for it has no address
