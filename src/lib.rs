@@ -43,6 +43,7 @@
 //! | send reason | Why a mail is due. It decides the deadline. |
 //! | relief | The mail "no longer urgent". |
 //! | answered | Ceph, Consul or a server has replied. Never said of people. |
+//! | `Answers` | What a mail has stated under "Urgent", "Clients" and "Data". |
 //! | acknowledged | Covered by `petanotify ack`. |
 //! | attended | Acknowledged, silenced or muted, so that it wakes nobody. |
 //! | told | Reported to this recipient by their last mail. |

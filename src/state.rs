@@ -203,7 +203,7 @@ impl State {
         now: Timestamp,
     ) {
         // A harm that begins in this pass must not count as reported. But only a state of release
-        // 1.4, which records answers, shows the whole assessment of its last pass.
+        // 1.4, which records `Answers`, shows the whole assessment of its last pass.
         self.notified
             .adopt_harms(self.cluster.assessment(), |it| it.answers.is_some());
         let space = observed.space.iter().flatten();

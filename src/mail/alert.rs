@@ -142,10 +142,10 @@ impl Layout<'_> {
     }
 
     fn down_block(&self, cause: &Causes<'_>, suspects: &[SuspectDisk<'_>]) -> Block {
-        let known = &self.notification.last_notified.listed;
-        let is_any_known = known.iter().any(|(it, _)| it.is_node_or_osd());
+        let told = &self.notification.last_notified.listed;
+        let is_any_told = told.iter().any(|(it, _)| it.is_node_or_osd());
         let new = self.outline.new.iter().map(|it| {
-            let is_new = is_any_known && !known.contains(it.0);
+            let is_new = is_any_told && !told.contains(it.0);
             (*it, is_new.then_some(ProblemLabel::New))
         });
         let listed: Vec<Labelled<'_>> = new

@@ -91,7 +91,7 @@ pub struct ProblemDiff<'a> {
     pub new: Vec<ProblemRef<'a>>,
     /// Current problems that the recipient already knows about.
     pub unchanged: Vec<ProblemRef<'a>>,
-    /// Known problems that still last, but no longer match the recipient's settings, for example
+    /// Told problems that still last, but no longer match the recipient's settings, for example
     /// because they are less severe now.
     pub eased: Vec<ProblemRef<'a>>,
     /// Problems that have ended since the recipient's last mail.

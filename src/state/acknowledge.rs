@@ -171,10 +171,7 @@ fn ack_action(
     let incident = cluster.topic(category.topic())?.incident.as_ref()?;
     let earlier = incident.acks.get(category);
     let ack = ack.map(|it| Ack {
-        why: it
-            .why
-            .clone()
-            .or(earlier.and_then(|known| known.why.clone())),
+        why: it.why.clone().or(earlier.and_then(|ack| ack.why.clone())),
         ..it.clone()
     });
     let mut meant =
@@ -183,9 +180,8 @@ fn ack_action(
         // A check has one reason, so commands for single problems would replace each other's.
         let is_reworded = |it: &Ack| only.is_empty() && (&it.why, &it.by) != (&ack.why, &ack.by);
         // An acknowledgement from before a problem's return would soon end.
-        let has_returned =
-            |it: &Problem| earlier.is_some_and(|known| it.unbroken_since() > known.at);
-        // Known problems may have led to new harm, which needs a new answer.
+        let has_returned = |it: &Problem| earlier.is_some_and(|ack| it.unbroken_since() > ack.at);
+        // Acknowledged problems may have led to new harm, which needs a new acknowledgement.
         meant.any(|(_, it)| !it.is_acknowledged_by_name() || has_returned(it))
             || !cluster.assessment().attended_harms.has_all_of(&harms)
             || earlier.is_none_or(is_reworded)

@@ -374,7 +374,7 @@ impl TopicState {
     /// Removes old events, such as failed replication jobs. Unlike other problems, an event never
     /// ends, so it would stay forever.
     ///
-    /// `is_queued` is set if a recipient still needs a mail about this topic. `is_known` returns
+    /// `is_queued` is set if a recipient still needs a mail about this topic. `is_told` returns
     /// whether a mail has reported an event.
     pub(crate) fn expire_one_off_problems(
         &mut self,
