@@ -60,7 +60,7 @@ impl State {
                 cluster.harms_caused_by(topic, |entity| is_named(cluster, &selected, entity));
             // The administrator reacts to the last mail, and the counts may have dipped since.
             let told = self.notified.by_topic(topic).map(|(_, told)| told);
-            if let Some(last) = told.max_by_key(|it| it.revision) {
+            if let Some(last) = told.max_by_key(|mail| mail.revision) {
                 harms = harms.at_least_as(&last.alarm.objects);
             }
             ack_action(ack, cluster, it, harms)
@@ -171,7 +171,7 @@ fn ack_action(
     let incident = cluster.topic(category.topic())?.incident.as_ref()?;
     let earlier = incident.acks.get(category);
     let ack = ack.map(|it| Ack {
-        why: it.why.clone().or(earlier.and_then(|ack| ack.why.clone())),
+        why: it.why.clone().or(earlier.and_then(|last| last.why.clone())),
         ..it.clone()
     });
     let mut meant =
@@ -180,7 +180,7 @@ fn ack_action(
         // A check has one reason, so commands for single problems would replace each other's.
         let is_reworded = |it: &Ack| only.is_empty() && (&it.why, &it.by) != (&ack.why, &ack.by);
         // An acknowledgement from before a problem's return would soon end.
-        let has_returned = |it: &Problem| earlier.is_some_and(|ack| it.unbroken_since() > ack.at);
+        let has_returned = |it: &Problem| earlier.is_some_and(|last| it.unbroken_since() > last.at);
         // Acknowledged problems may have led to new harm, which needs a new acknowledgement.
         meant.any(|(_, it)| !it.is_acknowledged_by_name() || has_returned(it))
             || !cluster.assessment().attended_harms.has_all_of(&harms)

@@ -199,7 +199,8 @@ impl Braces {
         let entries = parts
             .into_iter()
             .map(|it| trim_separators(it.trim_start_matches(CLOSING)));
-        Some(Vec::from_iter(entries.filter(|it| !it.is_empty()))).filter(|it| !it.is_empty())
+        let entries: Vec<_> = entries.filter(|it| !it.is_empty()).collect();
+        (!entries.is_empty()).then_some(entries)
     }
 
     /// Returns the name and the value of an entry. The `=` between them may be missing.
