@@ -59,6 +59,15 @@ fn failed_map_does_not_erase_the_first_silence() {
 }
 
 #[test]
+fn silences_that_are_minutes_apart_are_no_death() {
+    let site = Site::new();
+    site.play(1, |it| (it.edit, it.dead) = (stop_manager, vec![3]));
+    let mails = site.play(4, |it| it.lacks_addresses = true)
+        + &site.play(1, |it| it.lacks_addresses = false);
+    assert_says(&mails, &["manager"], &["URGENT", "osd.3"]);
+}
+
+#[test]
 fn firewall_beside_a_hanging_manager_is_no_outage() {
     for (osds, words) in [(all_osds(), "8 OSDs"), (vec![6, 7], "2 OSDs")] {
         let site = Site::set_up(|it| it.walled_off = osds);
