@@ -126,6 +126,7 @@ impl Evaluation<'_> {
             .is_ok_and(|it| it.has_pools() || has_no_groups);
         let awaits_osds = health.is_some_and(|health| health.awaited_osds > 0);
         let read = check_plausible(usage).and(self.cluster.osd_reports.check_manager());
+        let classes_before: Vec<Name> = self.cluster.classes.keys().cloned().collect();
         let is_evaluated =
             read.is_ok() && self.update_readings(usage, space.as_ref().ok(), awaits_osds);
         if let Some(space) = space.as_ref().ok().filter(|_| is_evaluated && lists_pools) {
@@ -196,7 +197,11 @@ impl Evaluation<'_> {
         let seen = CategoryObservation {
             problems: wrong,
             is_unobserved: &|entity| match entity {
-                Entity::Storage | Entity::Class(_) => !is_evaluated,
+                Entity::Storage => !is_evaluated,
+                // One answer without a class is no proof that it was removed.
+                Entity::Class(it) => {
+                    !is_evaluated || (classes_before.contains(it) && !classes.contains(it))
+                }
                 Entity::Pool(pool) => !sees_pools || lacks_figures(pool),
                 Entity::Quota(pool) => !sees_quotas || lacks_figures(pool),
                 Entity::Filling(pool) => !sees_growth || lacks_figures(pool),

@@ -121,20 +121,21 @@ fn storage_is_checked_after_all_device_classes_are_removed() {
     assert_says(&alert, &["storage 70 % full"], &[]);
 
     let other = Site::new();
-    let of_class = other.play(2, |it| {
-        it.edit = |question, answer| {
-            let class = |used| json!({"total_bytes": 100, "total_used_raw_bytes": used});
-            set_classes(
-                question,
-                answer,
-                json!({"hdd": class(30), "ssd": class(88)}),
-            );
-        }
-    });
+    let with_classes: Edit = |question, answer| {
+        let class = |used| json!({"total_bytes": 100, "total_used_raw_bytes": used});
+        set_classes(
+            question,
+            answer,
+            json!({"hdd": class(30), "ssd": class(88)}),
+        );
+    };
+    let without_classes: Edit = |question, answer| set_classes(question, answer, json!({}));
+    let of_class = other.play(2, |it| it.edit = with_classes);
     assert_says(&of_class, &["ssd storage 88 % full"], &[]);
-    let end = other.play(5, |it| {
-        it.edit = |question, answer| set_classes(question, answer, json!({}))
-    });
+    let blip =
+        other.play(1, |it| it.edit = without_classes) + &other.play(5, |it| it.edit = with_classes);
+    assert_eq!(blip, "");
+    let end = other.play(5, |it| it.edit = without_classes);
     assert_says(&end, &["no longer", "ssd"], &["room again", "Solved"]);
 }
 
@@ -153,7 +154,7 @@ fn status_says_why_the_all_clear_waits_for_an_hour() {
     assert_eq!(site.play(5, |it| it.cluster.start_osd(OsdId(1))), "");
     let status = site.cluster.run(&["status"]).stdout;
     assert_says(
-        &Vec::from_iter(status.split_whitespace()).join(" "),
+        &status.split_whitespace().collect::<Vec<_>>().join(" "),
         &[
             "osd.1 was restarted at once",
             "stay well for 1 h",
