@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::facts::{Greetings, OsdId, OsdTree};
 use crate::monitor::timing::{
-    GREETING_ROUND, GREETING_ROUND_RETRY, REPORTS_LATE, SILENCE_UNCONFIRMED,
+    GREETING_ROUND, GREETING_ROUND_RETRY, PASS_JITTER, REPORTS_LATE, SILENCE_UNCONFIRMED,
 };
 use crate::stored::is_default;
 
@@ -57,7 +57,7 @@ impl OsdPorts {
     }
 
     pub(super) fn is_round_due(&self) -> bool {
-        self.next_round_in.is_zero()
+        self.next_round_in <= PASS_JITTER
     }
 
     pub(super) fn reaches_host_of(&self, osd: OsdId, tree: &OsdTree) -> bool {
