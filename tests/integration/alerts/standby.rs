@@ -41,7 +41,7 @@ fn standby_reports_the_loss_of_all_osds_of_its_primary_and_its_end() {
     assert_says(
         &site.play(1, stop([7])),
         &[
-            "node down: node4",
+            "all 2 OSDs down on node4",
             "but today",
             "node1, the standby for Node4",
         ],
@@ -49,8 +49,8 @@ fn standby_reports_the_loss_of_all_osds_of_its_primary_and_its_end() {
     );
     assert_says(
         &site.play(5, start([6, 7])),
-        &["all nodes are up again", "after 1 min: node4 is up again"],
-        &["after 4 min"],
+        &["all OSDs are up again"],
+        &["nodes are up again", "node4 is up again"],
     );
     assert_eq!(site.play(3, stop([2, 4])), "");
 }
@@ -103,7 +103,7 @@ fn standby_sends_no_report_and_no_heartbeat_while_its_primary_is_up() {
     assert_says(&site.cluster.check().stderr, &[], &["heartbeat"]);
     assert_says(
         &site.play(3, stop([6, 7])),
-        &["node down: node4"],
+        &["all 2 OSDs down on node4"],
         &["weekly"],
     );
     site.cluster.check().logs(&["no heartbeat was sent"]);
