@@ -1035,8 +1035,9 @@ class ConfigCheckScenarios(Scenario):
         found = self.found()
         self.assertEqual(
             {key for key, check in found.items() if check["outcome"] == "ok"} - {"timer timer", "timer cron"},
-            {"config file", "ceph cluster", "consul agent", "mail server", "state folder"},
+            {"config file", "ceph cluster", "ceph ports", "consul agent", "mail server", "state folder"},
         )
+        self.expect(found["ceph ports"], r"\Athe OSD ports of 2 hosts answer\Z")
         self.expect(found["ceph cluster"], r"\A4 OSDs, 4 up, ")
         self.expect(found["consul agent"], r", 5 nodes, 5 alive\Z")
         self.expect(
