@@ -38,7 +38,7 @@ class Answers(WholeMails):
         self.expect(
             self.next_mail(),
             "all OSDs",
-            subject=["2 OSDs down on node1", "osd.0, osd.3"],
+            subject="all 2 OSDs down on node1",
             urgent="today",
             clients=NOT_BLOCKED,
             data=["2 of 3 copies", "no place", "too few hosts", "vms"],

@@ -106,8 +106,9 @@ class HiddenOutages(Reader):
         """Ceph answers each advised command that only reads"""
         listed = re.findall(r"^(.*?)  # needs", (REPOSITORY / "tests/golden/commands.txt").read_text(), re.MULTILINE)
         names = NAMES | {"mds.": self.ceph.metadata_servers()[0].removeprefix("mds.")}
+        # A manager that has just started refuses this until the OSD has connected.
+        wait_until(lambda: self.shell("ceph pg deep-scrub 1.0 >/dev/null && echo taken || true"), "the scrub to begin")
         # This command fails until a scrub has run.
-        self.shell("ceph pg deep-scrub 1.0")
         wait_until(lambda: self.shell("rados list-inconsistent-obj 1.0 || true"), "the result of the scrub")
         questions = listed[: listed.index("ceph osd unpause")]
         self.assertGreater(len(questions), 25)
