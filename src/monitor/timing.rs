@@ -27,9 +27,6 @@ pub(crate) const PG_STATS_LAG: Duration = Duration::from_secs(10);
 /// OSDs report every 5 s (`mgr_stats_period`), so this long without a report is suspicious.
 pub(crate) const REPORTS_LATE: Duration = Duration::from_secs(20);
 
-/// For how long the silence of an OSD counts if no pass can try its port again: one pass.
-pub(crate) const SILENCE_UNCONFIRMED: Duration = PASS.saturating_add(PASS_JITTER);
-
 /// If no OSD reports for this long although some are alive, the manager is at fault. Ceph 20.2 raises
 /// `mgr_stats_period` by itself, up to a minute.
 pub(crate) const MANAGER_DEAF: Duration = minutes(5);

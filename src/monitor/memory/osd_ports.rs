@@ -9,9 +9,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use crate::facts::{Greetings, OsdId, OsdTree};
-use crate::monitor::timing::{
-    GREETING_ROUND, GREETING_ROUND_RETRY, PASS_JITTER, REPORTS_LATE, SILENCE_UNCONFIRMED,
-};
+use crate::monitor::timing::{GREETING_ROUND, GREETING_ROUND_RETRY, PASS_JITTER, REPORTS_LATE};
 use crate::stored::is_default;
 
 /// One round is too few: just after all OSDs have died, the cluster still looks healthy.
@@ -105,12 +103,11 @@ impl OsdPorts {
         });
     }
 
-    /// Records which of the `watched` OSDs are silent, and forgets the silence of all others. A
-    /// first silence outlasts one pass in which its OSD could not be tried.
+    /// Records which of the `watched` OSDs are silent, and forgets the silence of all others. An
+    /// OSD that could not be tried stays as it was.
     pub(super) fn record_silence(&mut self, watched: &[OsdId], greetings: &Greetings) {
         let silence = |osd: &OsdId| match (greetings.get(osd), self.silent_for.get(osd)) {
             (Some(true), _) | (None, None) => None,
-            (None, Some(&time)) if time > SILENCE_UNCONFIRMED => None,
             (_, earlier) => Some((*osd, earlier.copied().unwrap_or_default())),
         };
         self.silent_for = watched.iter().filter_map(silence).collect();

@@ -50,21 +50,15 @@ fn one_silent_pass_without_a_manager_is_no_death() {
 }
 
 #[test]
-fn failed_map_does_not_erase_the_first_silence() {
-    let site = Site::new();
-    site.play(1, |it| (it.edit, it.dead) = (start_new_manager, all_osds()));
-    assert_eq!(site.play(1, |it| it.lacks_addresses = true), "");
-    let alert = site.play(1, |it| it.lacks_addresses = false);
-    assert_says(&alert, &["URGENT", "8 OSDs down"], &[]);
-}
-
-#[test]
-fn silences_that_are_minutes_apart_are_no_death() {
-    let site = Site::new();
-    site.play(1, |it| (it.edit, it.dead) = (stop_manager, vec![3]));
-    let mails = site.play(4, |it| it.lacks_addresses = true)
-        + &site.play(1, |it| it.lacks_addresses = false);
-    assert_says(&mails, &["manager"], &["URGENT", "osd.3"]);
+fn failed_maps_do_not_erase_the_first_silence() {
+    for failed_maps in [1, 3] {
+        let site = Site::new();
+        site.play(1, |it| (it.edit, it.dead) = (start_new_manager, all_osds()));
+        let mails = site.play(failed_maps, |it| it.lacks_addresses = true);
+        assert_eq!(mails, "");
+        let alert = site.play(1, |it| it.lacks_addresses = false);
+        assert_says(&alert, &["URGENT", "8 OSDs down"], &[]);
+    }
 }
 
 #[test]
