@@ -9,7 +9,7 @@ use crate::error::from_anyhow;
 use crate::facts::{OsdId, OsdTree};
 use crate::logging::Log;
 use crate::monitor::memory::osd_ports::one_of_each_host;
-use crate::text::{count, sanitize_name};
+use crate::text::{count, list_first, sanitize_name};
 
 const PORTS: Subject = Subject("ceph", "ports");
 
@@ -49,12 +49,10 @@ pub(super) fn diagnose(
         let ports: Vec<String> = ports.map(ToString::to_string).collect();
         format!("{osd}{place} ({})", ports.join(", "))
     };
-    let mut named: Vec<String> = osds.iter().take(MAX_NAMED).map(describe).collect();
-    named.extend((osds.len() > MAX_NAMED).then(|| format!("and {} more", osds.len() - MAX_NAMED)));
     let found = format!(
         "no answer from the OSD ports of {} of {hosts}: {}",
         osds.len(),
-        named.join(", ")
+        list_first(osds.iter().map(describe), MAX_NAMED)
     );
     Some(PORTS.warning(found, OPEN_PORTS))
 }
