@@ -8,8 +8,8 @@
 //! manager, so a firewall, a manager that hangs or a long `mgr_stats_period` stops it, too.
 //!
 //! While no counter moves at all, the counters say nothing about single OSDs. All OSDs are then
-//! greeted, and the two signs are silence in two passes in a row. [`osd_ports`](super::osd_ports)
-//! knows on which hosts silence counts.
+//! greeted, and the two signs are silence in two passes, with no greeting between them.
+//! [`osd_ports`](super::osd_ports) knows on which hosts silence counts.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

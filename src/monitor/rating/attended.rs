@@ -1,8 +1,8 @@
 //! Decides which reasons are attended: acknowledged, silenced or muted. These wake nobody.
 //!
 //! An acknowledgement is a [`snapshot`](super::snapshot). It holds for a harm of the same kind that
-//! has no further object and is no larger. A silence or a mute covers only its own problems, so a
-//! node or OSD that is down keeps their harm urgent.
+//! has no further object, and is not and has not just been larger. A silence or a mute covers only
+//! its own problems, so a node or OSD that is down keeps their harm urgent.
 
 use std::collections::{BTreeMap, BTreeSet};
 
