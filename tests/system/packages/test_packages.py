@@ -697,6 +697,8 @@ class Service(OnMachine):
         self.put_keyring(OWN_KEYRING, self.ceph.readonly_keyring)
         self.configure(self.settings())
         self.drop_in("SystemCallErrorNumber=\n")
+        # A silent port counts only on a host that has greeted before.
+        self.assertEqual(self.start(), "", "a pass in which all is well")
         self.ceph.command("osd", "set", "nodown")
         self.addCleanup(self.ceph.command, "osd", "unset", "nodown")
         self.ceph.signal("osd.2", signal.SIGSTOP)
