@@ -1179,11 +1179,11 @@ def load_tests(loader, standard, _pattern):
     # Removal comes last, because it may have to wait for the build of the last release.
     classes += [Service, Removal]
     for name in CEPH_SUITES:
-        # No Postfix there.
-        there = {"root": make_root(name, "ceph-common"), "test_fallback": None}
+        # No Postfix or Ansible there.
+        there = {"root": make_root(name, "ceph-common"), "test_fallback": None, "test_ansible": None}
         if name == "bullseye":
             # Its systemd, 247, knows credentials, but none that are encrypted, nor together with an ExecStartPre=+.
-            there |= {"test_older_systemd": None, "test_same_sight": None}
+            there |= {"test_older_systemd": None, "test_same_sight": None, "test_sealed_password": None}
         classes.append(type(f"Service_{name}", (Service,), there))
     for case in classes:
         suite.addTests(loader.loadTestsFromTestCase(case))
