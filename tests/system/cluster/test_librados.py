@@ -150,10 +150,13 @@ class Librados(unittest.TestCase):
         ceph.wait_until_clean()
 
     def test_huge_crash_reports(self):
-        if run(["ceph", "--version"]).startswith("ceph version 18."):
+        version = run(["ceph", "--version"])
+        if version.startswith("ceph version 18."):
             self.skipTest("Debian's Ceph 18 takes no crash reports")
         self.addCleanup(ceph.forget_crashes)
-        now = time.strftime("%Y-%m-%dT%H:%M:%S.000000Z", time.gmtime())
+        # Ceph 14 refuses a report whose time has a T.
+        separator = " " if version.startswith("ceph version 14.") else "T"
+        now = time.strftime(f"%Y-%m-%d{separator}%H:%M:%S.000000Z", time.gmtime())
         # The monitors store at most 64 kB for each.
         report = {"timestamp": now, "entity_name": "osd.1", "utsname_hostname": "node2", "more": [{"": 0}] * 6000}
         for number in range(50):
