@@ -25,21 +25,7 @@ class Row(NamedTuple):
 INTENDED = []
 
 # For test_settings.py. The count is that of its files.
-INTENDED_SETTINGS = [
-    Row(r'(ceph.settle_timeout|ha.mode|checks.capacity.growth) = " ?": ', 6, "An empty value means the default."),
-    Row(r"(fallback.command|recipient.body) = ", 10, "A body or a command is text, and never a switch."),
-    Row(r'recipient.(address|webhook) = "None": exit 0 -> 78$', 2, "A recipient called None is an error."),
-    Row(
-        r"\S+ with (no =|two =|two closing braces|a closing bracket)( in entry \d)?: (?!exit 0)",
-        32,
-        "A slip in braces is read as it was meant.",
-    ),
-    Row(
-        r"\S+ with (no name|only a name|stray word|a word after)( in entry \d)?: ",
-        36,
-        "A bad entry in braces is an error, and drops no neighbour.",
-    ),
-]
+INTENDED_SETTINGS = []
 
 
 class Tally:
