@@ -331,6 +331,9 @@ pub struct Notify {
     /// An alert is sent if a check could not run for this long.
     #[serde(with = "duration")]
     pub blind_after: Duration,
+    /// How long a host in cephadm's maintenance mode is silenced.
+    #[serde(deserialize_with = "duration::or_off")]
+    pub maintenance_mode: Option<Duration>,
     #[serde(skip)]
     pub flapping: bool,
 }

@@ -104,7 +104,13 @@ impl<'a> PlayedPass<'a> {
             notify: self.notify,
             nodes_prefix: "PetaSAN/Nodes/",
         };
-        state.begin_planned_silences(&[], || TimeZone::UTC, self.now);
+        state.cluster.observe_maintenance_mode(&observed, self.now);
+        state.begin_planned_silences(
+            &[],
+            self.notify.maintenance_mode,
+            || TimeZone::UTC,
+            self.now,
+        );
         state.evaluate(observed, rules, self.now);
         self.plan(state);
     }

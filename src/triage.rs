@@ -12,7 +12,7 @@
 //! 1. The result: `brief`.
 //! 2. Its parts: `causes`, `steps`, `evidence`, `notes`.
 //! 3. What a step consists of: `action`, `shell`.
-//! 4. What is to blame: `services`, `silences`, `suspects`, `disks`.
+//! 4. What is to blame: `maintenance_mode`, `services`, `silences`, `suspects`, `disks`.
 //! 5. Which fault leads: `headline`, `outline`, `agenda`.
 //! 6. The input: `reader`, `groups`, `stages`.
 
@@ -24,6 +24,7 @@ pub(crate) mod disks;
 pub(crate) mod evidence;
 pub(crate) mod groups;
 pub(crate) mod headline;
+mod maintenance_mode;
 pub(crate) mod notes;
 pub(crate) mod outline;
 pub(crate) mod reader;

@@ -240,6 +240,9 @@ pub const KEYS: &[Key] = keys! {
     "notify.blind_after" = "5m", Length(YEAR),
         "An alert is sent when a check could not run for this time. If no monitor of Ceph answers, it is sent by the second run, \
         unless this is more than 5m.";
+    "notify.maintenance_mode" = "2h", LengthOrOff(WEEK),
+        "A host in cephadm's maintenance mode is silenced for this time, and for 10 minutes after its exit. The time counts from \
+        the run that first saw the mode. Blocked clients are still reported.";
     "notify.report" = "off", Parsed(value::parse_weekly_time, "a day and a time such as \"mon 08:00\", or \"off\""),
         "When the weekly report is sent: a day and a time in mail.time_zone, such as \"mon 08:00\". If none arrives, petanotify has \
         stopped or cannot send mail. See reports.md in the guide.";

@@ -1,5 +1,5 @@
-//! The silences that are planned: by `silence add --from`, and each one of a `[[maintenance]]` once it
-//! has begun.
+//! The silences that are planned: by `silence add --from`, and each one of a `[[maintenance]]` or of
+//! cephadm's maintenance mode once it has begun.
 //!
 //! They are kept here because each node keeps its history and joins the others' to it. So a plan
 //! outlasts a leader of an earlier release, which drops it unread.
@@ -57,7 +57,7 @@ impl Plans {
         });
     }
 
-    /// Ends each maintenance that the configuration no longer has.
+    /// Ends each maintenance that the configuration or the cluster no longer has.
     pub(crate) fn keep_maintenance(&mut self, keys: &[u64]) {
         let of_maintenance = self
             .0

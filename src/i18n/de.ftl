@@ -457,6 +457,10 @@ cause-silenced-osds = { $ids } { $number ->
     [one] fehlt
    *[other] fehlen
 }, wohl wegen einer Wartung
+cause-maintenance-mode = { $names } { $number ->
+    [one] ist
+   *[other] sind
+} im Wartungsmodus
 cause-more = { $number ->
     [one] { $number } weiteres Problem
    *[other] { $number } weitere Probleme
@@ -819,6 +823,15 @@ step-start-needed-node = Die Clients brauchen { $names } jetzt. Erst anrufen, we
     [one] Ist die Maschine
    *[other] Sind die Maschinen
 } aus, einschalten, sobald das gefahrlos ist.
+step-exit-maintenance = { $case ->
+    [Urgent] Anrufen, wer an { $host } arbeitet. Sobald es gefahrlos ist und der Host läuft, seinen Wartungsmodus beenden:
+    [NoMonitor] { $host } ist im Wartungsmodus. Anrufen, wer dort arbeitet. Das beendet den Modus, aber erst, wenn die Monitore antworten:
+   *[WhenDone] Wenn die Arbeit an { $host } erledigt ist und der Host läuft, seinen Wartungsmodus beenden:
+}
+step-except-maintenance = { $first } Nicht auf { $names }: { $number ->
+    [one] Dieser Host ist
+   *[other] Diese Hosts sind
+} im Wartungsmodus.
 step-start-node = { $number ->
     [one] { $names } prüfen: Strom, Konsole, Netzwerk. Den Knoten starten, falls er aus ist.
    *[other] { $names } prüfen: Strom, Konsole, Netzwerk. Starten, was aus ist.

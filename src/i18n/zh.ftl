@@ -420,6 +420,7 @@ cause-silenced-osds = { $ids } { $number ->
     [1] 已
    *[other] 均已
 }离线，可能正在维护
+cause-maintenance-mode = { $names } 处于维护模式
 cause-more = 另有 { $number } 个问题，petanotify status 会显示全部
 cause-min-size = Pool { $pool } 的 min_size 为 { $least }，但只有 { $left } 份副本
 cause-crush-rule = Pool { $pool } 的 CRUSH 规则在 { $root } 中{ $places ->
@@ -744,6 +745,12 @@ step-start-needed-node = 即使是计划内停机，客户端也需要 { $names 
     [1] 已关机的该节点
    *[other] 其中已关机的节点
 }。
+step-exit-maintenance = { $case ->
+    [Urgent] 请联系正在操作 { $host } 的人员。确认安全且主机已开机后，立即退出其维护模式：
+    [NoMonitor] { $host } 处于维护模式。请联系正在操作的人员。此命令可退出维护模式，但须等 Monitor 恢复响应：
+   *[WhenDone] 如果 { $host } 上的工作已完成且主机已开机，请退出其维护模式：
+}
+step-except-maintenance = { $first }请跳过处于维护模式的 { $names }。
 step-start-node = { $number ->
     [1] 检查 { $names }：电源、控制台、网络。如已关机，请启动。
    *[other] 检查 { $names }：电源、控制台、网络。启动其中已关机的节点。

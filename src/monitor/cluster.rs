@@ -19,6 +19,7 @@ use super::memory::forecast::{UsageGrowth, UsageHistory};
 use super::memory::gateways::GatewayService;
 use super::memory::impact::Impact;
 use super::memory::iscsi;
+use super::memory::maintenance_mode::MaintenanceMode;
 use super::memory::rises::Rises;
 use super::memory::shrinkage::Shrinkage;
 use super::memory::smart::SmartCursor;
@@ -206,6 +207,11 @@ pub struct Cluster {
     pub maintenance: Maintenance,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub noout_since: Option<Timestamp>,
+    #[serde(
+        skip_serializing_if = "is_default",
+        deserialize_with = "deserialize_or_default"
+    )]
+    pub maintenance_mode: MaintenanceMode,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[serde(serialize_with = "serialize_unplanned")]
     pub silences: Vec<Silence>,

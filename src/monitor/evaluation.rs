@@ -12,6 +12,7 @@ use super::diagnosis::margins::are_reports_awaited;
 use super::diagnosis::pg_states::{self, STUCK};
 use super::diagnosis::questions::{FirstAnswers, Inquiry};
 use super::memory::impact::DataRedundancy;
+use super::memory::maintenance_mode::MaintenanceMode;
 use super::memory::smart::SmartCursor;
 use super::memory::topology::OsdLiveness;
 use super::memory::wear;
@@ -211,6 +212,19 @@ impl Cluster {
         self.assess(now);
     }
 
+    /// Must run before [`Cluster::evaluate`], because the silences of this pass depend on it.
+    pub(crate) fn observe_maintenance_mode(&mut self, observed: &Observations, now: Timestamp) {
+        match &observed.health {
+            Some(Ok(health)) => {
+                let (details, tree) =
+                    (observed.evidence.details.as_ref(), answered(&observed.osds));
+                self.maintenance_mode.observe(health, details, tree, now);
+            }
+            Some(Err(_)) => {}
+            None => self.maintenance_mode = MaintenanceMode::default(),
+        }
+    }
+
     /// Must run before the topology is updated: an OSD is gone if the old topology has the OSD and
     /// the tree does not.
     fn collect_clues(
@@ -264,9 +278,11 @@ impl Cluster {
         }
         let is_silenced = |monitor: &&Name| {
             let names = [&*monitor.0, hosts.node_of(&monitor.0)];
-            self.silences
-                .iter()
-                .any(|it| names.iter().any(|name| it.scope.names_host(name)))
+            self.maintenance_mode.covers(&monitor.0)
+                || self
+                    .silences
+                    .iter()
+                    .any(|it| names.iter().any(|name| it.scope.names_host(name)))
         };
         let silenced = self.topology.monitors.iter().filter(is_silenced);
         self.clues.silenced_monitors.extend(silenced.cloned());

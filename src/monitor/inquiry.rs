@@ -3,7 +3,7 @@
 //! A healthy pass asks none, except that the first one asks what starts the daemons. They are asked
 //! when something new is wrong, and then at ever longer intervals, because an answer may fail or come
 //! late. What is said about pools must describe this pass, so the maps are also asked for when they
-//! have changed.
+//! have changed. Each pass asks for the details of cephadm's checks, whose summaries only count.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -59,6 +59,9 @@ impl Inquiry {
                 .metadata
                 .extend(answers.tree.and_then(|it| it.up.first()));
         }
+        inquiry.questions.details |= answers
+            .health
+            .is_some_and(|it| before.maintenance_mode.needs_details(it));
         inquiry
     }
 

@@ -10,6 +10,7 @@ pub(crate) mod forecast;
 pub(crate) mod gateways;
 pub(crate) mod impact;
 pub(crate) mod iscsi;
+pub(crate) mod maintenance_mode;
 pub(crate) mod osd_ports;
 pub(crate) mod osd_reports;
 pub(crate) mod rises;

@@ -173,6 +173,9 @@ pub(crate) const RISE_MEMORY: Duration = days(8);
 /// cluster was switched on, so do all nodes and OSDs.
 pub(crate) const STARTUP_GRACE: Duration = minutes(10);
 
+/// cephadm ends its maintenance mode before the daemons of the host are up.
+pub(crate) const MAINTENANCE_EXIT_GRACE: Duration = STARTUP_GRACE;
+
 /// A reboot takes a daemon, a gateway or a mail server away for at most this long.
 pub(crate) const REBOOT: Duration = minutes(15);
 

@@ -64,7 +64,15 @@ pub(crate) fn evaluate(
     // An administrator may have added a silence while Ceph and Consul were answering. Apply it
     // before deciding about mails.
     context.store.replay_saved_changes(state);
-    state.begin_planned_silences(&settings.maintenance, || context.zone.clone(), context.now);
+    state
+        .cluster
+        .observe_maintenance_mode(&seen.observed, context.now);
+    state.begin_planned_silences(
+        &settings.maintenance,
+        settings.notify.maintenance_mode,
+        || context.zone.clone(),
+        context.now,
+    );
     let mark = routing.transports.fingerprint();
     if state.transports.replace(mark) != Some(mark) {
         state.queue.reset_pauses();

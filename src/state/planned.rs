@@ -1,20 +1,27 @@
 //! Turns planned silences into current ones.
 
+use std::collections::BTreeSet;
+use std::ops::Range;
+use std::time::Duration;
+
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
 use super::State;
 use crate::config::MaintenanceWindow;
 use crate::history::plans::Origin;
+use crate::monitor::memory::maintenance_mode::Downtime;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::silence::{Silence, SilenceScope, add_silence};
 use crate::text::short_hash;
 
 impl State {
     /// Begins what is planned for `now`. `usual_zone` is asked only if there are `windows`.
+    /// A host in cephadm's maintenance mode is silenced for `mode_limit`.
     pub fn begin_planned_silences(
         &mut self,
         windows: &[MaintenanceWindow],
+        mode_limit: Option<Duration>,
         usual_zone: impl Fn() -> TimeZone,
         now: Timestamp,
     ) {
@@ -26,6 +33,14 @@ impl State {
                 keys.push(silence.key);
                 self.history.plans.add(silence, Origin::Maintenance);
             }
+        }
+        let mode = &self.cluster.maintenance_mode;
+        for Downtime { host, time, why } in mode_limit.into_iter().flat_map(|it| mode.downtimes(it))
+        {
+            let (nodes, why) = ([host.clone()].into(), Some(why.to_owned()));
+            let silence = Silence::of_maintenance(nodes, why, time, &self.all_silences());
+            keys.push(silence.key);
+            self.history.plans.add(silence, Origin::Maintenance);
         }
         self.history.plans.keep_maintenance(&keys);
         self.history.plans.advance(now);
@@ -52,19 +67,29 @@ impl State {
 }
 
 impl Silence {
-    /// All nodes give the same time of a window the same key.
     pub(crate) fn of_window(
         window: &MaintenanceWindow,
-        time: std::ops::Range<Timestamp>,
+        time: Range<Timestamp>,
+        others: &[Silence],
+    ) -> Self {
+        let nodes = window.nodes.iter().map(Name::from).collect();
+        Silence::of_maintenance(nodes, window.why.clone(), time, others)
+    }
+
+    /// The same `nodes` and `time` give the same key, in each pass and on each node.
+    fn of_maintenance(
+        nodes: BTreeSet<Name>,
+        why: Option<String>,
+        time: Range<Timestamp>,
         others: &[Silence],
     ) -> Self {
         let scope = SilenceScope {
-            nodes: window.nodes.iter().map(Name::from).collect(),
+            nodes,
             ..SilenceScope::default()
         };
         Silence {
             key: short_hash(format!("{scope} {time:?}").as_bytes()),
-            why: window.why.clone(),
+            why,
             is_planned: true,
             ..Silence::new(others, scope, time.start, time.end)
         }
@@ -103,16 +128,22 @@ mod tests {
         adopt(&mut second, share(&first));
         // Release 1.4 writes the state back without the plans.
         adopt(&mut second, State::default());
-        second.begin_planned_silences(&[], || TimeZone::UTC, begin - SignedDuration::from_mins(1));
+        second.begin_planned_silences(
+            &[],
+            None,
+            || TimeZone::UTC,
+            begin - SignedDuration::from_mins(1),
+        );
         assert_eq!(second.cluster.silences, []);
         // A check with a wrong clock does not lose it either.
         second.begin_planned_silences(
             &[],
+            None,
             || TimeZone::UTC,
             begin + SignedDuration::from_hours(24 * 14),
         );
         assert_eq!(second.cluster.silences, []);
-        second.begin_planned_silences(&[], || TimeZone::UTC, begin);
+        second.begin_planned_silences(&[], None, || TimeZone::UTC, begin);
         adopt(&mut first, share(&second));
         assert_eq!(first.cluster.silences.len(), 1);
         assert_eq!(first.cluster.silences, second.cluster.silences);

@@ -38,6 +38,7 @@ pub(crate) enum Action {
     CheckOwnNetwork(Name),
     CheckHostNetwork(Name),
     CheckSuspectHost(Name),
+    ExitMaintenanceMode(Name, ExitCase),
 
     // Monitors and managers.
     StartMonitors(Vec<Name>),
@@ -64,8 +65,13 @@ pub(crate) enum Action {
     },
     /// There is no certain command for these OSDs.
     StartOsdsByHand(Vec<OsdId>),
-    StartAllOsds,
-    StartRemainingOsds,
+    /// The hosts in `except` are in maintenance mode.
+    StartAllOsds {
+        except: Vec<Name>,
+    },
+    StartRemainingOsds {
+        except: Vec<Name>,
+    },
     WatchHungOsds(Vec<OsdId>),
     RestartStuckOsd(OsdId, Name),
     StopFlappingOsds(Name),
@@ -160,6 +166,16 @@ pub(crate) enum Consent {
     AskFirst,
     /// Its OSDs were stopped cleanly or are silenced, and clients do not need them.
     UnlessPlanned,
+}
+
+/// When to end cephadm's maintenance mode.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, IntoStaticStr, VariantNames)]
+pub(crate) enum ExitCase {
+    WhenDone,
+    /// The mail is urgent, so the work there must end as soon as that is safe.
+    Urgent,
+    /// The command hangs until the monitors answer.
+    NoMonitor,
 }
 
 /// What to keep in mind when starting OSDs.

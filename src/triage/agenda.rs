@@ -368,6 +368,7 @@ enum Remedy {
     Start,
     FixCrash,
     EndMaintenance,
+    ExitMaintenanceMode,
 }
 
 /// Makes separate faults of nodes or OSDs that are old, or need different remedies.
@@ -379,8 +380,11 @@ fn split_by_remedy<'a>(cluster: &Cluster, cause: CauseGroup<'a>) -> Vec<CauseGro
     let are_loops_apart = !cluster.assessment().are_pools_blocked()
         && common_crash_error(cause.entities.iter().map(|(_, it)| &it.cause)).is_none();
     cause.split_by(|it| {
+        let machine = it.machine.as_ref().filter(|_| !it.needs_new_disk());
         let remedy = if it.cause.blames_disk() {
             Remedy::CheckDisk
+        } else if machine.is_some_and(|name| cluster.maintenance_mode.covers(&name.0)) {
+            Remedy::ExitMaintenanceMode
         } else if it.is_silenced() {
             Remedy::EndMaintenance
         } else if are_loops_apart && it.cause.equal_crashes.is_some() {

@@ -6,6 +6,7 @@ use strum::{IntoStaticStr, VariantNames};
 
 use super::disks::{SuspectDisk, by_reason, shared_disks};
 use super::groups::{CauseGroup, Kind, osd_ids};
+use super::maintenance_mode::AffectedHosts;
 use super::outline::Outline;
 use super::reader::Watcher;
 use super::services::closed_file_systems;
@@ -80,6 +81,8 @@ pub(crate) enum Cause<'a> {
     LastMonitors,
     Silence(SilencedFailure<'a>),
     SilencedOsds,
+    /// These hosts are in cephadm's maintenance mode.
+    MaintenanceMode(BTreeSet<&'a Name>),
     Nodes(NodesDown<'a>),
     Osds(OsdsDown<'a>),
     SlowOsds,
@@ -192,8 +195,8 @@ impl<'a> Explanation<'a> {
         let silence = SilencedFailure::find(cluster);
         let faults = named.iter().map(|&group| Fault {
             group: group.clone(),
-            cause: silence
-                .and_then(|it| of_silenced(group, it))
+            cause: of_maintenance_mode(cluster, group)
+                .or_else(|| of_silenced(group, silence?))
                 .unwrap_or_else(|| cause_of(outline, group, watcher)),
             is_sole: agenda.faults.len() == 1 && agenda.is_main(group),
             lacks_hosts: hosts_to_power_on(outline, group).is_some(),
@@ -219,6 +222,11 @@ impl<'a> Explanation<'a> {
             },
         }
     }
+}
+
+fn of_maintenance_mode<'a>(cluster: &'a Cluster, fault: &CauseGroup<'_>) -> Option<Cause<'a>> {
+    let AffectedHosts { hosts, explain_all } = AffectedHosts::of(cluster, fault);
+    explain_all.then_some(Cause::MaintenanceMode(hosts))
 }
 
 fn of_silenced<'a>(fault: &CauseGroup<'_>, failure: SilencedFailure<'a>) -> Option<Cause<'a>> {

@@ -23,7 +23,9 @@ pub(super) struct StartHosts {
 }
 
 impl StartHosts {
-    pub(super) fn among(cluster: &Cluster, hosts: BTreeSet<Name>) -> Self {
+    /// Leaves out the hosts in maintenance mode.
+    pub(super) fn among(cluster: &Cluster, mut hosts: BTreeSet<Name>) -> Self {
+        hosts.retain(|it| !cluster.maintenance_mode.covers(&it.0));
         let (off, running): (Vec<_>, Vec<_>) = hosts
             .into_iter()
             .partition(|it| cluster.situation().machine(it).seems_switched_off());
@@ -34,16 +36,21 @@ impl StartHosts {
         }
     }
 
-    /// While the file systems work, only the servers count that Ceph no longer lists.
     pub(super) fn of_metadata_servers(cluster: &Cluster) -> Self {
-        let servers = || cluster.topology.daemons_of("mds").map(|(_, it)| it);
-        let are_all_needed = cluster.assessment().consequences.file_system().is_some()
-            || !servers().any(|it| it.is_missing);
-        let needed = servers().filter(|it| are_all_needed || it.is_missing);
-        StartHosts::among(cluster, needed.map(|it| it.host.clone()).collect())
+        StartHosts::among(cluster, needed_metadata_hosts(cluster))
     }
 }
 
+/// While the file systems work, only the servers count that Ceph no longer lists.
+pub(super) fn needed_metadata_hosts(cluster: &Cluster) -> BTreeSet<Name> {
+    let servers = || cluster.topology.daemons_of("mds").map(|(_, it)| it);
+    let are_all_needed = cluster.assessment().consequences.file_system().is_some()
+        || !servers().any(|it| it.is_missing);
+    let needed = servers().filter(|it| are_all_needed || it.is_missing);
+    needed.map(|it| it.host.clone()).collect()
+}
+
+/// The missing gateways, except those on hosts in maintenance mode.
 pub(super) struct MissingGateways<'a> {
     pub startable: Vec<&'a Gateway>,
     /// The hosts of the other missing gateways.
@@ -54,14 +61,13 @@ impl<'a> MissingGateways<'a> {
     pub(super) fn of(cluster: &'a Cluster, kind: GatewayKind) -> Self {
         let situation = cluster.situation();
         let host_of = |gateway: &Gateway| gateway.host.as_deref().map(Name::from);
-        let (off, startable): (Vec<_>, _) =
-            situation
-                .missing_gateways(kind)
-                .into_iter()
-                .partition(|gateway| {
-                    host_of(gateway)
-                        .is_some_and(|host| situation.machine(&host).seems_switched_off())
-                });
+        let (off, startable): (Vec<_>, _) = situation
+            .missing_gateways(kind)
+            .into_iter()
+            .filter(|it| host_of(it).is_none_or(|host| !cluster.maintenance_mode.covers(&host.0)))
+            .partition(|gateway| {
+                host_of(gateway).is_some_and(|host| situation.machine(&host).seems_switched_off())
+            });
         MissingGateways {
             startable,
             hosts_off: off.into_iter().filter_map(host_of).collect(),

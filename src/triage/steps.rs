@@ -17,6 +17,7 @@ use super::action::{Action, Step};
 use super::agenda::{Item, Purpose};
 use super::evidence::explanatory_warnings;
 use super::groups::Kind;
+use super::maintenance_mode::AffectedHosts;
 use super::outline::Outline;
 use super::reader::Watcher;
 use super::shell::{Command, Needs, Platform, Word};
@@ -74,6 +75,8 @@ pub(super) fn plan(outline: &Outline<'_>, watcher: Watcher<'_>) -> Vec<Step> {
     }
     if may_have_lost_network(cluster) {
         steps.remove_those_that_need(Needs::Monitors);
+        let hosts = cluster.maintenance_mode.hosts();
+        steps.extend(hosts.map(|it| machines::exit_maintenance_mode(context, it)));
     } else if cluster.assessment().has_harm(HarmKind::LastMonitor) && !outline.is_all_clear() {
         steps.push(daemons::keep_monitors_up(cluster));
     }
@@ -87,11 +90,18 @@ fn add_pressing_faults(context: Context<'_>, items: &[Item<'_>], steps: &mut Ste
     let Context {
         outline, cluster, ..
     } = context;
-    let ranked = if outline.is_all_clear() {
+    let mut ranked = if outline.is_all_clear() {
         Vec::new()
     } else {
         of_silent_monitors(cluster)
     };
+    ranked.retain_mut(|suspect| match suspect {
+        Suspect::SilencedMonitors(monitors) => {
+            monitors.retain(|it| !cluster.maintenance_mode.covers(&it.0));
+            !monitors.is_empty()
+        }
+        _ => true,
+    });
     // The failed check has the step for `AnyMonitor`. The other suspects come before and after it.
     let mut parts = ranked.split(|it| *it == Suspect::AnyMonitor);
     let (likely, unlikely) = (
@@ -125,6 +135,18 @@ fn add_by_purpose(context: Context<'_>, items: &[Item<'_>], steps: &mut StepList
 }
 
 fn add_fault(context: Context<'_>, item: &Item<'_>, steps: &mut StepList) {
+    let AffectedHosts { hosts, explain_all } = AffectedHosts::of(context.cluster, &item.cause);
+    if !explain_all {
+        add_by_kind(context, item, steps);
+    }
+    steps.extend(
+        hosts
+            .iter()
+            .map(|it| machines::exit_maintenance_mode(context, it)),
+    );
+}
+
+fn add_by_kind(context: Context<'_>, item: &Item<'_>, steps: &mut StepList) {
     let fault = &item.cause;
     match fault.kind() {
         Kind::Nodes => machines::add_steps_for_nodes(context, item, steps),

@@ -114,6 +114,14 @@ pub(crate) fn describe_fault<'a>(writer: LineWriter<'_>, fault: &Fault<'a>) -> C
         Cause::LastMonitors => describe_last_monitors(catalog, cluster).into(),
         Cause::Silence(failure) => describe_silenced_failure(catalog, *failure, now, zone).into(),
         Cause::SilencedOsds => of_silenced_osds(catalog, &group.entities).into(),
+        Cause::MaintenanceMode(hosts) => {
+            let (number, names) = count_and_list(catalog, hosts, MAX_NODES);
+            let osds = group.entities.iter().chain(&group.osds).map(|(it, _)| *it);
+            CauseText {
+                explained: osds.filter(|it| it.osd().is_some()).collect(),
+                ..tr!(catalog, "cause-maintenance-mode", number, names).into()
+            }
+        }
         Cause::Nodes(nodes) => of_nodes(catalog, group, nodes).into(),
         Cause::Osds(osds) => of_osds(writer, osds),
         Cause::SlowOsds => writer

@@ -117,7 +117,8 @@ pub(super) fn finding_titles(
     let summary = one_line(&finding.check.summary);
     let text = PREAMBLES.iter().find_map(|it| summary.strip_prefix(it));
     let text = text.unwrap_or(&summary);
-    let daemons = finding.failed_daemons();
+    let failed = finding.failed_daemons();
+    let daemons: Vec<String> = failed.iter().map(|it| sanitize_name(it.name)).collect();
     let is_enough = finding.row(entity).is_some_and(|row| row.is_title_enough);
     let detailed = match entity {
         _ if entity.is_client_secret() => return vec![summary],

@@ -7,7 +7,7 @@ use crate::monitor::diagnosis::symptoms::Sign;
 use crate::monitor::effect::{Effect, Outlook, Restriction};
 use crate::monitor::harm::{Harm, Urgency};
 use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
-use crate::triage::action::StartCase;
+use crate::triage::action::{ExitCase, StartCase};
 use crate::triage::causes::Shortfall;
 use crate::triage::silences::ProblemLabel;
 
@@ -38,6 +38,7 @@ selectors!(
     DataRedundancy,
     DiskRole,
     Effect,
+    ExitCase,
     Harm,
     HealthSeverity,
     Outlook,

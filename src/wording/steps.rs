@@ -137,6 +137,8 @@ pub(crate) fn sentence(catalog: &Catalog, step: &Step) -> String {
         CheckRunningMachines(nodes) => tr!(catalog, "step-all-osds-of-node", nodes = list(nodes)),
         CheckHostNetwork(host) => tr!(catalog, "step-host-network", host = quote_word(catalog, host)),
         CheckSuspectHost(host) => tr!(catalog, "step-suspect-host", host = quote_word(catalog, host)),
+        ExitMaintenanceMode(host, case) =>
+            tr!(catalog, "step-exit-maintenance", host = quote_word(catalog, host), case = case.selector()),
         CheckOwnNetwork(node) => tr!(catalog, "step-own-network", node = quote_word(catalog, node)),
 
         StartMonitors(on) => tr!(catalog, "step-stopped", number = on.len(), what = name_monitors(catalog, on)),
@@ -153,8 +155,8 @@ pub(crate) fn sentence(catalog: &Catalog, step: &Step) -> String {
         StartOsds { on, case } => start_osds(catalog, on, *case),
         StartOsdsByHand(osds) =>
             tr!(catalog, "step-stopped", number = osds.len(), what = phrases::list_osds(catalog, osds, osds.len())),
-        StartAllOsds => tr!(catalog, "step-start-all-osds", command),
-        StartRemainingOsds => tr!(catalog, "step-start-many-osds", command),
+        StartAllOsds { except } => except_hosts(catalog, tr!(catalog, "step-start-all-osds", command), except),
+        StartRemainingOsds { except } => except_hosts(catalog, tr!(catalog, "step-start-many-osds", command), except),
         WatchHungOsds(osds) => tr!(catalog, "step-hangs-again", number = osds.len(), ids = ranges(osds)),
         RestartStuckOsd(osd, host) => tr!(catalog, "step-restart-stuck-osd", osd = osd.to_string(), host = quote_word(catalog, host)),
         StopFlappingOsds(host) => tr!(catalog, "step-stop-flapping-osds", host = quote_word(catalog, host)),
@@ -270,6 +272,13 @@ fn power_on(catalog: &Catalog, machines: &[Name], consent: Consent) -> String {
         Consent::CallNow => tr!(catalog, "step-start-needed-node", number, names),
         Consent::AskFirst => tr!(catalog, "step-ask-about-node", number, names),
         Consent::UnlessPlanned => tr!(catalog, "step-start-stopped-node", number, names),
+    }
+}
+
+fn except_hosts(catalog: &Catalog, first: String, in_maintenance: &[Name]) -> String {
+    match count_and_list(catalog, in_maintenance, MAX_LISTED) {
+        (0, _) => first,
+        (number, names) => tr!(catalog, "step-except-maintenance", first, number, names),
     }
 }
 

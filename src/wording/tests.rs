@@ -21,7 +21,7 @@ use crate::monitor::diagnosis::symptoms::Sign;
 use crate::monitor::effect::{Effect, Outlook, Restriction};
 use crate::monitor::harm::{Harm, Urgency};
 use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
-use crate::triage::action::{StartCase, Step};
+use crate::triage::action::{ExitCase, StartCase, Step};
 use crate::triage::causes::Shortfall;
 use crate::triage::silences::ProblemLabel;
 
@@ -102,6 +102,7 @@ fn selectors_are_the_names_that_the_code_passes() {
             &[Sign::VARIANTS, &["other"]],
         ),
         ("cause-monitors", "needs", &[Shortfall::VARIANTS]),
+        ("step-exit-maintenance", "case", &[ExitCase::VARIANTS]),
         ("step-start-osd", "stop", &[StartCase::VARIANTS]),
         ("step-start-osds-of-hosts", "stop", &[StartCase::VARIANTS]),
         ("step-stop-writer", "kind", &[Application::VARIANTS]),

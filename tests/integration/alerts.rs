@@ -2,6 +2,7 @@
 
 mod answers;
 mod causes;
+mod cephadm;
 mod choices;
 mod clock_jumps;
 mod coinciding_events;

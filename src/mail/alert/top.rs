@@ -154,7 +154,10 @@ fn describe_causes<'a>(
         let is_essential = place == 0
             || matches!(
                 fault.cause,
-                Cause::Silence(_) | Cause::SilencedOsds | Cause::LastMonitors
+                Cause::Silence(_)
+                    | Cause::SilencedOsds
+                    | Cause::MaintenanceMode(_)
+                    | Cause::LastMonitors
             );
         if detail == Detail::Short
             && !is_essential

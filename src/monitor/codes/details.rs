@@ -88,6 +88,17 @@ pub(crate) fn full_pool(line: &str) -> Option<&str> {
     Some(line.strip_prefix("pool '")?.rsplit_once("' ")?.0)
 }
 
+/// Reads "node3 is in maintenance".
+pub(crate) fn host_in_maintenance(line: &str) -> Option<&str> {
+    Some(line.split_once(" is in maintenance")?.0)
+}
+
+/// Reads "host node3 has flags noin,noout".
+pub(crate) fn host_with_noout(line: &str) -> Option<&str> {
+    let (host, flags) = line.strip_prefix("host ")?.split_once(" has flags ")?;
+    flags.split(',').any(|it| it == "noout").then_some(host)
+}
+
 /// A daemon that cephadm reports as failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct FailedDaemon<'a> {

@@ -5,6 +5,7 @@ use crate::facts::HealthCheck;
 
 pub(crate) const CEPHADM_FAILED_DAEMON: &str = "CEPHADM_FAILED_DAEMON";
 pub(crate) const FS_WITH_FAILED_MDS: &str = "FS_WITH_FAILED_MDS";
+pub(crate) const HOST_IN_MAINTENANCE: &str = "HOST_IN_MAINTENANCE";
 pub(crate) const MDS_ALL_DOWN: &str = "MDS_ALL_DOWN";
 pub(crate) const MDS_INSUFFICIENT_STANDBY: &str = "MDS_INSUFFICIENT_STANDBY";
 pub(crate) const MON_DOWN: &str = "MON_DOWN";

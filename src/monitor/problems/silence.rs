@@ -37,8 +37,8 @@ pub struct Silence {
     pub until: Timestamp,
     pub why: Option<String>,
     pub by: Option<String>,
-    /// Set for a silence of `--from` or `[[maintenance]]`. Nobody may be watching while it lasts, so it
-    /// hides no harm to clients.
+    /// Set for a silence of `--from`, `[[maintenance]]` or cephadm's maintenance mode. Nobody may be
+    /// watching while it lasts, so it hides no harm to clients.
     #[serde(default, skip_serializing_if = "is_default")]
     pub is_planned: bool,
 }

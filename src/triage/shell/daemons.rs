@@ -23,6 +23,7 @@ pub(crate) struct Platform {
     deployment: Option<Deployment>,
     lacks_manager: bool,
     is_nautilus: bool,
+    has_host_in_maintenance: bool,
     pub is_petasan: bool,
 }
 
@@ -41,6 +42,7 @@ impl Platform {
             deployment: diagnosis.deployment,
             lacks_manager: cluster.situation().has_no_manager(),
             is_nautilus: diagnosis.is_nautilus,
+            has_host_in_maintenance: cluster.maintenance_mode.hosts().next().is_some(),
             is_petasan: watcher.is_on_petasan,
         }
     }
@@ -172,7 +174,8 @@ impl Platform {
         file_systems: &BTreeSet<Name>,
         servers: &[Instance<'_>],
     ) -> Vec<Line> {
-        if self.deployment != Some(Deployment::Cephadm) {
+        // `ceph orch start` would also start the servers on a host in maintenance mode.
+        if self.deployment != Some(Deployment::Cephadm) || self.has_host_in_maintenance {
             return self.start_instances("ceph-mds", servers, Command::StartAllUnits);
         }
         file_systems

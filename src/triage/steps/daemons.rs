@@ -7,6 +7,7 @@ use crate::facts::GatewayKind;
 use crate::facts::{Closure, Gateway};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::codes::{CodeStep, details};
+use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::finding::Finding;
 use crate::triage::action::{Action, Step};
 use crate::triage::services::closed_file_systems;
@@ -43,16 +44,26 @@ pub(super) fn keep_monitors_up(cluster: &Cluster) -> Action {
 
 pub(super) fn start_manager(context: Context<'_>) -> Step {
     let topology = &context.cluster.topology;
-    let hosts: BTreeSet<_> = topology
-        .daemons_of("mgr")
-        .map(|(_, it)| it.host.clone())
-        .collect();
+    let is_usable = |host: &Name| !context.cluster.maintenance_mode.covers(&host.0);
+    let known = || {
+        topology
+            .daemons_of("mgr")
+            .filter(|(_, it)| is_usable(&it.host))
+    };
+    let hosts: BTreeSet<_> = known().map(|(_, it)| it.host.clone()).collect();
     let action = if hosts.is_empty() {
-        Action::StartManagerBeside(topology.monitors.iter().cloned().collect())
+        Action::StartManagerBeside(
+            topology
+                .monitors
+                .iter()
+                .filter(|it| is_usable(it))
+                .cloned()
+                .collect(),
+        )
     } else {
         Action::StartManagerOn(Vec::from_iter(hosts))
     };
-    let managers = topology.daemons_of("mgr").map(|(id, it)| Instance {
+    let managers = known().map(|(id, it)| Instance {
         id: id.to_owned(),
         host: &it.host.0,
         may_hang: true,

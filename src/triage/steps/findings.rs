@@ -10,6 +10,7 @@ use crate::monitor::codes::details::Names;
 use crate::monitor::codes::{self, CodeStep, leading_number, subjects};
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::finding::Finding;
+use crate::text::sanitize_name;
 use crate::triage::action::{Action, Consent, FaultyDisks, Step};
 use crate::triage::groups::CauseGroup;
 use crate::triage::services::hosts_to_power_on;
@@ -43,11 +44,14 @@ pub(super) fn add_steps(
             may_hold_last_copy: false,
         }));
     }
-    let failed = finding.failed_daemons();
+    let mut failed = finding.failed_daemons();
+    failed.retain(|it| !context.cluster.maintenance_mode.covers(it.host));
     match (fault.entity, prescribed) {
         _ if !failed.is_empty() => {
             // Ceph 20 refuses `restart` for a gateway that has failed.
-            let starts = failed.iter().map(|it| Command::StartDaemon(Word::new(it)));
+            let starts = failed
+                .iter()
+                .map(|it| Command::StartDaemon(Word::new(sanitize_name(it.name))));
             steps.push(Action::StartFailedDaemons(failed.len()).running(starts));
         }
         (Entity::Gateways(kind), _) => daemons::add_steps_for_gateways(context, *kind, steps),

@@ -8,16 +8,17 @@ use super::list::{Context, StepList};
 use super::osds::{self, RecurringCrash, Start};
 use super::suspects;
 use crate::facts::{DownOsd, Stop};
+use crate::monitor::harm::Urgency;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::situation::{HostCondition, OsdHost};
 use crate::notify::diff::ProblemRef;
-use crate::triage::action::{Action, Consent, ConsulCase, Step};
+use crate::triage::action::{Action, Consent, ConsulCase, ExitCase, Step};
 use crate::triage::agenda::{Item, Purpose};
 use crate::triage::groups::{CauseGroup, osd_ids};
 use crate::triage::shell::Command;
 use crate::triage::silences::is_under_maintenance;
 use crate::triage::suspects::monitors_lost_with;
-use crate::triage::suspects::{Suspect, can_do_without, of_osds};
+use crate::triage::suspects::{Suspect, can_do_without, may_have_lost_network, of_osds};
 
 /// If more machines than this fail together, they probably share the cause.
 const MAX_UNRELATED: usize = 3;
@@ -68,6 +69,18 @@ pub(super) fn add_steps_for_nodes(context: Context<'_>, item: &Item<'_>, steps: 
     steps.extend(power_on(Consent::AskFirst));
     steps.extend(osds::unset_noup(cluster, &fault.osds));
     steps.extend(osds::check_disks(cluster, &fault.osds));
+}
+
+pub(super) fn exit_maintenance_mode(context: Context<'_>, host: &Name) -> Step {
+    let case = if may_have_lost_network(context.cluster) {
+        ExitCase::NoMonitor
+    } else if context.outline.urgency() == Urgency::Now {
+        ExitCase::Urgent
+    } else {
+        ExitCase::WhenDone
+    };
+    Action::ExitMaintenanceMode(host.clone(), case)
+        .running([Command::ExitMaintenanceMode(host.into())])
 }
 
 pub(super) fn add_steps_for_osds<'a>(

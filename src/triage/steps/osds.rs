@@ -207,12 +207,13 @@ fn start_without_commands(context: Context<'_>, mut osds: Vec<ProblemRef<'_>>) -
         .iter()
         .all(|(_, it)| matches!(it.cause.effective_stop(), None | Some(Stop::Ended)));
     let lines = context.platform.start_all_osds();
+    let except = context.cluster.maintenance_mode.hosts().cloned().collect();
     if have_ended && !lines.is_empty() {
-        Action::StartAllOsds
+        Action::StartAllOsds { except }
             .quoting(Command::OsdsDown)
             .running(lines)
     } else {
-        Action::StartRemainingOsds.quoting(Command::OsdsDown)
+        Action::StartRemainingOsds { except }.quoting(Command::OsdsDown)
     }
 }
 

@@ -28,7 +28,8 @@ pub(super) fn add_steps(cluster: &Cluster, steps: &mut StepList) {
             .consequences
             .placement
             .as_ref()
-            .and_then(|it| it.flagged.as_ref());
+            .and_then(|it| it.flagged.as_ref())
+            .filter(|it| !cluster.maintenance_mode.covers(&it.0));
         steps.extend(flagged.map(|name| {
             Action::UnsetNooutOf(name.clone()).quoting(Command::UnsetNooutOf(name.into()))
         }));
@@ -90,7 +91,10 @@ fn mark_out(cluster: &Cluster) -> Option<Step> {
     }
     let mut osds = cluster.situation().startable_osds();
     osds.retain(|(_, problem)| {
-        problem.is_announced() && problem.detail.osd().is_some_and(|osd| !osd.out)
+        let machine = problem.machine.as_ref();
+        problem.is_announced()
+            && problem.detail.osd().is_some_and(|osd| !osd.out)
+            && machine.is_none_or(|it| !cluster.maintenance_mode.covers(&it.0))
     });
     let ids = osd_ids(&osds);
     let lines = shell::mark_out(&ids);

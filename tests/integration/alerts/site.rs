@@ -1,5 +1,7 @@
 //! A simulated cluster without Consul, whose answers a story can edit.
 
+use std::collections::BTreeMap;
+use std::os::unix::process::ExitStatusExt as _;
 use std::process::{ExitStatus, Output};
 use std::sync::{Arc, Mutex};
 
@@ -26,8 +28,32 @@ pub(super) struct World {
     /// Set if no OSD can be tried, as when `osd dump` fails.
     pub lacks_addresses: bool,
     pub greetings_asked: usize,
+    /// Further health checks by their codes, each with its summary and its details.
+    pub warnings: BTreeMap<&'static str, (String, Vec<String>)>,
+    pub has_cephadm: bool,
+    pub has_quorum: bool,
     pub edit: Edit,
     pub counters_read: usize,
+}
+
+impl World {
+    fn amend(&self, question: &str, answer: &mut Value) {
+        let health = match question {
+            _ if answer.is_null() => return,
+            "status" => {
+                if self.has_cephadm {
+                    answer["mgrmap"]["modules"] = json!(["cephadm"]);
+                }
+                &mut answer["health"]
+            }
+            "health detail" => answer,
+            _ => return,
+        };
+        for (code, (summary, lines)) in &self.warnings {
+            let detail: Vec<Value> = lines.iter().map(|it| json!({"message": it})).collect();
+            health["checks"][code] = json!({"severity": "HEALTH_WARN", "summary": {"message": summary}, "detail": detail});
+        }
+    }
 }
 
 #[derive(Debug)]
@@ -36,6 +62,13 @@ pub(super) struct Ceph(pub Mutex<World>);
 impl SimulatedCeph for Ceph {
     fn run(&self, question: &str) -> Output {
         let mut world = self.0.lock().unwrap();
+        if !world.has_quorum {
+            return Output {
+                status: ExitStatus::from_raw(1 << 8),
+                stdout: Vec::new(),
+                stderr: b"[errno 110] RADOS timed out (error connecting to the cluster)".to_vec(),
+            };
+        }
         let mut answer = world.cluster.ask_ceph(question).unwrap_or_default();
         if let Some(id) = question.strip_prefix("osd last-stat-seq ") {
             world.counters_read += 1;
@@ -46,6 +79,7 @@ impl SimulatedCeph for Ceph {
                 world.cluster.now.as_second()
             });
         }
+        world.amend(question, &mut answer);
         (world.edit)(question, &mut answer);
         if answer.is_null() {
             return world.cluster.run("an unknown command");
@@ -95,6 +129,9 @@ impl Site {
             walled_off: Vec::new(),
             lacks_addresses: false,
             greetings_asked: 0,
+            warnings: BTreeMap::new(),
+            has_cephadm: false,
+            has_quorum: true,
             edit: |_, _| {},
             counters_read: 0,
         })));

@@ -1,0 +1,224 @@
+//! Clusters of cephadm. The health checks and their order are those of a real cephadm 18.2.
+
+use jiff::SignedDuration;
+use petanotify::facts::OsdId;
+use petanotify::simulator::FailureCause;
+use serde_json::json;
+
+use super::site::{Site, World, assert_says};
+
+const EXIT: &str = "ceph orch host maintenance exit node3";
+const STARTS: [&str; 4] = ["daemon start", "unit restart", "systemctl", "power it on"];
+
+fn orchestrated() -> Site {
+    Site::set_up(|it| it.has_cephadm = true)
+}
+
+fn osds_of(node: usize) -> [OsdId; 2] {
+    [2 * node - 2, 2 * node - 1].map(|it| OsdId(it.try_into().unwrap()))
+}
+
+fn stop(world: &mut World, node: usize, cause: FailureCause) {
+    for osd in osds_of(node) {
+        world.cluster.stop_osd(osd, cause);
+    }
+    world.cluster.machines[node - 1].has_monitor_failed = true;
+}
+
+fn start(world: &mut World, node: usize) {
+    for osd in osds_of(node) {
+        world.cluster.start_osd(osd);
+    }
+    world.cluster.machines[node - 1].has_monitor_failed = false;
+}
+
+fn warn(world: &mut World, code: &'static str, summary: &str, details: &[&str]) {
+    let details = details.iter().map(ToString::to_string).collect();
+    world.warnings.insert(code, (summary.to_owned(), details));
+}
+
+fn flag_node3(world: &mut World) {
+    let summary = "1 OSDs or CRUSH {nodes, device-classes} have {NOUP,NODOWN,NOIN,NOOUT} flags set";
+    warn(world, "OSD_FLAGS", summary, &["host node3 has flags noout"]);
+    // The simulator knows only the flag of the whole cluster.
+    world.cluster.has_noout = true;
+}
+
+fn announce(world: &mut World, name: &str) {
+    let (summary, detail) = (
+        "1 host is in maintenance mode",
+        format!("{name} is in maintenance"),
+    );
+    warn(world, "HOST_IN_MAINTENANCE", summary, &[&detail]);
+    flag_node3(world);
+}
+
+fn enter(world: &mut World) {
+    announce(world, "node3");
+    stop(world, 3, FailureCause::Silence);
+}
+
+fn exit(world: &mut World) {
+    world.warnings.clear();
+    world.cluster.has_noout = false;
+}
+
+/// Lets this time go by, with a pass every ten minutes.
+fn wait(site: &Site, minutes: usize) -> String {
+    let each = (0..minutes / 10).map(|_| {
+        site.cluster.advance_time(SignedDuration::from_mins(9));
+        site.play(1, |_| {})
+    });
+    each.collect()
+}
+
+fn steps(mail: &str) -> &str {
+    let (_, rest) = mail.split_once("First:").expect(mail);
+    rest.split_once("Down:").map_or(rest, |(it, _)| it)
+}
+
+#[test]
+fn patch_day_sends_no_mail_and_shows_its_silence() {
+    for primary in [None, Some("\"node3\"")] {
+        let mut site = orchestrated();
+        if let Some(name) = primary {
+            site.cluster.set("ha.standby_for", name);
+        }
+        assert_eq!(site.play(1, |it| announce(it, "node3")), "");
+        assert_eq!(site.play(30, enter), "");
+        for command in [&["status"][..], &["silence", "list"]] {
+            let shown = site.cluster.run(command).stdout;
+            let shown = shown.split_whitespace().collect::<Vec<_>>().join(" ");
+            assert_says(&shown, &["node3 with its OSDs (maintenance mode)"], &[]);
+        }
+        assert_eq!(site.play(4, exit), "");
+        assert_eq!(site.play(20, |it| start(it, 3)), "");
+        site.cluster
+            .run(&["silence", "list"])
+            .prints("Nothing is silenced.\n");
+    }
+}
+
+#[test]
+fn forgotten_maintenance_is_reported_with_its_exit_as_the_only_step() {
+    for (name, has_new_manager) in [("node3", false), ("node3.example.org", true)] {
+        let site = orchestrated();
+        let begin = |it: &mut World| {
+            enter(it);
+            announce(it, name);
+        };
+        assert_eq!(site.play(3, begin), "");
+        let fail_manager = |it: &mut World| {
+            it.warnings
+                .retain(|code, _| !has_new_manager || *code == "OSD_FLAGS");
+        };
+        assert_eq!(site.play(1, fail_manager) + &wait(&site, 110), "");
+        let mail = wait(&site, 10);
+        let cause = format!("Cause: {name} is in maintenance mode");
+        assert_says(&mail, &[&cause], &["not known", "stopped answering"]);
+        let step = format!("maintenance exit {name}");
+        assert_says(steps(&mail), &[&step], &STARTS);
+        assert_eq!(site.play(2, exit), "");
+        assert_says(&site.play(5, |it| start(it, 3)), &["up again"], &[]);
+    }
+}
+
+#[test]
+fn exit_just_before_the_limit_leaves_time_to_start() {
+    let site = orchestrated();
+    assert_eq!(site.play(8, enter) + &wait(&site, 110), "");
+    assert_eq!(site.play(6, exit), "");
+    assert_eq!(site.play(15, |it| start(it, 3)), "");
+}
+
+#[test]
+fn host_that_stays_down_after_its_exit_is_an_ordinary_failure() {
+    let site = orchestrated();
+    assert_eq!(site.play(5, enter) + &site.play(10, exit), "");
+    let mail = site.play(1, |_| {});
+    assert_says(
+        &mail,
+        &["2 OSDs down", "Check node3"],
+        &["maintenance mode", EXIT],
+    );
+}
+
+#[test]
+fn flag_alone_is_no_maintenance() {
+    let site = orchestrated();
+    let mail = site.play(1, |it| {
+        flag_node3(it);
+        stop(it, 3, FailureCause::Silence);
+    });
+    assert_says(&mail, &["OSDs down on node3"], &["maintenance mode"]);
+
+    // Nor is a flag that stays while the OSDs run.
+    let flagged = orchestrated();
+    flagged.play(3, enter);
+    flagged.play(12, |it| {
+        it.warnings.remove("HOST_IN_MAINTENANCE");
+        start(it, 3);
+    });
+    let later = flagged.play(1, |it| stop(it, 3, FailureCause::Silence));
+    assert_says(&later, &["OSDs down on node3"], &["maintenance mode"]);
+}
+
+#[test]
+fn failed_question_neither_ends_nor_extends_a_maintenance() {
+    let site = orchestrated();
+    site.play(2, enter);
+    let lose_details = |it: &mut World| {
+        it.edit = |question, answer| {
+            if question == "health detail" {
+                answer.take();
+            }
+        }
+    };
+    assert_eq!(site.play(1, lose_details) + &wait(&site, 110), "");
+    assert_says(&wait(&site, 10), &[EXIT], &[]);
+}
+
+#[test]
+fn blocked_clients_beside_a_maintenance_are_urgent() {
+    let site = orchestrated();
+    assert_eq!(site.play(5, enter), "");
+    let mail = site.play(3, |it| stop(it, 4, FailureCause::Silence));
+    let said = ["URGENT", "node3 is in maintenance mode", "node4", EXIT];
+    assert_says(&mail, &said, &["--name osd.4", "i in 4 5", "mon.node3"]);
+}
+
+#[test]
+fn lost_quorum_beside_a_maintenance_starts_only_the_other_monitors() {
+    for minutes in [0, 130] {
+        let site = orchestrated();
+        site.play(5, enter);
+        wait(&site, minutes);
+        let mail = site.play(3, |it| it.has_quorum = false);
+        let said = ["(node1, node2)", "only once the monitors answer", EXIT];
+        assert_says(steps(&mail), &said, &["mon.node3", "start its monitor"]);
+    }
+}
+
+#[test]
+fn setting_changes_the_time_of_the_silence_or_switches_it_off() {
+    let mut off = orchestrated();
+    off.cluster.set("notify.maintenance_mode", "\"off\"");
+    assert_says(steps(&off.play(1, enter)), &[EXIT], &STARTS);
+
+    let mut short = orchestrated();
+    short.cluster.set("notify.maintenance_mode", "\"5m\"");
+    assert_eq!(short.play(5, enter), "");
+    assert_says(&short.play(1, |_| {}), &[EXIT], &[]);
+}
+
+#[test]
+fn silence_of_a_maintenance_can_be_ended() {
+    let site = orchestrated();
+    site.play(2, enter);
+    site.cluster
+        .run(&["silence", "end", "--node", "node3"])
+        .exits(0);
+    assert_says(&site.play(1, |_| {}), &[EXIT], &[]);
+    let listed = site.cluster.run(&["silence", "list", "--json"]).json();
+    assert_eq!(listed["silences"], json!([]));
+}
