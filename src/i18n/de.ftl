@@ -726,6 +726,10 @@ osds-stopped = { $stop ->
    *[Silent] Von { $ids }{ $place } kam keine Antwort mehr: Maschine, Netzwerk oder ein Hänger.
 }
 osds-place = { " " }auf { $host }
+osds-destroyed = { $ids }{ $place } { $number ->
+    [one] wurde
+   *[other] wurden
+} sauber beendet und für einen Austausch als „destroyed“ markiert.
 osds-hang = Von { $ids }{ $place } kam keine Antwort mehr, obwohl { $number ->
     [one] seine Maschine läuft
    *[other] die Maschine noch läuft

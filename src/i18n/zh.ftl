@@ -653,6 +653,7 @@ osds-stopped = { $stop ->
    *[Silent] { $place }{ $ids } 不再响应：可能是机器、网络问题或进程挂起。
 }
 osds-place = { $host } 上的{ " " }
+osds-destroyed = { $place }{ $ids } 已被正常停止，并已标记为 destroyed 以便更换。
 osds-hang = { $place }{ $ids } 不再响应，但{ $number ->
     [1] 其
    *[other] 它们的

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use crate::facts::{Disk, DiskRole, Stop};
+use crate::facts::{Disk, DiskRole, DownOsd, Stop};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::osd_cause::{OsdCause, Reason, common_crash_error};
@@ -110,10 +110,17 @@ fn osds_that_failed_alone<'a>(
     osds
 }
 
+/// Returns whether an OSD was shut down cleanly, and is not expected back, as after
+/// `ceph orch osd rm --replace`.
+pub(crate) fn is_retired(osd: &Problem) -> bool {
+    osd.cause.reason() == Reason::Stopped(Stop::Orderly)
+        && osd.detail.osd().is_some_and(DownOsd::is_destroyed)
+}
+
 /// Groups OSDs by why they are down, the most telling reason first. Leaves out those without one.
 pub(crate) fn by_reason<'a>(osds: &[ProblemRef<'a>]) -> Vec<Vec<ProblemRef<'a>>> {
     let common = common_crash_error(osds.iter().map(|(_, it)| &it.cause));
-    let mut groups: BTreeMap<(Reason, bool), Vec<ProblemRef<'a>>> = BTreeMap::new();
+    let mut groups: BTreeMap<(Reason, bool, bool), Vec<ProblemRef<'a>>> = BTreeMap::new();
     for osd in osds
         .iter()
         .filter(|(_, it)| it.cause.reason() != Reason::Unknown)
@@ -121,7 +128,7 @@ pub(crate) fn by_reason<'a>(osds: &[ProblemRef<'a>]) -> Vec<Vec<ProblemRef<'a>>>
         let cause = &osd.1.cause;
         let is_common = common.is_some() && cause.crash_error.as_deref() == common;
         groups
-            .entry((cause.reason(), is_common))
+            .entry((cause.reason(), is_common, !is_retired(osd.1)))
             .or_default()
             .push(*osd);
     }

@@ -17,7 +17,7 @@ use crate::monitor::problems::osd_cause::{OsdCause, Reason, common_crash_error};
 use crate::notify::diff::ProblemRef;
 use crate::text::{format_clock_time, one_line, sanitize_name};
 use crate::tr;
-use crate::triage::disks::SuspectDisk;
+use crate::triage::disks::{SuspectDisk, is_retired};
 
 /// The disks of at most this many OSDs are named. More would not be read.
 const MAX_DISKS: usize = 3;
@@ -59,6 +59,9 @@ pub(crate) fn describe_reason(
     Some(match group.first()?.1.cause.reason() {
         Reason::Unknown => return None,
         Reason::Unresponsive => tr!(catalog, "osds-unresponsive", ids, number, place),
+        Reason::Stopped(_) if group.iter().all(|(_, it)| is_retired(it)) => {
+            tr!(catalog, "osds-destroyed", ids, number, place)
+        }
         Reason::Stopped(Stop::Silent) if do_machines_run => {
             tr!(catalog, "osds-hang", ids, number, place)
         }

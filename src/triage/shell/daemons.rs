@@ -17,6 +17,38 @@ const MAX_COMMANDS: usize = 21;
 /// Up to this many daemons get a command each, and more a loop.
 const MAX_WITHOUT_LOOP: usize = 4;
 
+/// A kind of daemon, by the names of its systemd units.
+#[derive(Clone, Copy)]
+struct Service {
+    /// With Ceph's packages, as in `ceph-radosgw@rgw.a`.
+    template: &'static str,
+    /// With cephadm, as in `ceph-FSID@rgw.s3.node1.abcdef`.
+    kind: &'static str,
+}
+
+const MONITORS: Service = Service::new("ceph-mon", "mon");
+const MANAGERS: Service = Service::new("ceph-mgr", "mgr");
+const OSDS: Service = Service::new("ceph-osd", "osd");
+const METADATA_SERVERS: Service = Service::new("ceph-mds", "mds");
+const S3_GATEWAYS: Service = Service::new("ceph-radosgw", "rgw");
+
+impl Service {
+    const fn new(template: &'static str, kind: &'static str) -> Self {
+        Service { template, kind }
+    }
+
+    /// A target such as `ceph-mgr.target` would also start `ceph.target`, and so every stopped OSD.
+    fn all_units(self) -> Word {
+        Word::new(format!("{}@*", self.template))
+    }
+
+    /// `ceph orch` is no way to start these: it hangs without a manager, and knows a gateway by
+    /// another name than the service map does.
+    fn all_containers(self) -> Word {
+        Word::new(format!("ceph-*@{}.*", self.kind))
+    }
+}
+
 /// How the cluster is installed. A method returns no command if it knows none for that.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Platform {
@@ -89,35 +121,23 @@ impl Platform {
     }
 
     pub(crate) fn start_managers(self, managers: &[Instance<'_>]) -> Vec<Line> {
-        self.start_instances("ceph-mgr", managers, Command::RestartAllUnits)
+        self.start_instances(MANAGERS, managers, Command::RestartAllUnits)
     }
 
-    /// Starts these daemons of a `service` such as `ceph-mgr`, and shows their log. If they are not
-    /// known, or too many, `for_all` starts those of one machine.
+    /// Starts these daemons, and shows their log. If they are not known, or too many, `for_all`
+    /// starts those of one machine.
     fn start_instances(
         self,
-        service: &str,
+        service: Service,
         instances: &[Instance<'_>],
         for_all: fn(Word) -> Command,
     ) -> Vec<Line> {
-        if self.deployment != Some(Deployment::Systemd)
-            || !(1..=MAX_WITHOUT_LOOP).contains(&instances.len())
-        {
-            return start_all(self.deployment, service, for_all);
+        let are_few = (1..=MAX_WITHOUT_LOOP).contains(&instances.len());
+        match self.deployment {
+            Some(Deployment::Systemd) if are_few => start_each_unit(service, instances),
+            Some(Deployment::Cephadm) if are_few => start_containers(service, instances),
+            _ => start_all(self.deployment, service, for_all),
         }
-        let starts = instances.iter().map(|it| {
-            let start = if it.may_hang {
-                Command::RestartUnit
-            } else {
-                Command::StartUnit
-            };
-            start(Word::new(format!("{service}@{}", it.id))).on(&it.host.into())
-        });
-        [reset_all(service).into()]
-            .into_iter()
-            .chain(starts)
-            .chain([Command::UnitLog(all_units(service)).into()])
-            .collect()
     }
 
     /// The cluster log has lost the error after some minutes.
@@ -132,15 +152,15 @@ impl Platform {
     }
 
     pub(crate) fn start_s3_gateways(self, gateways: &[Instance<'_>]) -> Vec<Line> {
-        self.start_instances("ceph-radosgw", gateways, Command::StartAllUnits)
+        self.start_instances(S3_GATEWAYS, gateways, Command::StartAllUnits)
     }
 
     pub(crate) fn start_all_monitors(self) -> Vec<Line> {
-        start_all(self.deployment, "ceph-mon", Command::StartAllUnits)
+        start_all(self.deployment, MONITORS, Command::StartAllUnits)
     }
 
     pub(crate) fn start_all_osds(self) -> Vec<Line> {
-        start_all(self.deployment, "ceph-osd", Command::StartAllUnits)
+        start_all(self.deployment, OSDS, Command::StartAllUnits)
     }
 
     /// A monitor that is out of the quorum may hang, so it is restarted.
@@ -152,7 +172,7 @@ impl Platform {
                 let restarts = monitors
                     .iter()
                     .map(|it| Command::RestartDaemon(Word::new(format!("mon.{it}"))).on(it));
-                after_reset("mon", restarts.collect())
+                after_reset(MONITORS, restarts.collect())
             }
             (_, [name]) => [Command::ResetUnit, Command::RestartUnit, Command::UnitLog]
                 .map(|command| command(unit(name)).into())
@@ -161,7 +181,7 @@ impl Platform {
                 let starts = monitors
                     .iter()
                     .map(|it| Command::RestartUnit(unit(it)).on(it));
-                [reset_all("ceph-mon").on_each_host()]
+                [reset_all(MONITORS).on_each_host()]
                     .into_iter()
                     .chain(starts)
                     .collect()
@@ -176,7 +196,7 @@ impl Platform {
     ) -> Vec<Line> {
         // `ceph orch start` would also start the servers on a host in maintenance mode.
         if self.deployment != Some(Deployment::Cephadm) || self.has_host_in_maintenance {
-            return self.start_instances("ceph-mds", servers, Command::StartAllUnits);
+            return self.start_instances(METADATA_SERVERS, servers, Command::StartAllUnits);
         }
         file_systems
             .iter()
@@ -196,10 +216,21 @@ impl Platform {
     }
 
     /// Shows the end of an OSD's log. The command must run on the machine of the OSD.
-    pub(crate) fn osd_log(self, osd: OsdId) -> Option<Command> {
+    fn osd_log(self, osd: OsdId) -> Option<Command> {
         Some(match self.deployment? {
             Deployment::Systemd => Command::UnitLog(Word::osd_units(&[osd])),
             Deployment::Cephadm => Command::DaemonLog(Word::new(osd)),
+        })
+    }
+
+    /// Follows the commands of [`Platform::start_osds`]. `ceph orch` runs on a host with the admin
+    /// key, which need not be the host of the OSD.
+    pub(crate) fn log_after_start(self, osd: OsdId, host: &Name) -> Option<Line> {
+        let log = self.osd_log(osd)?;
+        Some(if log.runs_cephadm() {
+            log.on(host)
+        } else {
+            log.into()
         })
     }
 
@@ -239,7 +270,7 @@ impl Platform {
         };
         if_they_fit(match (self.deployment?, machines) {
             (Deployment::Cephadm, _) if may_hang || self.lacks_manager => {
-                after_reset("osd", on_hosts(&restart_daemons))
+                after_reset(OSDS, on_hosts(&restart_daemons))
             }
             (Deployment::Cephadm, _) if all.len() <= MAX_WITHOUT_LOOP => all
                 .iter()
@@ -252,14 +283,14 @@ impl Platform {
                 let reset =
                     Some(Command::ResetUnit(Word::osd_units(&all)).into()).filter(Line::fits);
                 let reset =
-                    may_have_failed.then(|| reset.unwrap_or_else(|| reset_all("ceph-osd").into()));
+                    may_have_failed.then(|| reset.unwrap_or_else(|| reset_all(OSDS).into()));
                 reset
                     .into_iter()
                     .chain(in_lines(&all, |ids| start_units(ids).into()))
                     .collect()
             }
             (Deployment::Systemd, _) => {
-                let reset = may_have_failed.then(|| reset_all("ceph-osd").on_each_host());
+                let reset = may_have_failed.then(|| reset_all(OSDS).on_each_host());
                 reset.into_iter().chain(on_hosts(&start_units)).collect()
             }
         })
@@ -310,20 +341,15 @@ fn mark(osds: &[OsdId], how: fn(OsdList) -> Command) -> Vec<Line> {
     if_they_fit(in_lines(osds, command)).unwrap_or_else(|| vec![command(&[])])
 }
 
-/// A target such as `ceph-mgr.target` would also start `ceph.target`, and so every stopped OSD.
-fn all_units(service: &str) -> Word {
-    Word::new(format!("{service}@*"))
-}
-
 /// After a few failures in half an hour, systemd refuses to start any daemon of Ceph.
-fn reset_all(service: &str) -> Command {
-    Command::ResetUnit(all_units(service))
+fn reset_all(service: Service) -> Command {
+    Command::ResetUnit(service.all_units())
 }
 
-/// Unlike the orchestrator, `cephadm unit` does not reset a unit that has failed five times in half
-/// an hour, and systemd refuses to start it. `kind` is, for example, `osd`.
-fn after_reset(kind: &str, restarts: Vec<Line>) -> Vec<Line> {
-    let command = Command::ResetUnit(Word::new(format!("ceph-*@{kind}.*")));
+/// Unlike the orchestrator, `cephadm unit` and `systemctl start` do not reset a unit that has failed
+/// five times in half an hour, and systemd refuses to start it.
+fn after_reset(service: Service, restarts: Vec<Line>) -> Vec<Line> {
+    let command = Command::ResetUnit(service.all_containers());
     let reset = match &restarts[..] {
         [only] => Line {
             command,
@@ -334,20 +360,48 @@ fn after_reset(kind: &str, restarts: Vec<Line>) -> Vec<Line> {
     [reset].into_iter().chain(restarts).collect()
 }
 
-/// Starts all daemons of a `service`, such as `ceph-mgr`, on one machine, and shows their log.
+fn start_each_unit(service: Service, instances: &[Instance<'_>]) -> Vec<Line> {
+    let starts = instances.iter().map(|it| {
+        let start = if it.may_hang {
+            Command::RestartUnit
+        } else {
+            Command::StartUnit
+        };
+        start(Word::new(format!("{}@{}", service.template, it.id))).on(&it.host.into())
+    });
+    [reset_all(service).into()]
+        .into_iter()
+        .chain(starts)
+        .chain([Command::UnitLog(service.all_units()).into()])
+        .collect()
+}
+
+fn start_containers(service: Service, instances: &[Instance<'_>]) -> Vec<Line> {
+    let hosts: BTreeSet<Name> = instances.iter().map(|it| it.host.into()).collect();
+    let start = |host| Command::StartAllUnits(service.all_containers()).on(host);
+    let mut lines = after_reset(service, hosts.iter().map(start).collect());
+    lines.push(Line {
+        command: Command::UnitLog(service.all_containers()),
+        place: lines[0].place.clone(),
+    });
+    lines
+}
+
+/// Starts all daemons of a `service` on one machine, and shows their log. `start_units` is for
+/// Ceph's packages.
 fn start_all(
     deployment: Option<Deployment>,
-    service: &str,
-    start: fn(Word) -> Command,
+    service: Service,
+    start_units: fn(Word) -> Command,
 ) -> Vec<Line> {
-    if deployment != Some(Deployment::Systemd) {
-        return Vec::new();
-    }
-    vec![
-        reset_all(service).into(),
-        start(all_units(service)).into(),
-        Command::UnitLog(all_units(service)).into(),
-    ]
+    let (units, start): (_, fn(Word) -> Command) = match deployment {
+        Some(Deployment::Systemd) => (service.all_units(), start_units),
+        Some(Deployment::Cephadm) => (service.all_containers(), Command::StartAllUnits),
+        None => return Vec::new(),
+    };
+    [Command::ResetUnit, start, Command::UnitLog]
+        .map(|command| command(units.clone()).into())
+        .into()
 }
 
 fn if_they_fit(lines: Vec<Line>) -> Option<Vec<Line>> {

@@ -164,9 +164,9 @@ fn start_with_commands(
     let starts = context.platform.start_osds(&on, stop)?;
     let case = start_case(context.cluster, hosts, stop);
     let log = match (&on[..], case) {
-        ([(_, osds)], StartCase::Ended) => {
-            osds.first().and_then(|it| context.platform.osd_log(*it))
-        }
+        ([(host, osds)], StartCase::Ended) => osds
+            .first()
+            .and_then(|it| context.platform.log_after_start(*it, host)),
         _ => None,
     };
     Some(Action::StartOsds { on, case }.running(starts).running(log))
