@@ -138,30 +138,23 @@ impl Diagnosis {
             }
             self.read_maps(evidence, answers, restored);
         }
+        if let Some(details) = evidence
+            .details
+            .as_ref()
+            .filter(|_| inquiry.situation.is_some())
+        {
+            self.read_details(details, tree);
+        }
+        self.read_file_systems(evidence);
         if !inquiry.is_due {
             return;
         }
         if let Some(schedule) = &mut self.schedule {
             schedule.last = now;
         }
-        if let Some(details) = &evidence.details {
-            self.read_details(details, tree);
-        }
         if let Some(pools) = writers::read(&inquiry.growing_pools, evidence) {
             self.growing_pools = pools;
         }
-        if let Some(ranks) = &evidence.ranks {
-            let served = ranks.iter().filter_map(|it| {
-                Some((it.daemon.as_deref()?.into(), it.file_system.as_str().into()))
-            });
-            self.file_systems = served.collect();
-            self.closures = evidence
-                .closures
-                .iter()
-                .map(|(name, it)| (name.into(), *it))
-                .collect();
-        }
-        self.name_stopped_file_systems();
         if let Some(osds) = tree.and_then(|it| fullest::read(evidence, it)) {
             self.fullest_osds = osds;
         }
@@ -191,6 +184,21 @@ impl Diagnosis {
 
     pub(super) fn is_deployment_known(&self) -> bool {
         self.deployment.is_some() || self.has_containers
+    }
+
+    fn read_file_systems(&mut self, evidence: &Evidence) {
+        if let Some(ranks) = &evidence.ranks {
+            let served = ranks.iter().filter_map(|it| {
+                Some((it.daemon.as_deref()?.into(), it.file_system.as_str().into()))
+            });
+            self.file_systems = served.collect();
+            self.closures = evidence
+                .closures
+                .iter()
+                .map(|(name, it)| (name.into(), *it))
+                .collect();
+        }
+        self.name_stopped_file_systems();
     }
 
     /// Ceph has no health check for a file system that is set down, and so no details.

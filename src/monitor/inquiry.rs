@@ -11,7 +11,10 @@ use std::collections::BTreeSet;
 use jiff::Timestamp;
 
 use super::cluster::Cluster;
-use super::codes::{self, Coverage, Mailed, RECENT_CRASH, SCRUB_CODES, Source, leading_number};
+use super::codes::{
+    self, CEPHADM_FAILED_DAEMON, Coverage, Mailed, RECENT_CRASH, SCRUB_CODES, Source,
+    leading_number,
+};
 use super::diagnosis::pg_states::{self, STALE, STUCK, has_missing_copies};
 use super::diagnosis::questions::{FirstAnswers, Inquiry, Questions};
 use super::effect::Restriction;
@@ -59,9 +62,13 @@ impl Inquiry {
                 .metadata
                 .extend(answers.tree.and_then(|it| it.up.first()));
         }
-        inquiry.questions.details |= answers
-            .health
-            .is_some_and(|it| before.maintenance_mode.needs_details(it));
+        let has_failed_daemon = answers.health_checks().any(|(code, check)| {
+            code == CEPHADM_FAILED_DAEMON && answers.needs_details(code, check, checks)
+        });
+        inquiry.questions.details |= has_failed_daemon
+            || answers
+                .health
+                .is_some_and(|it| before.maintenance_mode.needs_details(it));
         inquiry
     }
 

@@ -99,6 +99,16 @@ pub(crate) fn host_with_noout(line: &str) -> Option<&str> {
     flags.split(',').any(|it| it == "noout").then_some(host)
 }
 
+/// cephadm's kinds of daemons through which no request of a client passes.
+#[rustfmt::skip]
+const AUXILIARY_DAEMONS: &[&str] = &[
+    "crash",
+    "ceph-exporter", "node-exporter",
+    "alertmanager", "grafana", "prometheus", "snmp-gateway",
+    "alloy", "loki", "promtail",
+    "elasticsearch", "jaeger-agent", "jaeger-collector", "jaeger-query",
+];
+
 /// A daemon that cephadm reports as failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct FailedDaemon<'a> {
@@ -113,6 +123,11 @@ impl<'a> FailedDaemon<'a> {
         let (name, rest) = line.strip_prefix("daemon ")?.split_once(" on ")?;
         let (host, _) = rest.split_once(" is in ")?;
         Some(FailedDaemon { name, host })
+    }
+
+    /// Returns whether the daemon is known to serve no client.
+    pub(crate) fn is_auxiliary(self) -> bool {
+        AUXILIARY_DAEMONS.contains(&self.kind_and_id().0)
     }
 
     /// Returns the type of the daemon and the rest of its name.

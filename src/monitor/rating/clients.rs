@@ -175,7 +175,9 @@ fn of_working_pools(cluster: &Cluster) -> Clients {
     let thinned =
         gateways.find(|(kind, it)| kind.serves_clients() && it.missing().next().is_some());
     let has_failed_daemon = cluster.active(Category::Health).any(|(entity, problem)| {
-        entity.health_code().is_some() && problem.detail.effect() == Some(Effect::Daemon)
+        entity.health_code().is_some()
+            && problem.detail.effect() == Some(Effect::Daemon)
+            && !problem.detail.is_side_issue()
     });
     let has_lost_data = cluster.active(Category::Health).any(|(_, problem)| {
         let finding = problem.detail.finding();

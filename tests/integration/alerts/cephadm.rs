@@ -63,6 +63,14 @@ fn exit(world: &mut World) {
     world.cluster.has_noout = false;
 }
 
+fn lose_details(world: &mut World) {
+    world.edit = |question, answer| {
+        if question == "health detail" {
+            answer.take();
+        }
+    }
+}
+
 /// Lets this time go by, with a pass every ten minutes.
 fn wait(site: &Site, minutes: usize) -> String {
     let each = (0..minutes / 10).map(|_| {
@@ -167,13 +175,6 @@ fn flag_alone_is_no_maintenance() {
 fn failed_question_neither_ends_nor_extends_a_maintenance() {
     let site = orchestrated();
     site.play(2, enter);
-    let lose_details = |it: &mut World| {
-        it.edit = |question, answer| {
-            if question == "health detail" {
-                answer.take();
-            }
-        }
-    };
     assert_eq!(site.play(1, lose_details) + &wait(&site, 110), "");
     assert_says(&wait(&site, 10), &[EXIT], &[]);
 }
@@ -221,4 +222,124 @@ fn silence_of_a_maintenance_can_be_ended() {
     assert_says(&site.play(1, |_| {}), &[EXIT], &[]);
     let listed = site.cluster.run(&["silence", "list", "--json"]).json();
     assert_eq!(listed["silences"], json!([]));
+}
+
+fn start_all(kind: &str) -> [String; 2] {
+    ["reset-failed", "start --all"].map(|it| format!("systemctl {it} 'ceph-*@{kind}.*'"))
+}
+
+#[test]
+fn stopped_managers_and_monitors_get_commands_that_need_no_ceph() {
+    let without_manager = orchestrated().play(7, |it| it.cluster.has_manager = false);
+    let without_monitors = orchestrated().play(3, |it| it.has_quorum = false);
+    for (mail, kind) in [(without_manager, "mgr"), (without_monitors, "mon")] {
+        let [reset, start] = start_all(kind);
+        assert_says(steps(&mail), &[&reset, &start], &["ceph orch"]);
+    }
+}
+
+#[test]
+fn stopped_gateways_are_started_on_their_hosts_except_in_maintenance_mode() {
+    let site = Site::set_up(|it| {
+        it.has_cephadm = true;
+        it.edit = |question, answer| {
+            let gateway =
+                |host| json!({"metadata": {"id": format!("s3.{host}.abc"), "hostname": host}});
+            if question == "status" {
+                let daemons = json!({"1": gateway("node2"), "2": gateway("node3")});
+                answer["servicemap"] = json!({"services": {"rgw": {"daemons": daemons}}});
+            }
+        }
+    });
+    site.play(20, |_| {});
+    let mail = site.play(4, |it| {
+        enter(it);
+        it.edit = |question, answer| {
+            if question == "status" {
+                answer["servicemap"] = json!({"services": {}});
+            }
+        }
+    });
+    let [reset, start] = start_all("rgw");
+    let said = [&reset, &format!("{start} # node2"), EXIT];
+    assert_says(steps(&mail), &said, &["# node3", "s3.node3"]);
+}
+
+#[test]
+fn osd_that_is_being_replaced_is_not_put_down_to_a_reboot() {
+    let stop_cleanly = |world: &mut World| {
+        world.cluster.stop_osd(OsdId(4), FailureCause::Silence);
+        world.edit = |question, answer| {
+            if question.starts_with("log last") {
+                answer[0]["message"] = json!("osd.4 marked itself down and dead");
+            }
+        }
+    };
+    assert_says(&orchestrated().play(1, stop_cleanly), &["reboot."], &[]);
+    let mail = orchestrated().play(1, |it| {
+        stop_cleanly(it);
+        it.cluster.osds.get_mut(&OsdId(4)).unwrap().is_destroyed = true;
+    });
+    assert_says(&mail, &["marked as destroyed"], &["reboot"]);
+}
+
+const FAILED: &str = "CEPHADM_FAILED_DAEMON";
+
+fn fail(world: &mut World, daemons: &[&str]) {
+    let summary = format!("{} failed cephadm daemon(s)", daemons.len());
+    let lines = daemons
+        .iter()
+        .map(|it| format!("daemon {it} on node2 is in error state"));
+    world.warnings.insert(FAILED, (summary, lines.collect()));
+}
+
+#[test]
+fn failed_daemon_can_wait_only_if_it_is_known_to_serve_no_client() {
+    let exporters: Vec<String> = (0..12).map(|it| format!("node-exporter.n{it}")).collect();
+    let mut many: Vec<&str> = exporters.iter().map(String::as_str).collect();
+    for daemons in [&["crash.node2"][..], &["grafana.a", "loki.a"], &many] {
+        let mail = orchestrated().play(20, |it| fail(it, daemons));
+        let said = ["a daemon has failed", "can read and write everything"];
+        assert_says(&mail, &said, &["Today", "unless they depend"]);
+    }
+    many.push("nfs.a.0.0.node2.abc");
+    for daemons in [&["novel.node2"][..], &["crash.node2", "mgr.a"], &many] {
+        assert_says(
+            &orchestrated().play(20, |it| fail(it, daemons)),
+            &["Today"],
+            &[],
+        );
+    }
+    let incomplete = orchestrated().play(20, |it| {
+        fail(it, &["crash.node2", "crash.node3"]);
+        it.warnings.get_mut(FAILED).unwrap().1.pop();
+    });
+    assert_says(&incomplete, &["Today"], &[]);
+}
+
+#[test]
+fn daemon_with_clients_is_mailed_if_it_joins_or_replaces_one_without() {
+    for daemons in [&["crash.node2", "nfs.a"][..], &["nfs.a"]] {
+        let site = orchestrated();
+        site.play(20, |it| fail(it, &["crash.node2"]));
+        assert_eq!(wait(&site, 300), "");
+        let mail = site.play(11, |it| fail(it, daemons));
+        assert_says(&mail, &["Today", "daemon start nfs.a"], &[]);
+    }
+}
+
+#[test]
+fn failed_crash_collector_wakes_nobody_beside_an_old_osd_or_a_failed_question() {
+    let site = orchestrated();
+    site.play(3, |it| {
+        it.cluster.stop_osd(OsdId(2), FailureCause::Silence);
+        fail(it, &["osd.2"]);
+    });
+    wait(&site, 120);
+    let mail = site.play(20, |it| fail(it, &["osd.2", "crash.node2"]));
+    assert_says(&mail, &["crash.node2"], &["Today"]);
+    let restart = |it: &mut World| it.cluster.start_osd(OsdId(2));
+    assert_says(&site.play(10, restart), &[], &["Today"]);
+    site.play(70, |it| fail(it, &["crash.node2"]));
+    assert_eq!(site.play(20, lose_details), "");
 }
