@@ -420,7 +420,10 @@ cause-silenced-osds = { $ids } { $number ->
     [1] 已
    *[other] 均已
 }离线，可能正在维护
-cause-maintenance-mode = { $names } 处于维护模式
+cause-maintenance-mode = { $names } { $number ->
+    [1] 正
+   *[other] 均
+}处于维护模式
 cause-more = 另有 { $number } 个问题，petanotify status 会显示全部
 cause-min-size = Pool { $pool } 的 min_size 为 { $least }，但只有 { $left } 份副本
 cause-crush-rule = Pool { $pool } 的 CRUSH 规则在 { $root } 中{ $places ->
@@ -653,7 +656,10 @@ osds-stopped = { $stop ->
    *[Silent] { $place }{ $ids } 不再响应：可能是机器、网络问题或进程挂起。
 }
 osds-place = { $host } 上的{ " " }
-osds-destroyed = { $place }{ $ids } 已被正常停止，并已标记为 destroyed 以便更换。
+osds-destroyed = { $place }{ $ids } { $number ->
+    [1] 已
+   *[other] 均已
+}被正常停止，并已标记为 destroyed 以便更换。
 osds-hang = { $place }{ $ids } 不再响应，但{ $number ->
     [1] 其
    *[other] 它们的
@@ -751,7 +757,10 @@ step-exit-maintenance = { $case ->
     [NoMonitor] { $host } 处于维护模式。请联系正在操作的人员。此命令可退出维护模式，但须等 Monitor 恢复响应：
    *[WhenDone] 如果 { $host } 上的工作已完成且主机已开机，请退出其维护模式：
 }
-step-except-maintenance = { $first }请跳过处于维护模式的 { $names }。
+step-except-maintenance = { $first }请跳过 { $names }，{ $number ->
+    [1] 该主机
+   *[other] 这些主机
+}处于维护模式。
 step-start-node = { $number ->
     [1] 检查 { $names }：电源、控制台、网络。如已关机，请启动。
    *[other] 检查 { $names }：电源、控制台、网络。启动其中已关机的节点。

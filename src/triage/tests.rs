@@ -150,7 +150,7 @@ fn containers_are_remembered_when_no_monitor_answers() {
                 .is_in_container = true
         },
     ];
-    for sign in signs {
+    for (sign, has_cephadm) in signs.into_iter().zip([true, false, false]) {
         let steps = steps_without_quorum(
             with_monitors(3)
                 .with(sign)
@@ -159,9 +159,10 @@ fn containers_are_remembered_when_no_monitor_answers() {
                 .up("osd.4"),
         );
         assert!(
-            steps.contains("start ceph-mon") && !steps.contains("systemctl"),
+            steps.contains("start ceph-mon") && !steps.contains("ceph-mon@"),
             "{steps}"
         );
+        assert_eq!(steps.contains("systemctl"), has_cephadm, "{steps}");
     }
 }
 

@@ -27,7 +27,7 @@ const JUMP: SignedDuration = SignedDuration::from_hours(-7);
 const SHIFTED: &str = "
     Ack.at AdminChange.at CheckResult.since Clock.wall ClockGap.after ClockGap.before
     Cluster.lacks_copies_since Cluster.last_evaluated Cluster.noout_since Cluster.switched_on
-    Contact.accepted Contact.worked
+    Contact.accepted Contact.worked Period.entered Period.exited
     ContactFailure.last ContactFailure.since DroppedMail.at Incident.began IscsiState.forgotten
     IscsiState.looked LastNotified.mails LastPass.started Problem.onsets Problem.since
     ProblemState.Recovering ProblemState.Removed ProblemState.Resolved QueuedMail.held_until
@@ -73,6 +73,8 @@ fn fill(state: &mut State) {
     ] {
         *time = Some(THEN);
     }
+    let period = serde_json::json!({"node3": {"entered": THEN, "exited": THEN}});
+    cluster.maintenance_mode = serde_json::from_value(period).unwrap();
     cluster.shrinkage = Some(Shrinkage {
         total_bytes: 1,
         since: THEN,
