@@ -660,6 +660,7 @@ data-unrepaired = die Reparatur von { $number ->
 data-place-unknown = { $copies } fehlen; ob Ceph einen Ort hat, um sie wiederherzustellen, ist unbekannt
 data-may-lack-room = { $copies } fehlen; Ceph hat vielleicht keinen Platz, um sie wiederherzustellen
 data-will-not-fit = { $copies } fehlen und werden nicht { $place }
+data-stands-still = { $copies } fehlen, und die Wiederherstellung steht still: Ihre Zahl ist seit { $time } nicht gesunken
 data-overdue = { $copies } fehlen, und ihre Wiederherstellung hat nach { $length } noch nicht begonnen
 data-flagged = { $copies } fehlen. Mit gesetztem { $flags } stellt Ceph nicht alle wieder her
 data-also-flagged = { $data }. Zudem hat jemand { $flags } gesetzt
@@ -829,7 +830,7 @@ step-start-needed-node = Die Clients brauchen { $names } jetzt. Erst anrufen, we
 } aus, einschalten, sobald das gefahrlos ist.
 step-exit-maintenance = { $case ->
     [Urgent] Anrufen, wer an { $host } arbeitet. Sobald es gefahrlos ist und der Host läuft, seinen Wartungsmodus beenden:
-    [NoMonitor] { $host } ist im Wartungsmodus. Anrufen, wer dort arbeitet. Das beendet den Modus, aber erst, wenn die Monitore antworten:
+    [NoMonitor] Kommt das Quorum nicht zurück, braucht Ceph den Monitor von { $host }, das im Wartungsmodus ist. Anrufen, wer dort arbeitet. Das beendet den Modus, aber erst, wenn die Monitore antworten:
    *[WhenDone] Wenn die Arbeit an { $host } erledigt ist und der Host läuft, seinen Wartungsmodus beenden:
 }
 step-except-maintenance = { $first } Nicht auf { $names }: { $number ->
@@ -1106,6 +1107,8 @@ step-mds-damage = Das Log des Metadatenservers lesen und vor jeder Reparatur sei
 step-metadata-damage = Vor jeder Reparatur das Journal des Metadatenservers sichern. Das listet auf, was beschädigt ist: { $command }
 step-damage = Vor jeder Reparatur sicherstellen, dass es eine Sicherung gibt. { $command } nennt, was beschädigt ist.
 step-not-restored = OSDs oder Hosts hinzufügen, bis jeder Pool einen Ort für alle Kopien hat, oder die Flags aufheben, die die Wiederherstellung anhalten.
+step-stuck-groups = Nachsehen, welchen Placement Groups Kopien fehlen und ob sie ein OSD gemeinsam haben: { $command }
+step-recovery-settings = Nach einer Einstellung suchen, die die Wiederherstellung drosselt, etwa osd_recovery_sleep. N durch ein OSD dieser Groups ersetzen:
 step-never-started = Die neuen OSDs fertig einrichten. Stammen sie von einem Fehlversuch, nur die IDs entfernen, die nie gestartet sind: Sie enthalten keine Daten.
 step-backfill-full = Auf den vollsten OSDs Platz schaffen: Daten löschen oder OSDs hinzufügen. Das zeigt, wie voll jedes ist: { $command }
 step-stretch = Strom und Netzwerk des anderen Standorts prüfen. Am verbliebenen Standort nichts neu starten.
@@ -1207,6 +1210,9 @@ acknowledged-by = { $time } von { $name }
 acknowledged-at = { $what }, am { $time }
 somebody = jemand
 taken-over-title = { $who } hat übernommen: { $title }
+rest-taken-over-title = { $title }; { $who } hat den Rest übernommen
+rest-silenced-title = { $title }; der Rest ist stummgeschaltet
+silenced-title = stummgeschaltet, nicht gelöst: { $title }
 taken-over = Um { $time } hat { $who } übernommen. Das Problem ist noch nicht gelöst.
 taken-over-because = Um { $time } hat { $who } übernommen: „{ $why }“. Das Problem ist noch nicht gelöst.
 heading-unanswered = Noch hat niemand übernommen

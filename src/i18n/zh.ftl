@@ -593,6 +593,7 @@ data-unrepaired = { $number } 个损坏的放置组修复失败；可能没有�
 data-place-unknown = 缺少{ $copies }；尚不清楚 Ceph 是否有位置恢复它们
 data-may-lack-room = 缺少{ $copies }；Ceph 可能没有空间来恢复
 data-will-not-fit = 缺少{ $copies }，且{ $place }
+data-stands-still = 缺少{ $copies }，且恢复已停滞：缺失数量自 { $time } 起没有减少
 data-overdue = 缺少{ $copies }，且 { $length }后仍未开始恢复
 data-flagged = 缺少{ $copies }。由于设置了 { $flags }，Ceph 不会全部恢复
 data-also-flagged = { $data }。此外还设置了 { $flags }
@@ -754,7 +755,7 @@ step-start-needed-node = 即使是计划内停机，客户端也需要 { $names 
 }。
 step-exit-maintenance = { $case ->
     [Urgent] 请联系正在操作 { $host } 的人员。确认安全且主机已开机后，立即退出其维护模式：
-    [NoMonitor] { $host } 处于维护模式。请联系正在操作的人员。此命令可退出维护模式，但须等 Monitor 恢复响应：
+    [NoMonitor] 如果仲裁仍未恢复，Ceph 需要 { $host } 上的 Monitor，而该主机处于维护模式。请联系正在操作的人员。此命令可退出维护模式，但须等 Monitor 恢复响应：
    *[WhenDone] 如果 { $host } 上的工作已完成且主机已开机，请退出其维护模式：
 }
 step-except-maintenance = { $first }请跳过 { $names }，{ $number ->
@@ -1030,6 +1031,8 @@ step-mds-damage = 查看元数据服务器的日志，并在任何修复之前�
 step-metadata-damage = 任何修复之前，请先备份元数据服务器的 journal。此命令列出损坏的内容：{ $command }
 step-damage = 任何修复之前请确认已有备份。{ $command } 会说明损坏的内容。
 step-not-restored = 添加 OSD 或主机，使每个 Pool 的所有副本都有位置，或取消阻止恢复的标志。
+step-stuck-groups = 查看哪些 PG 缺少副本，以及它们是否有共同的 OSD：{ $command }
+step-recovery-settings = 查找限制恢复速度的设置，例如 osd_recovery_sleep。请将 N 替换为这些 PG 的某个 OSD：
 step-never-started = 完成新 OSD 的部署。如果它们是失败的尝试留下的，请只删除从未启动的 ID：它们不含数据。
 step-backfill-full = 为最满的 OSD 腾出空间：删除数据或添加 OSD。此命令会显示各 OSD 的用量：{ $command }
 step-stretch = 检查另一站点的电源和网络。不要在剩余站点重启任何设备。
@@ -1116,6 +1119,9 @@ acknowledged-by = { $time }，{ $name }
 acknowledged-at = { $what }，{ $time }
 somebody = 有人
 taken-over-title = { $who } 已接手：{ $title }
+rest-taken-over-title = { $title }；{ $who } 已接手其余问题
+rest-silenced-title = { $title }；其余问题已静默
+silenced-title = 已静默，尚未解决：{ $title }
 taken-over = { $who } 已于 { $time } 接手。问题尚未解决。
 taken-over-because = { $who } 已于 { $time } 接手：“{ $why }”。问题尚未解决。
 heading-unanswered = 尚无人接手

@@ -272,6 +272,7 @@ impl Cluster {
         }
     }
 
+    /// A monitor in maintenance mode counts even after its silence, because somebody may be at work.
     fn record_silenced_monitors(&mut self, has_ceph_answered: bool, hosts: &Hosts) {
         if has_ceph_answered {
             return self.clues.silenced_monitors.clear();

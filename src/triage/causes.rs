@@ -225,8 +225,11 @@ impl<'a> Explanation<'a> {
 }
 
 fn of_maintenance_mode<'a>(cluster: &'a Cluster, fault: &CauseGroup<'_>) -> Option<Cause<'a>> {
-    let AffectedHosts { hosts, explain_all } = AffectedHosts::of(cluster, fault);
-    explain_all.then_some(Cause::MaintenanceMode(hosts))
+    let AffectedHosts {
+        hosts,
+        is_sole_cause,
+    } = AffectedHosts::of(cluster, fault);
+    is_sole_cause.then_some(Cause::MaintenanceMode(hosts))
 }
 
 fn of_silenced<'a>(fault: &CauseGroup<'_>, failure: SilencedFailure<'a>) -> Option<Cause<'a>> {

@@ -73,14 +73,18 @@ pub(crate) fn is_on_dead_node(cluster: &Cluster, osd: &Problem) -> bool {
 }
 
 /// Returns the OSDs among these problems whose reason is worth telling. It is no news that the OSDs
-/// of a dead node have stopped answering.
+/// of a dead node have stopped answering, or that maintenance mode has stopped those of its host.
 pub(crate) fn osds_with_own_reason<'a>(
     cluster: &Cluster,
     problems: &[ProblemRef<'a>],
 ) -> Vec<ProblemRef<'a>> {
     let mut osds = problems.to_vec();
     osds.retain(|(entity, osd)| {
+        let is_planned = matches!(osd.cause.reason(), Reason::Stopped(_))
+            && !osd.needs_new_disk()
+            && (osd.machine.as_ref()).is_some_and(|it| cluster.maintenance_mode.covers(&it.0));
         entity.osd().is_some()
+            && !is_planned
             && !(osd.cause.reason() == Reason::Stopped(Stop::Silent)
                 && is_on_dead_node(cluster, osd))
     });

@@ -13,7 +13,7 @@ use crate::monitor::problems::entity::{Entity, Name};
 pub(super) struct AffectedHosts<'a> {
     pub hosts: BTreeSet<&'a Name>,
     /// Set if the fault has nothing down elsewhere.
-    pub explain_all: bool,
+    pub is_sole_cause: bool,
 }
 
 impl<'a> AffectedHosts<'a> {
@@ -23,7 +23,7 @@ impl<'a> AffectedHosts<'a> {
             .map(|it| cluster.maintenance_mode.host_of(&it?.0))
             .collect();
         AffectedHosts {
-            explain_all: !found.is_empty() && found.iter().all(Option::is_some),
+            is_sole_cause: !found.is_empty() && found.iter().all(Option::is_some),
             hosts: found.into_iter().flatten().collect(),
         }
     }

@@ -75,7 +75,8 @@ pub(super) fn plan(outline: &Outline<'_>, watcher: Watcher<'_>) -> Vec<Step> {
     }
     if may_have_lost_network(cluster) {
         steps.remove_those_that_need(Needs::Monitors);
-        let hosts = cluster.maintenance_mode.hosts();
+        let monitors = cluster.topology.monitors.iter();
+        let hosts = monitors.filter_map(|it| cluster.maintenance_mode.host_of(&it.0));
         steps.extend(hosts.map(|it| machines::exit_maintenance_mode(context, it)));
     } else if cluster.assessment().has_harm(HarmKind::LastMonitor) && !outline.is_all_clear() {
         steps.push(daemons::keep_monitors_up(cluster));
@@ -95,6 +96,7 @@ fn add_pressing_faults(context: Context<'_>, items: &[Item<'_>], steps: &mut Ste
     } else {
         of_silent_monitors(cluster)
     };
+    // A monitor in maintenance mode is a cause, but no step may start it.
     ranked.retain_mut(|suspect| match suspect {
         Suspect::SilencedMonitors(monitors) => {
             monitors.retain(|it| !cluster.maintenance_mode.covers(&it.0));
@@ -135,8 +137,11 @@ fn add_by_purpose(context: Context<'_>, items: &[Item<'_>], steps: &mut StepList
 }
 
 fn add_fault(context: Context<'_>, item: &Item<'_>, steps: &mut StepList) {
-    let AffectedHosts { hosts, explain_all } = AffectedHosts::of(context.cluster, &item.cause);
-    if !explain_all {
+    let AffectedHosts {
+        hosts,
+        is_sole_cause,
+    } = AffectedHosts::of(context.cluster, &item.cause);
+    if !is_sole_cause {
         add_by_kind(context, item, steps);
     }
     steps.extend(

@@ -54,28 +54,38 @@ impl MaintenanceMode {
             return;
         }
         let lines = |code| details.and_then(|it| it.get(code)).into_iter().flatten();
-        let named: Vec<Name> = lines(HOST_IN_MAINTENANCE)
+        let mut named: Vec<Name> = lines(HOST_IN_MAINTENANCE)
             .filter_map(|it| details::host_in_maintenance(it))
             .map(|it| sanitize_name(it).into())
             .take(MAX_SILENCES)
             .collect();
-        // A new manager forgets the health check (Ceph 18.2), but the flag stays until the exit.
-        let is_still_stopped = |host: &Name| {
+        let has_flag = |host: &Name| {
             let mut flagged = lines(OSD_FLAGS).filter_map(|it| details::host_with_noout(it));
-            flagged.any(|it| is_on_host(it, host)) && tree.is_none_or(|it| has_no_osd_up(it, host))
+            flagged.any(|it| is_on_host(it, host))
         };
-        self.0.retain(|host, period| match period.exited {
-            Some(exit) => !named.contains(host) && age(exit, now) < MAINTENANCE_EXIT_GRACE,
-            None => {
-                period.exited = (!named.contains(host) && !is_still_stopped(host)).then_some(now);
-                true
+        // The check alone is out of date if OSDs run on the host: cephadm sets the flag first.
+        named.retain(|it| has_flag(it) || !tree.is_some_and(|tree| has_osd_up(tree, it)));
+        for (host, period) in &mut self.0 {
+            // A new manager forgets the check (Ceph 18.2), but the flag stays until the exit.
+            let is_stopped = has_flag(host) && tree.is_none_or(|it| has_osd_down(it, host));
+            if !named.contains(host) && !is_stopped {
+                period.exited.get_or_insert(now);
             }
+        }
+        self.0.retain(|_, it| {
+            it.exited
+                .is_none_or(|exit| age(exit, now) < MAINTENANCE_EXIT_GRACE)
         });
         for host in named {
-            self.0.entry(host).or_insert(Period {
-                entered: now,
-                exited: None,
-            });
+            if self.0.get(&host).is_none_or(|it| it.exited.is_some()) {
+                self.0.insert(
+                    host,
+                    Period {
+                        entered: now,
+                        exited: None,
+                    },
+                );
+            }
         }
     }
 
@@ -94,15 +104,12 @@ impl MaintenanceMode {
         self.host_of(machine).is_some()
     }
 
-    /// Returns the first `limit` of each maintenance, or after an exit within that limit, the time
-    /// that the daemons get to start.
+    /// A host may be down for `limit` after its entry, and for some minutes after its exit.
     pub(crate) fn downtimes(&self, limit: Duration) -> impl Iterator<Item = Downtime<'_>> {
         self.0.iter().filter_map(move |(host, period)| {
             let (start, length, why) = match period.exited {
-                Some(exit) if age(period.entered, exit) <= limit => {
-                    (exit, MAINTENANCE_EXIT_GRACE, "restart after maintenance")
-                }
-                _ => (period.entered, limit, "maintenance mode"),
+                Some(exit) => (exit, MAINTENANCE_EXIT_GRACE, "restart after maintenance"),
+                None => (period.entered, limit, "maintenance mode"),
             };
             let time = start..start.checked_add(length).ok()?;
             Some(Downtime { host, time, why })
@@ -119,8 +126,12 @@ fn is_on_host(machine: &str, host: &Name) -> bool {
     is_same_machine(machine, &host.0) || is_same_machine(&without_device_class(machine), &host.0)
 }
 
-/// Returns `false` for a host that the CRUSH map lacks.
-fn has_no_osd_up(tree: &OsdTree, host: &Name) -> bool {
-    let buckets = tree.hosts.iter().filter(|(it, _)| is_on_host(it, host));
-    buckets.map(|(_, it)| it.up).max() == Some(0)
+fn has_osd_up(tree: &OsdTree, host: &Name) -> bool {
+    let mut buckets = tree.hosts.iter();
+    buckets.any(|(name, bucket)| bucket.up > 0 && is_on_host(name, host))
+}
+
+fn has_osd_down(tree: &OsdTree, host: &Name) -> bool {
+    let mut buckets = tree.down.values().filter_map(|it| it.host.as_deref());
+    buckets.any(|it| is_on_host(it, host))
 }

@@ -97,7 +97,11 @@ fn patch_day_sends_no_mail_and_shows_its_silence() {
         for command in [&["status"][..], &["silence", "list"]] {
             let shown = site.cluster.run(command).stdout;
             let shown = shown.split_whitespace().collect::<Vec<_>>().join(" ");
-            assert_says(&shown, &["node3 with its OSDs (maintenance mode)"], &[]);
+            assert_says(
+                &shown,
+                &["node3 with its OSDs (maintenance mode)"],
+                &["stopped answering"],
+            );
         }
         assert_eq!(site.play(4, exit), "");
         assert_eq!(site.play(20, |it| start(it, 3)), "");
@@ -132,11 +136,34 @@ fn forgotten_maintenance_is_reported_with_its_exit_as_the_only_step() {
 }
 
 #[test]
-fn exit_just_before_the_limit_leaves_time_to_start() {
+fn exit_at_the_limit_leaves_time_to_start() {
+    for passes in [8, 10] {
+        let site = orchestrated();
+        assert_eq!(site.play(passes, enter) + &wait(&site, 110), "");
+        site.cluster.advance_time(SignedDuration::from_secs(30));
+        assert_eq!(site.play(6, exit), "");
+        assert_eq!(site.play(15, |it| start(it, 3)), "");
+    }
+}
+
+#[test]
+fn failed_exit_of_a_forgotten_maintenance_is_reported() {
     let site = orchestrated();
-    assert_eq!(site.play(8, enter) + &wait(&site, 110), "");
-    assert_eq!(site.play(6, exit), "");
-    assert_eq!(site.play(15, |it| start(it, 3)), "");
+    assert_says(&(site.play(3, enter) + &wait(&site, 130)), &[EXIT], &[]);
+    let mail = site.play(15, exit);
+    assert_says(&mail, &["not back after maintenance"], &[EXIT]);
+}
+
+#[test]
+fn outdated_health_check_explains_no_failure() {
+    let site = orchestrated();
+    site.play(3, enter);
+    site.play(12, |it| {
+        it.warnings.remove("OSD_FLAGS");
+        start(it, 3);
+    });
+    let mail = site.play(1, |it| it.cluster.stop_osd(OsdId(4), FailureCause::Silence));
+    assert_says(steps(&mail), &["osd.4"], &[EXIT]);
 }
 
 #[test]
