@@ -144,16 +144,21 @@ fn headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
             let who = &name_taker(catalog, ack);
             let mut taken = outline.reader.diff.unresolved();
             taken.retain(|(_, it)| it.is_acknowledged());
-            let headline = Headline::of(&Outline::of_problems(outline.cluster, &taken))
-                .or_else(|| Headline::of(outline));
-            let titles = headline
-                .iter()
-                .flat_map(|it| describe_headline(catalog, outline.cluster, it));
-            titles
+            titles_of(outline, &taken, catalog)
+                .into_iter()
                 .map(|title| tr!(catalog, "taken-over-title", who, title))
                 .collect()
         }
     }
+}
+
+/// Returns alternative titles of these problems, or else of the whole mail.
+fn titles_of(outline: &Outline<'_>, problems: &[ProblemRef<'_>], catalog: &Catalog) -> Vec<String> {
+    let headline = Headline::of(&Outline::of_problems(outline.cluster, problems));
+    let headline = headline.or_else(|| Headline::of(outline));
+    headline.map_or(Vec::new(), |it| {
+        describe_headline(catalog, outline.cluster, &it)
+    })
 }
 
 fn alert_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
@@ -191,9 +196,8 @@ fn reminder_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
 
 /// Returns alternative headlines for a mail that takes back "now" while the incident goes on.
 fn relief_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
-    let solved = beside_attended_harm(outline, catalog);
-    if !solved.is_empty() {
-        return solved;
+    if let Some(headlines) = beside_attended_harm(outline, catalog) {
+        return headlines;
     }
     let is_any_left = outline.reader.diff.active().next().is_some();
     let left = alert_headlines(outline, catalog)
@@ -220,26 +224,31 @@ fn relief_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
         .collect()
 }
 
-/// Says what has ended, if only an acknowledged harm is left. That harm is as urgent as before.
-fn beside_attended_harm(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
-    let (cluster, diff) = (outline.cluster, &outline.reader.diff);
-    let is_harm_left = cluster.assessment().is_attended(outline.reader.topic)
-        && diff.active().all(|(_, it)| it.is_acknowledged());
-    let ended: Vec<_> = diff
-        .all()
-        .filter(|(_, it)| is_harm_left && !it.is_active())
-        .collect();
-    let (ended, number) = (
-        CauseGroup::group(&ended),
-        CauseGroup::group(&diff.active().collect::<Vec<_>>()).len(),
-    );
-    let titles = CauseGroup::leading(&ended)
-        .filter(|_| number > 0)
+/// An attended harm is as urgent as before, so these headlines say who has taken it over, after what
+/// has ended. Returns `None` without such a harm.
+fn beside_attended_harm(outline: &Outline<'_>, catalog: &Catalog) -> Option<Vec<String>> {
+    let cluster = outline.cluster;
+    let mut reasons = cluster.assessment().reasons().into_iter();
+    let harm = reasons.find(|it| it.is_attended && it.is_urgent())?;
+    let who = cluster.ack_of(harm).map(|it| name_taker(catalog, it));
+    let mut ended: Vec<_> = outline.reader.diff.all().collect();
+    ended.retain(|(_, it)| !it.is_active());
+    let ended = CauseGroup::group(&ended);
+    let solved = CauseGroup::leading(&ended).into_iter();
+    let solved = solved.flat_map(|it| solved_titles(catalog, cluster, it));
+    let with_rest = solved.map(|title| match &who {
+        Some(who) => tr!(catalog, "rest-taken-over-title", title, who),
+        None => tr!(catalog, "rest-silenced-title", title),
+    });
+    let mut attended: Vec<_> = cluster.topic(harm.topic)?.active().collect();
+    attended.retain(|(_, it)| it.is_acknowledged() || it.is_silenced());
+    let alone = titles_of(outline, &attended, catalog)
         .into_iter()
-        .flat_map(|it| solved_titles(catalog, cluster, it));
-    titles
-        .map(|title| tr!(catalog, "title-and-rest", title, number))
-        .collect()
+        .map(|title| match &who {
+            Some(who) => tr!(catalog, "taken-over-title", who, title),
+            None => tr!(catalog, "silenced-title", title),
+        });
+    Some(with_rest.chain(alone).collect())
 }
 
 /// Returns the first nodes or OSDs that are up again. Leaves out those that were removed from the
