@@ -2,6 +2,7 @@
 //! metrics for Prometheus, the verdict for other monitoring, and why recipients get no mail.
 
 pub mod metrics;
+mod obstacles;
 pub(crate) mod on_call;
 pub(crate) mod risks;
 pub mod screen;

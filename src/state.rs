@@ -136,6 +136,10 @@ pub struct LastPass {
     pub complete: bool,
     #[serde(default, skip_serializing_if = "is_default")]
     pub obstacles: Obstacles,
+    /// Why mails have no server or no recipient. Root's `status` cannot find that out, because root
+    /// may read a password that the service may not.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub unsendable: Option<String>,
 }
 
 impl State {

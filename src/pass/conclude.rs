@@ -56,6 +56,7 @@ pub(super) fn conclude(
             && is_all_sent
             && !routing.is_down(&state.contacts, context.now),
         obstacles: obstacles::of_leader(context, routing, state),
+        unsendable: obstacles::why_unsendable(context, routing),
     };
     state.own_obstacles.clear();
     state.last_pass = Some(last_pass.clone());

@@ -1,6 +1,6 @@
-//! Records in the state why alerts may not arrive, for `status --nagios`.
+//! Records in the state why alerts may not arrive, for `status`.
 
-use super::routing::Routing;
+use super::routing::{NO_RECIPIENTS, Routing};
 use crate::config::Recipient;
 use crate::monitor::problems::entity::ContactKind;
 use crate::runtime::context::Context;
@@ -16,6 +16,16 @@ pub(crate) fn of_leader(context: &Context, routing: &Routing, state: &State) -> 
     let refused = is_refused.then_some(Obstacle::Refused);
     let found = [in_settings(context), in_routing(routing), refused];
     found.into_iter().flatten().collect()
+}
+
+/// An error in the settings comes first, because it may be why a server or a recipient is missing.
+pub(crate) fn why_unsendable(context: &Context, routing: &Routing) -> Option<String> {
+    let gap = match in_routing(routing)? {
+        Obstacle::NoRecipient => NO_RECIPIENTS.to_owned(),
+        _ => routing.describe_missing(),
+    };
+    let error = context.settings.errors.first();
+    Some(error.map_or(gap.clone(), |it| format!("{it}; {gap}")))
 }
 
 fn in_settings(context: &Context) -> Option<Obstacle> {

@@ -10,6 +10,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
+use super::obstacles::{self, is_queue_stuck};
 use crate::config::CheckName;
 use crate::i18n::Catalog;
 use crate::mail::render::table;
@@ -21,7 +22,6 @@ use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::problem::Problem;
 use crate::monitor::{Category, Topic, age};
 use crate::notify::diff::ProblemRef;
-use crate::notify::queue::Queue;
 use crate::state::{LastPass, State};
 use crate::terminal::Style;
 use crate::text::{
@@ -47,8 +47,6 @@ use crate::wording::summary::{headline, summarize_problems};
 /// petanotify runs every minute. If the last pass is older than this, something is wrong with the
 /// timer.
 pub(crate) const STALE_AFTER: Duration = Duration::from_secs(180);
-
-const STUCK_AFTER: Duration = Duration::from_secs(600);
 
 const TIMER_OFF: &str =
     "Nothing is checked: the timer is off. Start it with: systemctl enable --now petanotify.timer";
@@ -390,6 +388,10 @@ impl<'a> Screen<'a> {
         if found.is_empty() && urgency > Urgency::No {
             found.extend(self.answers().worst_answer());
         }
+        found.extend(obstacles::describe(
+            &obstacles::find(self.state, self.last),
+            "",
+        ));
         if found.is_empty() {
             paint = Style::green;
             found.push("all is well".to_owned());
@@ -620,6 +622,10 @@ impl<'a> Screen<'a> {
             if let Some(error) = queue.last_error() {
                 self.write_line("", paint, &format!("last error: {error}"));
             }
+            let is_any_untried = queue.into_iter().any(|it| it.attempts == 0);
+            if let Some(reason) = self.last.unsendable.as_ref().filter(|_| is_any_untried) {
+                self.write_line("", paint, &format!("not tried: {reason}"));
+            }
         }
         if let Some(until) = queue.held_until() {
             let mails = count(queue.held_count(), "mail");
@@ -684,10 +690,6 @@ impl<'a> Screen<'a> {
     fn age(&self, then: Timestamp) -> String {
         format_duration(age(then, self.view.now))
     }
-}
-
-pub(super) fn is_queue_stuck(queue: &Queue, now: Timestamp) -> bool {
-    queue.oldest().is_some_and(|it| age(it, now) > STUCK_AFTER)
 }
 
 /// Breaks a text into lines. If the text fits into one line, keeps it unchanged, because its spaces

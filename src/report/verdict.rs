@@ -10,7 +10,8 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 
-use super::screen::{STALE_AFTER, is_queue_stuck};
+use super::obstacles;
+use super::screen::STALE_AFTER;
 use crate::config::CheckName;
 use crate::i18n::Catalog;
 use crate::monitor::cluster::{CheckState, Cluster};
@@ -20,8 +21,8 @@ use crate::monitor::problems::problem::{Problem, Suppression, scope};
 use crate::monitor::timing::RECOVERY_GRACE;
 use crate::monitor::{Category, Topic, age};
 use crate::notify::diff::ProblemRef;
-use crate::state::obstacle::{Obstacle, Obstacles};
-use crate::state::{LastPass, State};
+use crate::state::State;
+use crate::state::obstacle::Obstacle;
 use crate::stored::is_default;
 use crate::text::{format_duration, one_line, sanitize_name, truncate};
 use crate::triage::silences::ProblemLabel;
@@ -105,8 +106,8 @@ impl Verdict {
         warnings.extend(
             background.take_if(|_| !cluster.assessment().consequences.is_harm_only_ignored),
         );
-        let obstacles = obstacles(state, last_pass);
-        warnings.extend(describe_obstacles(&obstacles));
+        let obstacles = obstacles::find(state, last_pass);
+        warnings.extend(obstacles::describe(&obstacles, ", see petanotify status"));
         warnings.extend(describe_held_back(catalog, cluster));
         let checks = cluster.checks.iter();
         let blind = checks.filter(|(_, it)| it.state == CheckState::Unknown);
@@ -155,7 +156,7 @@ impl Verdict {
     /// Adds that later checks cannot save the state.
     pub(crate) fn with_unsaved_state(mut self) -> Verdict {
         if !std::mem::replace(&mut self.is_unsaved, true) {
-            let warning = describe_obstacles(&[Obstacle::NotSaved].into()).unwrap_or_default();
+            let warning = obstacles::describe(&[Obstacle::NotSaved].into(), "").unwrap_or_default();
             self.text = match self.text.strip_suffix(ALL_IS_WELL) {
                 Some(name) => format!("{name}{warning}"),
                 None => format!("{}; {warning}", self.text),
@@ -218,28 +219,6 @@ fn is_all_withheld(cluster: &Cluster) -> bool {
             .and_then(|it| cluster.problem(it))
             .is_some_and(is_withheld)
     })
-}
-
-/// Returns why alerts may not arrive from the leader, or from this node if it takes over.
-fn obstacles(state: &State, last_pass: &LastPass) -> Obstacles {
-    let mut contacts = state.cluster.active(Category::Other);
-    let is_failing = contacts.any(|(entity, it)| entity.is_contact() && it.is_announced())
-        || !state.contacts.are_all_channels_up(last_pass.started)
-        || is_queue_stuck(&state.queue, last_pass.started);
-    let mut found = &last_pass.obstacles | &state.own_obstacles;
-    found.extend(is_failing.then_some(Obstacle::Other));
-    found
-}
-
-fn describe_obstacles(obstacles: &Obstacles) -> Option<String> {
-    let advice = match obstacles.first()? {
-        Obstacle::BadSettings => ": the configuration has an error, see petanotify config check",
-        Obstacle::NoRecipient => ": there is no recipient, see petanotify config check",
-        Obstacle::NoMailServer => ": a mail server is not set up, see petanotify config check",
-        Obstacle::NotSaved => ": the state cannot be saved, see the log",
-        Obstacle::Refused | Obstacle::Other => ", see petanotify status",
-    };
-    Some(format!("alerts may not arrive{advice}"))
 }
 
 /// Returns whether a warning is back, and gets no mail because it had one lately.

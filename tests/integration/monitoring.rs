@@ -700,6 +700,41 @@ fn verdict_of_every_node_warns_while_alerts_of_the_leader_may_not_arrive() {
 }
 
 #[test]
+fn status_says_what_the_verdict_says_and_why_a_mail_is_not_tried() {
+    let mut cluster = Cluster::new();
+    cluster.set("smtp.username", "\"storage\"");
+    cluster.set("smtp.allow_plain_login", "true");
+    let password = cluster.folder().join("password");
+    cluster.set("smtp.password_file", &format!("{password:?}"));
+    let screen = || {
+        // As root's `status` does, it reads the file that the pass could not.
+        cluster.check();
+        cluster.file("password", "secret", 0o600);
+        let shown = cluster.run(&["status"]).stdout;
+        fs::remove_file(&password).unwrap();
+        shown.split_whitespace().collect::<Vec<_>>().join(" ")
+    };
+    let (calm, warning) = (
+        screen(),
+        "alerts may not arrive: the configuration has an error",
+    );
+    assert!(
+        calm.contains(warning) && !calm.contains("all is well"),
+        "{calm}"
+    );
+    let verdict = cluster.run(&["status", "--nagios"]);
+    assert!(
+        verdict.exits(1).stdout.contains(warning),
+        "{}",
+        verdict.stdout
+    );
+    cluster.ceph.situation("18.2.7", "one-osd-down");
+    let waiting = screen();
+    let (_, reason) = waiting.split_once("not tried: ").expect(&waiting);
+    assert!(reason.contains("smtp.password_file"), "{waiting}");
+}
+
+#[test]
 fn verdict_of_a_follower_warns_of_its_own_faults() {
     for (words, cause) in [BAD_SETTING, STATE_ELSEWHERE, STATE_NOWHERE, NO_LOCK] {
         let [leader, mut follower] = nodes_with_verdicts();

@@ -617,6 +617,7 @@ impl Play {
             duration_ms: 412,
             complete: self.unseen.is_empty(),
             obstacles: Default::default(),
+            unsendable: None,
         });
         self
     }

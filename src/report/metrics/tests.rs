@@ -23,6 +23,7 @@ fn pass(complete: bool) -> LastPass {
         duration_ms: 712,
         complete,
         obstacles: Default::default(),
+        unsendable: None,
     }
 }
 

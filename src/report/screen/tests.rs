@@ -266,7 +266,7 @@ fn stale_state_is_marked_from_the_first_second() {
         ("2026-11-23T00:30:00Z", "all is well"),
         (
             "2026-11-23T00:30:01Z",
-            "all is well. Not everybody knows: 1 mail cannot be sent",
+            "alerts may not arrive. Not everybody knows: 1 mail cannot be sent",
         ),
     ] {
         let said = verdict(now, now, &mut stuck().state);

@@ -27,7 +27,7 @@ const JUMP: SignedDuration = SignedDuration::from_hours(-7);
 const SHIFTED: &str = "
     Ack.at AdminChange.at CheckResult.since Clock.wall ClockGap.after ClockGap.before
     Cluster.lacks_copies_since Cluster.last_evaluated Cluster.noout_since Cluster.switched_on
-    Contact.accepted Contact.worked Period.entered Period.exited
+    Contact.accepted Contact.worked Period.entered Period.exited RepairProgress.counted
     ContactFailure.last ContactFailure.since DroppedMail.at Incident.began IscsiState.forgotten
     IscsiState.looked LastNotified.mails LastPass.started Problem.onsets Problem.since
     ProblemState.Recovering ProblemState.Removed ProblemState.Resolved QueuedMail.held_until
@@ -84,7 +84,7 @@ fn fill(state: &mut State) {
         .insert("MON_DISK_LOW".into(), THEN);
     cluster.diagnosis.schedule =
         from_value(json!({"situation": 1, "first": THEN, "last": THEN})).unwrap();
-    let repair = json!({"began": THEN, "fell": THEN, "first_count": 2, "count": 1, "osds": [1, 0]});
+    let repair = json!({"began": THEN, "fell": THEN, "counted": THEN, "first_count": 2, "count": 1, "osds": [1, 0]});
     cluster.repair = from_value(repair).unwrap();
     cluster.acknowledged = from_value(
         json!([{"kind": "paused", "objects": {}, "easing": {"since": THEN}, "unseen_since": THEN, "outgrown": THEN}]),
@@ -160,6 +160,7 @@ fn fill(state: &mut State) {
         duration_ms: 1,
         complete: true,
         obstacles: Default::default(),
+        unsendable: None,
     });
 }
 

@@ -1,0 +1,39 @@
+//! Says why alerts may not arrive, in the same words for `status` and for `status --nagios`.
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+
+use crate::monitor::{Category, age};
+use crate::notify::queue::Queue;
+use crate::state::obstacle::{Obstacle, Obstacles};
+use crate::state::{LastPass, State};
+
+const STUCK_AFTER: Duration = Duration::from_secs(600);
+
+/// Returns why alerts may not arrive from the leader, or from this node if it takes over.
+pub(super) fn find(state: &State, last_pass: &LastPass) -> Obstacles {
+    let mut contacts = state.cluster.active(Category::Other);
+    let is_failing = contacts.any(|(entity, it)| entity.is_contact() && it.is_announced())
+        || !state.contacts.are_all_channels_up(last_pass.started)
+        || is_queue_stuck(&state.queue, last_pass.started);
+    let mut found = &last_pass.obstacles | &state.own_obstacles;
+    found.extend(is_failing.then_some(Obstacle::Other));
+    found
+}
+
+/// `see_details` ends the text if the screen of `status` has the reason.
+pub(super) fn describe(obstacles: &Obstacles, see_details: &str) -> Option<String> {
+    let advice = match obstacles.first()? {
+        Obstacle::BadSettings => ": the configuration has an error, see petanotify config check",
+        Obstacle::NoRecipient => ": there is no recipient, see petanotify config check",
+        Obstacle::NoMailServer => ": a mail server is not set up, see petanotify config check",
+        Obstacle::NotSaved => ": the state cannot be saved, see the log",
+        Obstacle::Refused | Obstacle::Other => see_details,
+    };
+    Some(format!("alerts may not arrive{advice}"))
+}
+
+pub(super) fn is_queue_stuck(queue: &Queue, now: Timestamp) -> bool {
+    queue.oldest().is_some_and(|it| age(it, now) > STUCK_AFTER)
+}
