@@ -131,6 +131,10 @@ pub(crate) const MAX_QUESTION_INTERVAL: Duration = hours(1);
 /// long, nor once it has stood still for as long.
 pub(crate) const MIN_OBSERVATION: Duration = minutes(10);
 
+/// A repair stands still once the number of missing copies has not fallen for this long. A slow
+/// backfill may restore one object in ten minutes.
+pub(crate) const STANDSTILL: Duration = hours(1);
+
 // Pools that grow fast, see `memory::rises`.
 
 pub(crate) const DAY: Duration = days(1);

@@ -179,6 +179,7 @@ impl ClockJump {
         self.shift_past(&mut cluster.crashes.unreported_since);
         if let Some(repair) = &mut cluster.repair {
             self.shift_past([&mut repair.began, &mut repair.fell]);
+            self.shift_past(&mut repair.counted);
         }
         if let Some(schedule) = &mut cluster.diagnosis.schedule {
             self.shift_past([&mut schedule.first, &mut schedule.last]);

@@ -103,6 +103,8 @@ pub(crate) enum Action {
     UnsetNooutOf(Name),
     UnsetOtherFlags,
     AddRoomForRecovery(Shortage),
+    ListStuckGroups,
+    CheckRecoverySettings,
 
     // Space.
     StopWriter(Name, Option<Application>),

@@ -186,6 +186,8 @@ pub(crate) fn sentence(catalog: &Catalog, step: &Step) -> String {
         UnsetRecoveryFlag(flag) => tr!(catalog, "step-unset", flag = flag.as_str(), command),
         UnsetNooutOf(name) => tr!(catalog, "step-unset-own-noout", name = word(name), command),
         UnsetOtherFlags => tr!(catalog, "step-unset-others"),
+        ListStuckGroups => tr!(catalog, "step-stuck-groups", command),
+        CheckRecoverySettings => tr!(catalog, "step-recovery-settings"),
         AddRoomForRecovery(shortage) => tr!(catalog, "step-add-room", add = advise_more_osds(catalog, shortage)),
 
         StopWriter(pool, application) => {

@@ -23,5 +23,6 @@ mod root_cause;
 mod silences;
 mod site;
 mod standby;
+mod standstill;
 mod stories;
 mod unknowns;

@@ -135,6 +135,8 @@ pub(crate) enum Repair {
     WillNotFit(Shortage),
     /// An OSD has been down for this long, and Ceph has not marked it out.
     Overdue(Duration),
+    /// Ceph shows a recovery, but the number of missing copies has not fallen since this time.
+    StandsStill(Timestamp),
     NoRoom,
     Stuck {
         obstacle: Option<Placement>,
@@ -405,7 +407,9 @@ impl Data {
                 | Repair::MayLackRoom => DataRedundancy::Awaited,
                 Repair::Undecided => DataRedundancy::Undecided,
                 Repair::WillNotFit(_) | Repair::NoRoom => DataRedundancy::NoRoom,
-                Repair::Overdue(_) | Repair::Stuck { .. } => DataRedundancy::Missing,
+                Repair::Overdue(_) | Repair::StandsStill(_) | Repair::Stuck { .. } => {
+                    DataRedundancy::Missing
+                }
             },
             Self::Unknown => DataRedundancy::Unknown,
             Self::Complete => DataRedundancy::Complete,
@@ -458,6 +462,7 @@ impl Repair {
             | Self::MayLackRoom
             | Self::WillNotFit(_)
             | Self::Overdue(_)
+            | Self::StandsStill(_)
             | Self::NoRoom
             | Self::Stuck { .. } => false,
         }
@@ -466,7 +471,11 @@ impl Repair {
     fn is_stuck(&self) -> bool {
         matches!(
             self,
-            Self::WillNotFit(_) | Self::Overdue(_) | Self::NoRoom | Self::Stuck { .. }
+            Self::WillNotFit(_)
+                | Self::Overdue(_)
+                | Self::StandsStill(_)
+                | Self::NoRoom
+                | Self::Stuck { .. }
         )
     }
 }

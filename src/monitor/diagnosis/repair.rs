@@ -1,4 +1,4 @@
-//! Estimates how long Ceph needs to restore missing copies.
+//! Estimates how long Ceph needs to restore missing copies, and notices if it makes no progress.
 //!
 //! The estimate comes from the fall of `degraded_objects` since the repair began. On Ceph 14, 16
 //! and 20 that gave 0.5 to 1.8 times the true time, so mails say half to double. Ceph's own rate
@@ -12,13 +12,16 @@ use serde::{Deserialize, Serialize};
 use super::pg_states::{self, NO_ROOM};
 use crate::facts::Health;
 use crate::monitor::age;
-use crate::monitor::timing::MIN_OBSERVATION;
+use crate::monitor::timing::{LONG_GAP, MIN_OBSERVATION, PASS_JITTER, STANDSTILL};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RepairProgress {
     pub began: Timestamp,
     /// When the count last fell.
     pub fell: Timestamp,
+    /// When a pass last read the count. `None` in the state of a release before 1.8.
+    #[serde(default)]
+    pub counted: Option<Timestamp>,
     first_count: u64,
     count: u64,
     /// The numbers of OSDs that are up, and of those that are down but `in`.
@@ -26,33 +29,37 @@ pub struct RepairProgress {
 }
 
 impl RepairProgress {
-    /// Returns the progress after this pass. It begins anew if an OSD has changed or the count has
-    /// risen: just after an OSD goes out, the count dips for some seconds.
+    /// Returns the progress after this pass. The estimate begins anew if an OSD has changed or the
+    /// count has risen: just after an OSD goes out, the count dips for some seconds.
     pub(crate) fn next(before: Option<Self>, health: &Health, now: Timestamp) -> Option<Self> {
-        let is_all_active =
-            pg_states::count(health, &[&["active"]]) == pg_states::count(health, &[]);
-        let count = health.degraded_objects;
-        if count == 0 || !is_all_active || pg_states::any(health, &[&NO_ROOM]) {
-            return None;
-        }
+        let count = Some(health.degraded_objects).filter(|it| *it > 0)?;
         let osds = (health.osds_up, health.awaited_osds);
-        Some(
-            match before.filter(|it| it.osds == osds && count <= it.count) {
-                Some(same) if same.count == count => same,
-                Some(earlier) => RepairProgress {
-                    fell: now,
-                    count,
-                    ..earlier
-                },
-                None => RepairProgress {
-                    began: now,
-                    fell: now,
-                    first_count: count,
-                    count,
-                    osds,
-                },
-            },
-        )
+        let can_finish = pg_states::count(health, &[&["active"]]) == pg_states::count(health, &[])
+            && !pg_states::any(health, &[&NO_ROOM]);
+        let steady = before.filter(|it| can_finish && it.osds == osds && count <= it.count);
+        let without_fall = before.filter(|it| !it.may_have_fallen(count, now));
+        Some(RepairProgress {
+            began: steady.map_or(now, |it| it.began),
+            first_count: steady.map_or(count, |it| it.first_count),
+            fell: without_fall.map_or(now, |it| it.fell),
+            counted: Some(now),
+            count,
+            osds,
+        })
+    }
+
+    /// A rise is no progress, because clients that write raise the count. But after a long time
+    /// without a pass, a higher count may belong to another repair.
+    fn may_have_fallen(self, count: u64, now: Timestamp) -> bool {
+        let is_followed = self
+            .counted
+            .is_some_and(|it| age(it, now) <= LONG_GAP + PASS_JITTER);
+        count < self.count || (count > self.count && !is_followed)
+    }
+
+    /// Returns when the count last fell, if the repair stands still.
+    pub(crate) fn standstill(self) -> Option<Timestamp> {
+        (age(self.fell, self.counted?) >= STANDSTILL).then_some(self.fell)
     }
 
     /// Returns the most likely time that is left.

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crate::facts::Flag;
 use crate::monitor::assessment::statement::{Data, Repair};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::Outlook;
@@ -57,13 +58,27 @@ fn of_copies(cluster: &Cluster, impact: Impact) -> Data {
             _ => Repair::Running,
         },
         DataRedundancy::NoRoom => Repair::NoRoom,
-        DataRedundancy::Missing => Repair::Stuck {
-            obstacle: (found.placement.clone()).filter(|it| it.outlook.is_certainly_stuck()),
-            flags: cluster.maintenance.flags_blocking_recovery().collect(),
-        },
+        DataRedundancy::Missing => stuck_repair(cluster, impact),
     };
     let percent = impact.missing_percent;
     Data::Missing { percent, repair }
+}
+
+/// A known obstacle says more than a count that does not fall.
+fn stuck_repair(cluster: &Cluster, impact: Impact) -> Repair {
+    let placement = cluster.consequences.placement.clone();
+    let obstacle = placement.filter(|it| it.outlook.is_certainly_stuck());
+    let flags: Vec<Flag> = cluster.maintenance.flags_blocking_recovery().collect();
+    let is_in_the_way = |flag: &Flag| *flag != Flag::Noout || impact.awaited_osds > 0;
+    let is_unexplained = obstacle.is_none() && !flags.iter().any(is_in_the_way);
+    match (
+        cluster.repair_standstill().filter(|_| is_unexplained),
+        &cluster.clues.lack_of_room,
+    ) {
+        (Some(_), Some(lack)) => Repair::WillNotFit(lack.shortage.clone()),
+        (Some(since), None) => Repair::StandsStill(since),
+        (None, _) => Repair::Stuck { obstacle, flags },
+    }
 }
 
 /// Promises a repair only if nothing known is in its way, and until its time has passed.

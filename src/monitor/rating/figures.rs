@@ -156,11 +156,30 @@ impl Cluster {
             }
             other => other,
         };
-        let progress = RepairProgress::next(self.repair, health, now);
-        self.repair = progress.filter(|_| data == DataRedundancy::Restoring);
-        let remaining = self.repair.and_then(|it| it.remaining(now));
-        found.repair_seconds = remaining.map(|it| it.as_secs());
+        // A pass without a reliable count shows neither progress nor the end of the repair.
+        let is_count_reliable = !matches!(
+            shown.data,
+            DataRedundancy::Unknown | DataRedundancy::Undecided
+        ) && !pg_states::any(health, &[&UNKNOWN]);
+        if is_count_reliable {
+            let progress = RepairProgress::next(self.repair, health, now);
+            // Only a fall ends a standstill, and not a pass in which the groups peer.
+            self.repair = progress
+                .filter(|it| data == DataRedundancy::Restoring || it.standstill().is_some());
+            let remaining = self.repair.and_then(|it| it.remaining(now));
+            found.repair_seconds = remaining.map(|it| it.as_secs());
+        }
+        let data = match data {
+            DataRedundancy::Restoring if self.repair_standstill().is_some() => {
+                DataRedundancy::Missing
+            }
+            other => other,
+        };
         (Impact { data, ..shown }, found)
+    }
+
+    pub(super) fn repair_standstill(&self) -> Option<Timestamp> {
+        self.repair?.standstill()
     }
 
     /// Keeps what was last seen of clients while Ceph cannot tell.

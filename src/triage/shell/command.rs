@@ -11,6 +11,9 @@ use crate::text::{display_width, shell_quote, shell_word};
 /// The room for a command in a plain-text mail, after its indentation. Commands are never wrapped.
 pub(crate) const COMMAND_COLUMNS: usize = 65;
 
+/// Matches the settings that limit a recovery, such as `osd_recovery_sleep` and `osd_max_backfills`.
+const THROTTLES: &str = "'recovery|backfill|mclock'";
+
 /// The part of Ceph that must be up, or a command hangs. Each part needs those before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Needs {
@@ -35,6 +38,9 @@ pub(crate) enum Command {
     OsdUsage,
     OsdLatencies,
     BlockingOsds,
+    DegradedGroups,
+    RecoverySettings,
+    RecoverySettingsOfOsd,
     QueryGroup(Word),
     UnfoundObjects(Word),
     InconsistentObjects(Word),
@@ -145,6 +151,9 @@ impl Command {
             OsdUsage                    => (Manager,  "ceph osd df tree".into()),
             OsdLatencies                => (Manager,  "ceph osd perf".into()),
             BlockingOsds                => (Manager,  "ceph osd blocked-by".into()),
+            DegradedGroups              => (Manager,  "ceph pg ls degraded".into()),
+            RecoverySettings            => (Monitors, format!("ceph config dump | grep -E {THROTTLES}")),
+            RecoverySettingsOfOsd       => (Manager,  format!("ceph config show osd.N | grep -E {THROTTLES}")),
             QueryGroup(group)           => (Monitors, format!("ceph pg {group} query")),
             UnfoundObjects(group)       => (Monitors, format!("ceph pg {group} list_unfound")),
             InconsistentObjects(group)  => (Nothing,  format!("rados list-inconsistent-obj {group}")),

@@ -93,7 +93,7 @@ fn is_needless(cluster: &Cluster, step: CodeStep, finding: &Finding) -> bool {
             })
         }
         CodeStep::Crashes => are_crashes_explained(cluster, finding),
-        CodeStep::NotRestored => repair::has_remedy(cluster),
+        CodeStep::NotRestored => repair::has_own_steps(cluster),
         _ => false,
     }
 }

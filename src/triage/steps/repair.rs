@@ -14,7 +14,13 @@ use crate::triage::silences::SilencedFailure;
 
 pub(super) fn add_steps(cluster: &Cluster, steps: &mut StepList) {
     let assessment = cluster.assessment();
-    if assessment
+    if stands_still(cluster) {
+        steps.extend([
+            Action::ListStuckGroups.quoting(Command::DegradedGroups),
+            Action::CheckRecoverySettings
+                .running([Command::RecoverySettings, Command::RecoverySettingsOfOsd]),
+        ]);
+    } else if assessment
         .figures
         .is_some_and(|it| it.data == DataRedundancy::Missing)
     {
@@ -45,9 +51,15 @@ pub(super) fn add_steps(cluster: &Cluster, steps: &mut StepList) {
     steps.extend(mark_out(cluster));
 }
 
-/// Returns whether a command would start the recovery.
-pub(super) fn has_remedy(cluster: &Cluster) -> bool {
-    flags_in_the_way(cluster).next().is_some() || mark_out(cluster).is_some()
+/// Returns whether [`add_steps`] knows more than to add OSDs or to lift flags.
+pub(super) fn has_own_steps(cluster: &Cluster) -> bool {
+    stands_still(cluster)
+        || flags_in_the_way(cluster).next().is_some()
+        || mark_out(cluster).is_some()
+}
+
+fn stands_still(cluster: &Cluster) -> bool {
+    matches!(recovery(cluster), Some(Repair::StandsStill(_)))
 }
 
 fn recovery(cluster: &Cluster) -> Option<&Repair> {

@@ -10,7 +10,7 @@ import uuid
 from datetime import UTC, datetime
 
 from tests.system.advice.reader import Reader
-from tests.system.cluster.common import run_cases
+from tests.system.cluster.common import MINUTE, run_cases
 from tests.system.parts.ceph import Ceph
 from tests.system.parts.machines import into_private_network
 from tests.system.parts.processes import end_orderly_on_signals, private_folder, run, wait_until
@@ -177,6 +177,54 @@ class Advice(Reader):
         self.assertIn("by-host", self.shell(*self.advised("ceph osd crush rule ls")))
         self.shell(f"{command} by-host")
         self.expect_working()
+
+    def throttle_recovery(self, setting, value):
+        """Lets a recovery begin under this setting, while all OSDs are up."""
+        self.set_pool("size", 2)
+        self.ceph.wait_until_settled("clean")
+        self.ceph.write("vms", 10)
+        self.addCleanup(self.ceph.command, "config", "rm", "osd", setting)
+        self.ceph.command("config", "set", "osd", setting, value)
+        self.set_pool("size", 3)
+        self.ceph.wait_until_degraded()
+        wait_until(lambda: all("active" in it for it in self.ceph.group_states()), "all groups to be active")
+
+    def count_missing(self):
+        return self.ceph.json("status")["pgmap"].get("degraded_objects", 0)
+
+    def pass_minutes(self, minutes):
+        """Makes a pass every four minutes, and returns their mails."""
+        mails = ""
+        for _ in range(minutes // 4):
+            self.petanotify.let_pass(3 * MINUTE)
+            mails += self.check()
+        return mails
+
+    def test_recovery_stopped(self):
+        """a recovery that a setting has stopped is reported, and the commands show its groups and that setting"""
+        self.throttle_recovery("osd_max_backfills", 0)
+        self.assertRegex(self.pass_minutes(140), "Today: .*their number has not fallen since")
+        self.assertNotRegex(self.text, "Add OSDs|lift the flags")
+        groups = self.shell(*self.advised("ceph pg ls degraded"))
+        self.assertRegex(groups, r"active\S*degraded")
+        osd = re.search(r"\]p(\d+)", groups)[1]
+        commands = self.advised(r"ceph config (?:dump|show osd\.N) \| grep -E '.*?'")
+        self.assertEqual(len(commands), 2)
+        for command in commands:
+            self.assertRegex(self.shell(command.replace("osd.N", f"osd.{osd}")), r"osd_max_backfills +0")
+        self.ceph.command("config", "rm", "osd", "osd_max_backfills")
+        self.ceph.wait_until_clean()
+        self.assertIn("all copies", self.pass_minutes(12))
+
+    def test_recovery_slow(self):
+        """a recovery that restores something in each 40 minutes is not reported"""
+        self.throttle_recovery("osd_recovery_sleep", 5)
+        for _ in range(4):
+            before = wait_until(self.count_missing, "missing copies")
+            self.pass_minutes(40)
+            wait_until(lambda before=before: self.count_missing() < before, "the count to fall")
+        self.assertGreater(self.count_missing(), 0)
+        self.assertNotRegex(self.text, "Today|stands still")
 
 
 def main(names):

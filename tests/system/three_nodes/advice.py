@@ -118,4 +118,7 @@ class HiddenOutages(Reader):
             if "iotop" in command:
                 # It runs until it is ended.
                 command = f"timeout 3 {command} </dev/null || [ $? = 124 ]"
+            if "| grep" in command:
+                # grep may find nothing.
+                command = command.replace("osd.N", "osd.0") + ' || [ "${PIPESTATUS[*]}" = "0 1" ]'
             self.shell(command)

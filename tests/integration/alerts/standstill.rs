@@ -1,0 +1,104 @@
+//! Ceph shows a recovery, but the number of missing copies does not fall.
+
+use jiff::SignedDuration;
+
+use super::answers::{assert_says, running};
+use crate::support::ceph::{Status, tree_of};
+use crate::support::cluster::Cluster;
+
+const HOSTS: [&str; 4] = ["node1", "node2", "node3", "node4"];
+const RECOVERING: &str = "active+recovering+degraded";
+
+fn status(state: &str, missing: u64) -> Status {
+    let summary = format!("Degraded data redundancy: {missing}/90000 objects degraded (0.1%)");
+    Status::healthy()
+        .groups(&[("active+clean", 29), (state, 3)])
+        .missing_objects(missing)
+        .warning("PG_DEGRADED", &summary)
+}
+
+/// Plays a pass every five minutes, one for each count, and returns the mails in one line each.
+fn play(cluster: &Cluster, counts: impl IntoIterator<Item = u64>) -> Vec<String> {
+    let each = counts.into_iter().flat_map(|missing| {
+        cluster.ceph.capacity(status(RECOVERING, missing).into());
+        cluster.advance_time(SignedDuration::from_mins(4));
+        cluster.mails_of_minutes(1)
+    });
+    each.map(|it| one_line(&format!("{} {}", it.subject(), it.text())))
+        .collect()
+}
+
+fn one_line(text: &str) -> String {
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+fn screen(cluster: &Cluster) -> String {
+    one_line(&cluster.run(&["status"]).stdout)
+}
+
+#[test]
+fn count_that_stays_or_rises_is_reported_once_and_then_cleared() {
+    for rise in [0, 3] {
+        let cluster = running(&HOSTS);
+        let counts = |passes: std::ops::Range<u64>| passes.map(move |it| 111 + rise * it);
+        assert_eq!(play(&cluster, counts(0..12)), [""; 0]);
+        assert_says(&screen(&cluster), &["Ceph is restoring"], &[]);
+        let mails = play(&cluster, counts(12..60));
+        assert_eq!(mails.len(), 1, "{mails:?}");
+        let said = [
+            "Today: ",
+            "their number has not fallen since 12:0",
+            "ceph pg ls degraded",
+            "ceph config dump",
+        ];
+        assert_says(&mails[0], &said, &["Add OSDs", "flags", "is restoring"]);
+        assert_says(&screen(&cluster), &["stands still"], &["is restoring"]);
+        cluster.ceph.capacity(Status::healthy().into());
+        assert_says(&cluster.only_mail_within(6), &["all copies"], &[]);
+    }
+}
+
+#[test]
+fn any_fall_is_progress() {
+    let one_in_fifty_minutes = (0..80).map(|it| 111 - it / 10);
+    let beside_writers = (0..80).map(|it| 111 + 2 * it - 3 * (it / 10));
+    assert_eq!(play(&running(&HOSTS), one_in_fifty_minutes), [""; 0]);
+    assert_eq!(play(&running(&HOSTS), beside_writers), [""; 0]);
+}
+
+#[test]
+fn standstill_beside_a_dead_osd_has_its_own_steps() {
+    let cluster = running(&HOSTS);
+    cluster.ceph.osds(tree_of(&HOSTS, 2, &[0]));
+    let mails = play(&cluster, [111; 40]);
+    let last = mails.last().unwrap();
+    assert_says(
+        last,
+        &["stands still", "ceph pg ls degraded"],
+        &["Add OSDs"],
+    );
+}
+
+#[test]
+fn pass_without_a_count_ends_no_standstill() {
+    let cluster = running(&HOSTS);
+    assert_eq!(play(&cluster, [111; 30]).len(), 1);
+    let of_new_manager = Status::healthy().groups(&[("unknown", 32)]);
+    for blind in [of_new_manager, status("peering+degraded", 111)] {
+        cluster.ceph.capacity(blind.into());
+        assert_eq!(cluster.run_minutes(1), [""; 0]);
+        assert_eq!(play(&cluster, [111; 4]), [""; 0]);
+        assert_says(&screen(&cluster), &["stands still"], &[]);
+    }
+}
+
+#[test]
+fn time_without_a_pass_counts_only_if_the_count_is_the_same() {
+    for (missing, said) in [(111, "stands still"), (500, "is restoring")] {
+        let cluster = running(&HOSTS);
+        play(&cluster, [111]);
+        cluster.advance_time(SignedDuration::from_hours(5));
+        play(&cluster, [missing]);
+        assert_says(&screen(&cluster), &[said], &[]);
+    }
+}
