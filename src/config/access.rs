@@ -43,31 +43,15 @@ pub(super) fn warn_if_world_readable(file: &Path) -> Option<String> {
         format!(
             "everybody on this machine may read {}; run: {}",
             file.display(),
-            command_to_hide(file)
+            command_to_restrict(file)
         )
     })
 }
 
-/// The paths of the secrets that the packaged unit passes to the service begin with these.
-const PASSED_BY_SYSTEMD: [&str; 7] = [
-    "/etc/ceph/ceph.client.admin.keyring",
-    "/etc/ceph/ceph.client.petanotify.keyring",
-    "/etc/petanotify/consul-token",
-    "/etc/petanotify/heartbeat-url",
-    "/etc/petanotify/smtp-oauth2-",
-    "/etc/petanotify/smtp-password",
-    "/etc/petanotify/webhook-",
-];
-
-/// The service must read any other file itself, so mode 600 would stop its alerts.
-fn command_to_hide(file: &Path) -> String {
-    let path = file.to_string_lossy();
-    let word = shell_quote(&path);
-    if PASSED_BY_SYSTEMD.iter().any(|it| path.starts_with(it)) {
-        format!("chmod 600 {word}")
-    } else {
-        format!("chgrp petanotify {word} && chmod 640 {word}")
-    }
+/// Works for every file. Mode 600 would stop the alerts if the service reads the file itself.
+pub(crate) fn command_to_restrict(file: &Path) -> String {
+    let word = shell_quote(&file.to_string_lossy());
+    format!("chgrp petanotify {word} && chmod 640 {word}")
 }
 
 /// Returns whether everybody may read the file, and enter all folders above it.
@@ -92,7 +76,7 @@ fn permission_advice(file: &Path) -> String {
     if data.gid() != 0 && data.mode() & 0o040 != 0 {
         return format!("run: usermod --append --groups \"$(stat -Lc %G {word})\" petanotify");
     }
-    format!("run: chgrp petanotify {word} && chmod 640 {word}")
+    format!("run: {}", command_to_restrict(file))
 }
 
 #[cfg(test)]
@@ -102,25 +86,6 @@ mod tests {
     use std::os::unix::fs::{PermissionsExt as _, chown};
 
     use super::*;
-
-    #[test]
-    fn secret_that_systemd_passes_gets_the_mode_of_the_guide() {
-        let unit = include_str!("../../packaging/systemd/petanotify.service");
-        let passed: Vec<_> = unit
-            .lines()
-            .filter_map(|it| it.strip_prefix("LoadCredential=")?.split_once(':'))
-            .filter(|(name, _)| *name != "ceph.conf")
-            .collect();
-        assert!(passed.len() > 10, "{passed:?}");
-        for (_, path) in passed {
-            let expected = format!("chmod 600 {path}");
-            assert_eq!(command_to_hide(Path::new(path)), expected);
-        }
-        assert_eq!(
-            command_to_hide(Path::new("/etc/petanotify/mine")),
-            "chgrp petanotify /etc/petanotify/mine && chmod 640 /etc/petanotify/mine"
-        );
-    }
 
     #[test]
     #[ignore = "needs root"]

@@ -120,7 +120,7 @@ impl RawSettings {
             && find_key(&file).is_some()
         {
             let message = format!(
-                "whoever reads this file reads it; write it into a file with mode 0600, and name that in {file}"
+                "whoever reads this file reads it; write it into a file with the group petanotify and mode 640, and name that in {file}"
             );
             self.error(name, &origin, &message);
             return self.set_secret(&KeyName::unchecked(file), secret, origin);

@@ -25,7 +25,7 @@ use crate::cli::OutputFormat;
 use crate::clients::heartbeat;
 use crate::clients::process::join_or_panic;
 use crate::commands::wording;
-use crate::config::access::is_world_readable;
+use crate::config::access::{command_to_restrict, is_world_readable};
 use crate::config::environment::Environment;
 use crate::console::Console;
 use crate::error::from_anyhow;
@@ -36,7 +36,7 @@ use crate::runtime::as_service::{Output, Privileges, ServiceUnit, run_in_unit};
 use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::terminal::Style;
-use crate::text::{count, format_bytes, format_duration, list_first, shell_quote};
+use crate::text::{count, format_bytes, format_duration, list_first};
 use crate::{i18n, safe_fs};
 
 const FILE: Subject = Subject("config", "file");
@@ -167,8 +167,8 @@ fn check_credential_modes(service: &ServiceUnit, found: &[Diagnostic]) -> Vec<Di
         .into_iter()
         .filter(|file| is_world_readable(file))
         .map(|file| {
-            let file = file.to_string_lossy();
-            let advice = format!("Run: chmod 600 {}", shell_quote(&file));
+            let advice = format!("Run: {}", command_to_restrict(&file));
+            let file = file.display();
             FILE.warning(
                 format!("everybody on this machine may read {file}"),
                 &advice,

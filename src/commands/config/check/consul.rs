@@ -123,7 +123,7 @@ fn with_policy_advice(error: ClientError, context: &Context) -> ClientError {
     }
     let advice = format!(
         "Make a token that may do what petanotify does and no more (where there is the policy, update it), put its SecretID into a \
-         file (chmod 600), and name that in consul.token_file:\n  \
+         file with the group petanotify and mode 640, and name that in consul.token_file:\n  \
          consul acl policy create -name petanotify -rules {}\n  \
          consul acl token create -description petanotify -policy-name petanotify",
         shell_quote(&rules)
