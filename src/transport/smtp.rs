@@ -185,7 +185,12 @@ impl Session {
         if let Some(is_optional) = self.relay.login.as_ref().map(Login::has_empty_password) {
             self.fetch_token(deadline)?;
             match connection.log_in(&mut self.transports) {
-                Err(_) if is_optional && !connection.is_over => {}
+                // Some servers hang up after a failed login, so this connection is of no use.
+                Err(_) if is_optional => {
+                    drop(connection);
+                    self.relay.login = None;
+                    return self.connect(deadline);
+                }
                 result => result?,
             }
         }

@@ -464,12 +464,16 @@ fn password_appears_in_no_output() {
 
 #[test]
 fn empty_password_is_tried_and_its_refusal_stops_no_mail() {
-    let setups: [fn(&Relay); 3] = [
+    let setups: [fn(&Relay); 4] = [
         |it| it.require_login("petasan@example.org", ""),
         |_| {},
         |it| {
             it.offer_mechanisms("PLAIN LOGIN");
             it.fault(Stage::Auth, fault_reply("535 5.7.8 no"));
+        },
+        |it| {
+            it.offer_mechanisms("PLAIN LOGIN");
+            it.fault(Stage::Auth, fault_reply("421 4.7.0 no, and goodbye"));
         },
     ];
     for set_up in setups {
