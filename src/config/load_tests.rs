@@ -82,7 +82,6 @@ checks.capacity.growth = "never" => checks.capacity.growth = "off"
 checks.capacity.growth = "" => checks.capacity.growth = "now"
 ha.mode = " " => ha.mode = "auto"
 ceph.settle_timeout = "" => ceph.settle_timeout = "15s"
-fallback.command = "true" => fallback.command = ["true"]
 recipient = { webhook = "https://a/b", body = "ON" } => recipient[0].body = "ON"
 recipient = { webhook = "https://a/b", body = "OFF" } => recipient[0].body = "OFF"
 checks.capacity.pools = { vms 75 } => checks.capacity.pools."vms" = 75.0
@@ -289,7 +288,7 @@ cluster] / name = "lab" => line 1: this is taken for the heading of a section; w
 [smtp] / user = "storage" => line 2, smtp.user: unknown key, taken for smtp.username
 [[recipient]] / adress = "a@example.org" => line 2, recipient[0].adress: unknown key, taken for recipient[0].address
 [[recipient]] / email = "a@example.org" => line 2, recipient[0].email: unknown key, taken for recipient[0].address
-[smtp] / password = "topsecret" => line 2, smtp.password: whoever reads this file reads it; write it into a file with mode 0600, and name that in smtp.password_file
+[smtp] / password = "topsecret" => line 2, smtp.password: whoever reads this file reads it; write it into a file with the group petanotify and mode 640, and name that in smtp.password_file
 "#;
 
 const LIKELY_MISTAKES: &str = r#"
@@ -1076,6 +1075,15 @@ fn bad_entry_in_braces_drops_no_neighbour() {
                 "{text}"
             );
         }
+    }
+}
+
+#[test]
+fn fallback_command_cannot_be_switched_on() {
+    for on in ["true", "\"true\"", "on", "yes"] {
+        let found = settings_with(&format!("fallback.command = {on}"), &[]);
+        assert!(bare(&found.errors).contains("needs a value"), "{on}");
+        assert_eq!(found.fallback, None);
     }
 }
 

@@ -21,7 +21,7 @@ pub(super) fn read(key: &Key, given: &RawValue) -> Option<Switch> {
         return None;
     };
     let word = text.trim();
-    let is_on = parse_flag(word).filter(|_| !is_always_text(key))?;
+    let is_on = parse_flag(word).filter(|is_on| !is_text(key, *is_on))?;
     if has_value_off(key) {
         return Some(match (is_on, is_on_by_default(key)) {
             (false, _) => Switch::Off,
@@ -46,9 +46,10 @@ pub(super) fn is_on_by_default(key: &Key) -> bool {
     }
 }
 
-/// `ON` may be the body for a siren, and `true` is a program.
-fn is_always_text(key: &Key) -> bool {
-    matches!(key.kind, ValueKind::Template) || key.name.ends_with(".command")
+/// `ON` may be the body for a siren, and `false` is a program. So is `true`, but that would accept
+/// every alert and deliver none.
+fn is_text(key: &Key, is_on: bool) -> bool {
+    matches!(key.kind, ValueKind::Template) || (key.name.ends_with(".command") && !is_on)
 }
 
 fn has_value_off(key: &Key) -> bool {
