@@ -223,13 +223,15 @@ fn of_gateway_on_dead_node(cluster: &Cluster) -> Option<Clients> {
     })
 }
 
-/// Returns a machine whose OSDs are all down, and on which an active metadata server may be. After
+/// Returns a machine on which nothing answers, and on which an active metadata server may be. After
 /// a power failure, Ceph 16 lists such a server as active for another 80 s.
 fn failed_host_of_metadata_server(cluster: &Cluster) -> Option<&Name> {
     let topology = &cluster.topology;
     let hosts: BTreeMap<_, _> = topology.daemons_of("mds").collect();
     let mut machines = cluster.situation().affected_machines();
-    machines.retain(|_, it| it.osds_down > 0 && it.osds_up == 0);
+    machines.retain(|name, it| {
+        it.osds_down > 0 && it.osds_up == 0 && !cluster.situation().machine(name).answers()
+    });
     machines.into_keys().find(|machine| {
         topology.active_metadata_servers.iter().any(|server| {
             let known = hosts.get(server.0.as_str());

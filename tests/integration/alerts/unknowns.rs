@@ -59,6 +59,8 @@ fn clients_are_not_called_fine_while_the_host_of_the_metadata_server_has_no_osd_
         (placed, &[6], true),
         (placed, &[4, 5], true),
         (run_metadata_server, &[6, 7], false),
+        // The monitor of node3 answers.
+        (run_metadata_server, &[4, 5], true),
     ] {
         let site = Site::with_edit(edit);
         let alert = site.play(2, |it| stop_osds(it, down));
