@@ -1167,9 +1167,10 @@ step-certificate = Das Zertifikat erneuern. { $command } nennt es.
 step-upgrade = Die Ursache beheben und dann fortfahren: { $command }
 step-versions = Das Upgrade abschließen. { $command } zeigt, welche Daemons zurückliegen.
 step-require-osd-release = Wenn keine Rückkehr zur alten Version mehr geplant ist, das Upgrade abschließen. Das lässt sich nicht rückgängig machen: { $command }
+step-upgrade-awaits-osds = Das Upgrade nicht abschließen, solange ein OSD fehlt: Es kann noch die alte Version haben und dann nicht mehr starten. Das nennt solche OSDs: { $command }
 step-large-omap = Im Cluster-Log nach "Large omap object found" suchen; dort steht jedes Objekt. Ist es der Index eines S3-Buckets, ein Resharding des Buckets ausführen. Danach endet die Warnung mit dem nächsten Deep Scrub.
 step-capabilities = Die Rechte dieses Schlüssels korrigieren: { $command }
-step-rotate-keys = Auf den neuen Schlüsseltyp umstellen, wie es die Release Notes Ihrer Ceph-Version beschreiben.
+step-rotate-keys = Auf den neuen Schlüsseltyp umstellen, wie es das Handbuch Ihrer Ceph-Distribution beschreibt. Ihr Verfahren kann von dem von Ceph abweichen.
 step-start-osds = Die ausgefallenen OSDs ({ $command }) oder ihre Maschinen starten.
 
 ## Wie voll der Speicher wird.

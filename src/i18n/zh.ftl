@@ -1091,9 +1091,10 @@ step-certificate = 更新该证书。{ $command } 会列出它。
 step-upgrade = 排除原因后继续：{ $command }
 step-versions = 完成升级。{ $command } 会显示哪些守护进程版本落后。
 step-require-osd-release = 确定不会回退到旧版本后，请完成升级。此操作无法撤销：{ $command }
+step-upgrade-awaits-osds = 有 OSD 离线时请勿完成升级：它可能仍是旧版本，之后将无法启动。此命令会列出这些 OSD：{ $command }
 step-large-omap = 在集群日志中搜索 "Large omap object found"，其中列出了每个对象。如果它是 S3 存储桶的索引，请对该存储桶重新分片。处理完毕后，警告会在下一次深度清洗后消失。
 step-capabilities = 更正该密钥的权限：{ $command }
-step-rotate-keys = 按照您所用 Ceph 版本的发行说明，改用新的密钥类型。
+step-rotate-keys = 按照您所用 Ceph 发行版的手册，改用新的密钥类型。其步骤可能与 Ceph 自身的不同。
 step-start-osds = 启动离线的 OSD（{ $command }）或其所在的机器。
 
 ## 存储空间将有多满。

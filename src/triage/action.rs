@@ -105,6 +105,7 @@ pub(crate) enum Action {
     AddRoomForRecovery(Shortage),
     ListStuckGroups,
     CheckRecoverySettings,
+    CheckOsdsBeforeUpgradeEnds,
 
     // Space.
     StopWriter(Name, Option<Application>),

@@ -187,6 +187,7 @@ pub(crate) fn sentence(catalog: &Catalog, step: &Step) -> String {
         UnsetNooutOf(name) => tr!(catalog, "step-unset-own-noout", name = word(name), command),
         UnsetOtherFlags => tr!(catalog, "step-unset-others"),
         ListStuckGroups => tr!(catalog, "step-stuck-groups", command),
+        CheckOsdsBeforeUpgradeEnds => tr!(catalog, "step-upgrade-awaits-osds", command),
         CheckRecoverySettings => tr!(catalog, "step-recovery-settings"),
         AddRoomForRecovery(shortage) => tr!(catalog, "step-add-room", add = advise_more_osds(catalog, shortage)),
 

@@ -3,6 +3,7 @@
 
 use super::list::{Context, StepList};
 use super::{daemons, repair, suspects};
+use crate::config::CheckName;
 use crate::facts::{Flag, OsdId};
 use crate::monitor::Category;
 use crate::monitor::cluster::Cluster;
@@ -158,6 +159,13 @@ fn add_refined(context: Context<'_>, step: CodeStep, finding: &Finding, steps: &
         CodeStep::Unpause => {
             steps.extend(plain());
             steps.extend(unset_other_flags(cluster));
+        }
+        // Ceph's "all OSDs are running" counts only those that are up.
+        CodeStep::RequireOsdRelease
+            if !cluster.is_current(CheckName::Osds)
+                || cluster.active(Category::Osds).next().is_some() =>
+        {
+            steps.push(Action::CheckOsdsBeforeUpgradeEnds.quoting(Command::OsdsDown))
         }
         CodeStep::Repair => add_steps_for_damage(context, finding, steps),
         CodeStep::MissingOsds if are_all_osds_up(cluster) => {
