@@ -255,6 +255,12 @@ pub struct Ceph {
     pub conf: Option<PathBuf>,
     pub name: Option<String>,
     pub keyring: Option<PathBuf>,
+    /// The file that an administrator sees. In the service, `keyring` may be systemd's copy of it.
+    #[serde(skip)]
+    pub original_keyring: Option<PathBuf>,
+    /// Set if `keyring` has the key of another user than `name`, so that no advice may overwrite it.
+    #[serde(skip)]
+    pub is_keyring_shared: bool,
     pub via: Via,
     /// The time limit for the questions that every pass asks.
     #[serde(with = "duration")]

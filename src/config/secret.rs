@@ -16,10 +16,10 @@ use crate::safe_fs;
 
 /// The Ceph user that the manual recommends. If this user has a keyring, systemd passes it to the
 /// service.
-const CEPH_NAME: &str = "client.petanotify";
+pub(crate) const CEPH_NAME: &str = "client.petanotify";
 pub(crate) const OWN_KEYRING: &str = "/etc/ceph/ceph.client.petanotify.keyring";
 /// The Ceph user that the `ceph` command uses by default.
-const CEPH_ADMIN: &str = "client.admin";
+pub(crate) const CEPH_ADMIN: &str = "client.admin";
 
 const CEPH_CONF: &str = "/etc/ceph/ceph.conf";
 
@@ -128,20 +128,42 @@ fn find_keyring(raw: &mut RawSettings, environment: &Environment) {
 
 /// Sets `ceph.name` to the only user in `ceph.keyring`. Ceph would look there for `client.admin`.
 fn find_name_in_keyring(raw: &mut RawSettings) {
-    const MAX_BYTES: u64 = 64 * 1024;
-    let file: Option<PathBuf> = raw.value(key!("ceph.keyring"));
-    let file = file.filter(|it| it.is_file() && !raw.is_set(key!("ceph.name")));
-    let bytes = file.and_then(|it| safe_fs::read_prefix(&it, MAX_BYTES).ok());
-    let text = String::from_utf8_lossy(bytes.as_deref().unwrap_or_default());
-    let sections = text
-        .lines()
-        .filter_map(|it| it.trim().strip_prefix('[')?.strip_suffix(']'));
-    if let [name] = sections.collect::<Vec<_>>()[..]
+    if !raw.is_set(key!("ceph.name"))
+        && let [name] = &users_in_keyring(raw)[..]
         && name.starts_with("client.")
         && name != CEPH_ADMIN
     {
         let origin = raw.origin(key!("ceph.keyring"));
         raw.set(key!("ceph.name"), json!(name), origin);
+    }
+}
+
+/// Returns no users if the keyring cannot be read.
+fn users_in_keyring(raw: &RawSettings) -> Vec<String> {
+    const MAX_BYTES: u64 = 64 * 1024;
+    let file: Option<PathBuf> = raw.value(key!("ceph.keyring"));
+    let file = file.filter(|it| it.is_file());
+    let bytes = file.and_then(|it| safe_fs::read_prefix(&it, MAX_BYTES).ok());
+    let text = String::from_utf8_lossy(bytes.as_deref().unwrap_or_default());
+    let sections = text
+        .lines()
+        .filter_map(|it| it.trim().strip_prefix('[')?.strip_suffix(']'));
+    sections.map(str::to_owned).collect()
+}
+
+pub(super) fn is_keyring_shared(raw: &RawSettings) -> bool {
+    let name = raw.text(key!("ceph.name"));
+    users_in_keyring(raw).into_iter().any(|it| Some(it) != name)
+}
+
+/// The packaged unit copies each keyring from the file of the same name in `/etc/ceph`.
+pub(super) fn original_keyring(raw: &RawSettings) -> Option<PathBuf> {
+    let file: Option<PathBuf> = raw.value(key!("ceph.keyring"));
+    match raw.origin(key!("ceph.keyring")) {
+        Origin::Environment(it) if it == CREDENTIALS => {
+            Some(Path::new("/etc/ceph").join(file?.file_name()?))
+        }
+        _ => file,
     }
 }
 

@@ -14,8 +14,8 @@ use super::raw::RawSettings;
 use super::switch::is_switch_word;
 use super::value::{RawValue, split_scheme};
 use super::{
-    Checks, Consul, Heartbeat, KeyName, Labels, Mail, MaintenanceWindow, Metrics, Notify, Origin,
-    Recipient, Settings, duration, key, lint, webhook, zone,
+    Ceph, Checks, Consul, Heartbeat, KeyName, Labels, Mail, MaintenanceWindow, Metrics, Notify,
+    Origin, Recipient, Settings, duration, key, lint, secret, webhook, zone,
 };
 
 pub(super) fn build_settings(mut raw: RawSettings) -> Settings {
@@ -35,7 +35,11 @@ pub(super) fn build_settings(mut raw: RawSettings) -> Settings {
     let mut settings = Settings {
         config_file: Some(raw.config_file.clone()).filter(|file| !file.as_os_str().is_empty()),
         cluster_name: raw.text(key!("cluster.name")),
-        ceph: raw.section("ceph"),
+        ceph: Ceph {
+            original_keyring: secret::original_keyring(&raw),
+            is_keyring_shared: secret::is_keyring_shared(&raw),
+            ..raw.section("ceph")
+        },
         consul: Consul {
             token: raw.secret(key!("consul.token_file")).cloned(),
             client_certificate: certificate.zip(raw.value(key!("consul.client_key_file"))),

@@ -12,11 +12,11 @@ use rustix::io::Errno;
 
 use super::question::{Question, last_line};
 use crate::clients::process::Stream;
-use crate::config::secret::OWN_KEYRING;
+use crate::config::secret::{CEPH_ADMIN, CEPH_NAME, OWN_KEYRING};
 use crate::config::{self, Via};
 use crate::error::ClientError;
 use crate::facts::NO_MONITOR;
-use crate::text::quote;
+use crate::text::{quote, shell_quote};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ErrorKind {
@@ -218,7 +218,7 @@ fn advice_for_stderr(settings: &config::Ceph, code: Option<i32>, stderr: &str) -
     let name = own.unwrap_or("client.admin");
     let conf = conf_path(settings).display();
     let keyring = settings
-        .keyring
+        .original_keyring
         .as_ref()
         .map_or(String::new(), |file| format!(" ({})", file.display()));
     let says = |message: &str| stderr.contains(message);
@@ -259,9 +259,8 @@ fn advice_for_stderr(settings: &config::Ceph, code: Option<i32>, stderr: &str) -
         } else if code == Some(13) || says("[errno 13]") {
             format!(
                 "may this user read the keyring of {name}{keyring}, and does it hold the key that Ceph knows? \
-             `ceph auth get-or-create {own} mon 'allow r' mgr 'allow r'` makes one that is enough, and `ceph auth caps {own} mon 'allow r' mgr 'allow r'` \
-             changes one that Ceph knows with other rights",
-                own = own.unwrap_or("client.petanotify")
+             {}",
+                advice_for_new_key(settings)
             )
         } else if says("[errno 2]") || says("[errno 22]") {
             format!(
@@ -270,5 +269,28 @@ fn advice_for_stderr(settings: &config::Ceph, code: Option<i32>, stderr: &str) -
         } else {
             return None;
         },
+    )
+}
+
+/// The command is step 1 of the guide. It overwrites no file that has the key of another user.
+fn advice_for_new_key(settings: &config::Ceph) -> String {
+    let own = settings.name.as_deref().filter(|it| *it != CEPH_ADMIN);
+    let is_own = |file: &&Path| {
+        own.is_some() && !settings.is_keyring_shared && !file.ends_with("ceph.client.admin.keyring")
+    };
+    let user = own.unwrap_or(CEPH_NAME);
+    let usual = format!("/etc/ceph/ceph.{user}.keyring");
+    let original = settings.original_keyring.as_deref();
+    let file = original.filter(is_own).unwrap_or(Path::new(&usual));
+    let unless = if original == Some(file) {
+        ""
+    } else {
+        " (used unless ceph.name or ceph.keyring names another)"
+    };
+    let [user, file] = [user, &file.to_string_lossy()].map(shell_quote);
+    format!(
+        "`(umask 077; ceph auth get-or-create {user} mon 'allow r' mgr 'allow r' -o {file})` saves the current key{unless}. \
+         A standby needs it, too. If Ceph knows the user with other rights, first run \
+         `ceph auth caps {user} mon 'allow r' mgr 'allow r'`"
     )
 }

@@ -30,6 +30,8 @@ fn settings(command: &[&str]) -> config::Ceph {
         conf: None,
         name: None,
         keyring: None,
+        original_keyring: None,
+        is_keyring_shared: false,
         via: Via::Cli,
         timeout: Duration::from_secs(30),
         settle_timeout: None,
@@ -623,7 +625,8 @@ fn large_cluster_asks_more_disks_than_fit_at_once() {
 fn failure_is_reported_in_the_words_of_the_cli_and_what_to_do() {
     let with_name = |script: &str| config::Ceph {
         name: Some("client.petanotify".to_owned()),
-        keyring: Some(PathBuf::from("/etc/k")),
+        keyring: Some(PathBuf::from("/run/credentials/k")),
+        original_keyring: Some(PathBuf::from("/etc/k")),
         ..cli(script)
     };
     for (settings, error) in [
@@ -643,15 +646,17 @@ fn failure_is_reported_in_the_words_of_the_cli_and_what_to_do() {
             ),
             "ceph status: exit 13: [errno 13] RADOS permission denied (error connecting to the cluster); \
              may this user read the keyring of client.petanotify (/etc/k), and does it hold the key that Ceph knows? \
-             `ceph auth get-or-create client.petanotify mon 'allow r' mgr 'allow r'` makes one that is enough, and \
-             `ceph auth caps client.petanotify mon 'allow r' mgr 'allow r'` changes one that Ceph knows with other rights",
+             `(umask 077; ceph auth get-or-create client.petanotify mon 'allow r' mgr 'allow r' -o /etc/k)` \
+             saves the current key. A standby needs it, too. \
+             If Ceph knows the user with other rights, first run `ceph auth caps client.petanotify mon 'allow r' mgr 'allow r'`",
         ),
         (
             cli("echo '[errno 13] RADOS permission denied' >&2; exit 13"),
             "ceph status: exit 13: [errno 13] RADOS permission denied; \
              may this user read the keyring of client.admin, and does it hold the key that Ceph knows? \
-             `ceph auth get-or-create client.petanotify mon 'allow r' mgr 'allow r'` makes one that is enough, and \
-             `ceph auth caps client.petanotify mon 'allow r' mgr 'allow r'` changes one that Ceph knows with other rights",
+             `(umask 077; ceph auth get-or-create client.petanotify mon 'allow r' mgr 'allow r' -o /etc/ceph/ceph.client.petanotify.keyring)` \
+             saves the current key (used unless ceph.name or ceph.keyring names another). A standby needs it, too. \
+             If Ceph knows the user with other rights, first run `ceph auth caps client.petanotify mon 'allow r' mgr 'allow r'`",
         ),
         // This is the error if the monitors accept the key, but its user lacks a permission.
         (
@@ -698,8 +703,9 @@ fn failure_is_reported_in_the_words_of_the_cli_and_what_to_do() {
             with_name("echo '[errno 13] error connecting to the cluster' >&2; exit 13"),
             "ceph status: exit 13: [errno 13] error connecting to the cluster; \
              may this user read the keyring of client.petanotify (/etc/k), and does it hold the key that Ceph knows? \
-             `ceph auth get-or-create client.petanotify mon 'allow r' mgr 'allow r'` makes one that is enough, and \
-             `ceph auth caps client.petanotify mon 'allow r' mgr 'allow r'` changes one that Ceph knows with other rights",
+             `(umask 077; ceph auth get-or-create client.petanotify mon 'allow r' mgr 'allow r' -o /etc/k)` \
+             saves the current key. A standby needs it, too. \
+             If Ceph knows the user with other rights, first run `ceph auth caps client.petanotify mon 'allow r' mgr 'allow r'`",
         ),
         (
             cli(

@@ -296,6 +296,44 @@ fn config_mistakes_are_failures_and_do_not_stop_the_probes() {
 }
 
 #[test]
+fn advice_for_a_refused_key_names_the_original_file_and_spares_other_keys() {
+    const USUAL: &str = "/etc/ceph/ceph.client.petanotify.keyring";
+    let advised = |cluster: &Cluster| {
+        cluster.ceph.fails(13, "[errno 13] RADOS permission denied");
+        let said = cluster.check().stderr;
+        let (_, rest) = said.split_once("mgr 'allow r' -o ").expect(&said);
+        rest.split_once(')').unwrap().0.to_owned()
+    };
+    let (own, other) = (
+        "[client.petanotify]\nkey = A\n",
+        "[client.admin]\nkey = B\n",
+    );
+    for (name, keys) in [("petanotify", own), ("admin", other)] {
+        let mut service = cluster();
+        service.unset("ceph.keyring");
+        service.unset("ceph.name");
+        let copy = service.file(&format!("ceph.client.{name}.keyring"), keys, 0o600);
+        service.env(
+            "CREDENTIALS_DIRECTORY",
+            copy.parent().unwrap().to_str().unwrap(),
+        );
+        assert_eq!(advised(&service), USUAL);
+    }
+    for (keys, is_overwritten) in [(own.to_owned(), true), (format!("{own}{other}"), false)] {
+        let mut named = cluster();
+        let file = named.file("keys", &keys, 0o600);
+        named.set("ceph.name", "\"client.petanotify\"");
+        named.set("ceph.keyring", &format!("{file:?}"));
+        let expected = if is_overwritten {
+            file.to_str().unwrap()
+        } else {
+            USUAL
+        };
+        assert_eq!(advised(&named), expected);
+    }
+}
+
+#[test]
 fn unresponsive_ceph_is_one_line_with_a_hint() {
     const NO_KEY: &str = "[errno 13] RADOS permission denied (error connecting to the cluster)";
     let mut cluster = cluster();

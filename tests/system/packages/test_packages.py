@@ -900,6 +900,44 @@ class Service(OnMachine):
         self.machine.run("ln", "--symbolic", "--force", "/etc/pve/ceph.conf", "/etc/ceph/ceph.conf")
         self.expect_well()
 
+    def test_advice_about_modes(self):
+        """after the command that config check gives for a file that everybody may read, the service sends an alert"""
+        self.ceph.kill_osd(2)
+        for keyring, password in ((OWN_KEYRING, PASSWORD), ("/etc/petanotify/key", f"{PASSWORD}.txt")):
+            self.machine.shell(f"rm -f {STATE}/state.json* {OWN_KEYRING}")
+            cluster().consul.forget()
+            settings = self.settings(ceph={"keyring": keyring})
+            settings["smtp"]["password_file"] = password
+            self.configure(settings)
+            self.machine.path(PASSWORD).unlink()
+            secrets = {keyring: self.ceph.readonly_keyring.read_text(), password: cluster().password}
+            for path, text in secrets.items():
+                self.machine.write(path, text, mode=0o644)
+            said = " ".join(self.machine.run("petanotify", "config", "check", check=False).stdout.split())
+            for command in re.findall(r"(?:chgrp \S+ \S+ && )?chmod \d+ \S+", said):
+                self.machine.shell(command)
+            self.assertEqual(self.machine.run("find", *secrets, "-perm", "-o=r").stdout, "", said)
+            self.expect_mail("osd.2")
+
+    def test_replaced_key(self):
+        """after the key is replaced, the command in the mail lets the next pass check again"""
+        self.put_keyring(ADMIN_KEYRING, self.ceph.folder / "client.admin.keyring")
+        self.put_keyring(OWN_KEYRING, self.ceph.readonly_keyring)
+        self.configure(self.settings(notify={"blind_after": "1s"}))
+        self.assertEqual(self.start(), "")
+        self.machine.shell("ceph auth get client.petanotify -o /root/old")
+        restore = "ceph auth import -i /root/old"
+        self.addCleanup(self.machine.shell, restore)
+        self.machine.shell("ceph auth rm client.petanotify")
+        self.machine.shell("ceph auth add client.petanotify mon 'allow r' mgr 'allow r'")
+        wait_until(lambda: self.start(result="exit-code") and self.mail.read("ops"), "the mail about the key")
+        text = " ".join(self.mail.read("ops")[0].get_body(("plain",)).get_content().split())
+        self.assertIn("A standby needs it, too", text)
+        self.assertNotIn("/run/credentials", text)
+        self.machine.shell(re.search(r"\(umask 077;.*?\)", text)[0])
+        self.start()
+        self.assertRegex(self.machine.run("petanotify", "status").stdout, r"all \d+ OSDs are up")
+
     def test_first_minutes_on_proxmox(self):
         """on Proxmox VE, each config check names one next step, and those steps lead to the first mail"""
         self.machine.shell("install -D -m 640 -g www-data /etc/ceph/ceph.conf /etc/pve/ceph.conf")
