@@ -16,9 +16,13 @@
 //!    nodes, the pass ends here.
 //! 3. [`pass::observe`] asks Ceph and Consul through [`clients::ceph`] and [`clients::consul`], and
 //!    returns [`facts`]. [`pass::errands`] has the questions that are asked only now and then.
-//! 4. [`pass::evaluate`] calls [`monitor`], which turns the facts into problems and one
-//!    [assessment](monitor::assessment), and [`notify`], which decides who gets a mail about them.
-//!    The state is saved before the first mail is sent.
+//!    Last, `mark_dead_osds_down` in `pass/liveness.rs` corrects the answers for dead OSDs that Ceph
+//!    still shows as up.
+//! 4. [`pass::evaluate`] has these steps. The state is saved after them, before the first mail is sent.
+//!    1. `begin_planned_silences` silences maintenance windows, and hosts in maintenance mode.
+//!    2. `correct_answers` in [`monitor::evaluation`] changes what would mislead the checks.
+//!    3. [`monitor`] turns the facts into problems and one [assessment](monitor::assessment).
+//!    4. `plan_mails` lets [`notify`] decide who gets a mail about them, and queues these mails.
 //! 5. [`pass::deliver`] sends the queued mails through a [`transport`]. [`mail`] writes each mail
 //!    only at this point, so that it shows the current state: [`triage`] decides on its faults,
 //!    causes and steps, [`wording`] turns these into text, and `mail` lays the text out.

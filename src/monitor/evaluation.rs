@@ -109,37 +109,7 @@ impl Cluster {
         if let Some(reports) = observed.osd_reports.take() {
             self.osd_reports = reports;
         }
-        if let Some(Ok(tree)) = &mut observed.osds {
-            self.topology
-                .set_aside_never_started(tree, observed.evidence.osd_map.as_mut());
-        } else if observed.osds.is_none() {
-            self.topology.never_started.clear();
-        }
-        if let Some(Ok(health)) = &mut observed.health {
-            self.topology.report_never_started(health);
-            self.topology
-                .update_active_metadata_servers(&health.active_metadata_servers);
-            match &mut observed.space {
-                Some(Ok(space)) => {
-                    self.unplaced.observe(health, space, &observed.evidence);
-                    self.unplaced.remove_from(space, &mut observed.evidence);
-                }
-                Some(Err(_)) => {}
-                None => self.unplaced = UnplacedPools::default(),
-            }
-            self.unplaced.correct_health(health);
-            overrule_mute(health);
-        }
-        if let (Some(Ok(health)), Some(Ok(tree))) = (&mut observed.health, &observed.osds) {
-            health.awaited_osds = tree.awaited_osds();
-            health.osds_down = tree.down.len();
-            self.drop_outdated_reports(health, tree);
-            if let (Some(groups), Some(map)) =
-                (&observed.evidence.groups, &observed.evidence.osd_map)
-            {
-                health.is_current &= !are_reports_awaited(groups, map, tree);
-            }
-        }
+        self.correct_answers(&mut observed);
         let osds = answered(&observed.osds);
         let health = answered(&observed.health);
         let answers = FirstAnswers {
@@ -222,6 +192,42 @@ impl Cluster {
             }
             Some(Err(_)) => {}
             None => self.maintenance_mode = MaintenanceMode::default(),
+        }
+    }
+
+    /// Changes Ceph's answers before any check reads them. OSDs that never started and pools without
+    /// OSDs get health codes of their own, and the last reports of dead OSDs are dropped.
+    fn correct_answers(&mut self, observed: &mut Observations) {
+        if let Some(Ok(tree)) = &mut observed.osds {
+            self.topology
+                .set_aside_never_started(tree, observed.evidence.osd_map.as_mut());
+        } else if observed.osds.is_none() {
+            self.topology.never_started.clear();
+        }
+        if let Some(Ok(health)) = &mut observed.health {
+            self.topology.report_never_started(health);
+            self.topology
+                .update_active_metadata_servers(&health.active_metadata_servers);
+            match &mut observed.space {
+                Some(Ok(space)) => {
+                    self.unplaced.observe(health, space, &observed.evidence);
+                    self.unplaced.remove_from(space, &mut observed.evidence);
+                }
+                Some(Err(_)) => {}
+                None => self.unplaced = UnplacedPools::default(),
+            }
+            self.unplaced.correct_health(health);
+            overrule_mute(health);
+        }
+        if let (Some(Ok(health)), Some(Ok(tree))) = (&mut observed.health, &observed.osds) {
+            health.awaited_osds = tree.awaited_osds();
+            health.osds_down = tree.down.len();
+            self.drop_outdated_reports(health, tree);
+            if let (Some(groups), Some(map)) =
+                (&observed.evidence.groups, &observed.evidence.osd_map)
+            {
+                health.is_current &= !are_reports_awaited(groups, map, tree);
+            }
         }
     }
 

@@ -226,7 +226,7 @@ impl Queue {
             (other.address(), other.topic()) == (mail.address(), mail.topic())
         };
         match self.0.iter_mut().find(is_same) {
-            Some(told) => told.unconfirmed = told.unconfirmed.take().or(mail.unconfirmed),
+            Some(queued) => queued.unconfirmed = queued.unconfirmed.take().or(mail.unconfirmed),
             None => self.0.push_back(mail),
         }
     }

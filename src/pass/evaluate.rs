@@ -100,10 +100,12 @@ pub(crate) fn evaluate(
     if let Some(survey) = seen.survey {
         risks::record_look(context, state, survey.as_deref());
     }
+    let plan = routing.plan_mails(context, state);
+    let alerts = new_alerts(context, state);
     PassEvaluation {
-        plan: routing.plan_mails(context, state),
-        alerts: new_alerts(context, state),
         routing,
+        plan,
+        alerts,
     }
 }
 

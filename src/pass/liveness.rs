@@ -35,13 +35,18 @@ pub(super) fn find_dead_osds(
     let timeout = context.settings.ceph.timeout;
     let greetings = greeting::ask(session, &plan.osds(), timeout, left, &context.log);
     reports.judge_greetings(&plan, greetings, tree);
-    reports
-        .unresponsive()
-        .for_each(|id| tree.mark_unresponsive(id));
-    if let Some(Ok(health)) = &mut answers.health {
+    let health = answers.health.as_mut().and_then(|it| it.as_mut().ok());
+    mark_dead_osds_down(&reports, tree, health);
+    Some(reports)
+}
+
+fn mark_dead_osds_down(reports: &OsdReports, tree: &mut OsdTree, health: Option<&mut Health>) {
+    for id in reports.unresponsive() {
+        tree.mark_unresponsive(id);
+    }
+    if let Some(health) = health {
         reports.correct_health(health, tree);
     }
-    Some(reports)
 }
 
 /// Asks about a sample, and about the other OSDs only on suspicion.
