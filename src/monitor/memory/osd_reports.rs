@@ -309,6 +309,7 @@ pub(crate) fn may_hide_dead_osds(health: &Health) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::facts::Host;
 
     /// Plays passes `seconds` apart by the monitors' clock. Each word has a digit for the counter of
     /// each of three OSDs, or `-` for no answer. Returns the dead OSDs after each pass, and `m` for a
@@ -381,6 +382,77 @@ mod tests {
     fn new_manager_neither_hides_nor_revives_a_dead_osd() {
         assert_eq!(play(60, "11- 20- 303 404"), ["", "", "", "1"]);
         assert_eq!(play(60, "11- 212 313 000 404"), ["", "", "1", "1", "1"]);
+    }
+
+    /// osd.0 and osd.1 are on host0, osd.2 and osd.3 on host1.
+    fn two_hosts() -> OsdTree {
+        let host = |osd: i64| format!("host{}", osd / 2);
+        OsdTree {
+            serving: (0..4).map(|it| (OsdId(it), Some(host(it)))).collect(),
+            hosts: [0, 2].map(|it| (host(it), Host::default())).into(),
+            ..OsdTree::default()
+        }
+    }
+
+    /// Plays a pass a minute after the last. `answers` has `+` for each OSD that greets, `-` for a
+    /// silent one, and `?` for one that cannot be tried. Returns the OSDs of the plan.
+    fn greet(reports: &mut OsdReports, has_manager: bool, answers: &str) -> Vec<i64> {
+        let tree = two_hosts();
+        let health = Health {
+            is_stale: !has_manager,
+            ..Health::default()
+        };
+        reports.ports = reports.ports.after(Duration::from_secs(60));
+        let plan = reports.plan_greetings(&tree, Some(&health));
+        let tried = (0..).map(OsdId).zip(answers.chars());
+        let greetings = tried
+            .filter(|(osd, answer)| *answer != '?' && plan.osds().contains(osd))
+            .map(|(osd, answer)| (osd, answer == '+'));
+        reports.judge_greetings(&plan, greetings.collect(), &tree);
+        plan.osds().iter().map(|it| it.0).collect()
+    }
+
+    fn dead(reports: &OsdReports) -> Vec<i64> {
+        reports.unresponsive().map(|it| it.0).collect()
+    }
+
+    #[test]
+    fn round_greets_one_osd_of_each_host_once_an_hour_and_finds_none_dead() {
+        let mut reports = OsdReports::default();
+        assert_eq!(reports.plan_greetings(&two_hosts(), None).osds(), []);
+        assert_eq!(greet(&mut reports, true, "++++"), [1, 3]);
+        let plans: Vec<_> = (0..60).map(|_| greet(&mut reports, true, "----")).collect();
+        assert_eq!(plans[..59].concat(), [0; 0]);
+        assert_eq!(plans[59], [1, 3]);
+        assert_eq!(dead(&reports), [0; 0]);
+    }
+
+    #[test]
+    fn plan_without_counters_begins_with_the_silent_osds_and_ends_with_unreached_hosts() {
+        let mut reports = OsdReports::default();
+        greet(&mut reports, true, "--++");
+        assert_eq!(greet(&mut reports, false, "--+-"), [2, 3, 0, 1]);
+        assert_eq!(greet(&mut reports, false, "--++"), [3, 2, 0, 1]);
+    }
+
+    #[test]
+    fn osd_without_counters_is_dead_after_two_silences_on_a_host_that_has_greeted() {
+        for (round, passes, expected) in [
+            ("++++", &["+-++"][..], &[][..]),
+            ("++++", &["+-++", "+-++"], &[1]),
+            ("++++", &["+-++", "+?++", "+-++"], &[1]),
+            ("++++", &["+-++", "++++", "+-++"], &[]),
+            ("++++", &["+-++", "+-++", "+?++"], &[1]),
+            ("++++", &["+-++", "+-++", "++++"], &[]),
+            ("++--", &["----", "----"], &[0, 1]),
+        ] {
+            let mut reports = OsdReports::default();
+            greet(&mut reports, true, round);
+            for answers in passes {
+                greet(&mut reports, false, answers);
+            }
+            assert_eq!(dead(&reports), expected, "{round} {passes:?}");
+        }
     }
 
     #[test]
