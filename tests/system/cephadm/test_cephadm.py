@@ -1,0 +1,272 @@
+"""The deb on a real cephadm cluster: maintenance mode wakes nobody, and the advised commands cure each failure.
+
+n1 is set up with the commands and settings of the guide's quick start, and n2 as its standby. Both run under the
+package's timer, and send by SMTP. Each advised command is typed on the host that the mail names, except those in
+NOT_TYPED, and a real client judges the result.
+
+To save time, a drop-in makes the timer fire every 15 s, each test begins without a state, and two tests shorten a
+setting: `maintenance_mode` and `blind_after`. Needs root, tests/system/cephadm/template and the deb.
+
+    python3 -m tests.system.cephadm.test_cephadm [--keep] [WORD…]    all tests, or those whose name has a WORD
+    python3 -m tests.system.cephadm.test_cephadm --remove            only removes a cluster that was kept
+
+--keep leaves the cluster running, and the next run with --keep uses it again. PETANOTIFY_DEB names another deb than
+that of packaging/build-release. With PETANOTIFY_SHOW_MAILS set, all mails and typed commands are printed.
+"""
+
+import argparse
+import os
+import re
+import sys
+import time
+import unittest
+
+from tests.system.cephadm.client import POOL
+from tests.system.cephadm.cluster import GATEWAY_HOSTS, MANAGER_HOSTS, Cluster, Host, in_parallel
+from tests.system.cephadm.steps import commands_of, steps_of
+from tests.system.cephadm.watchers import MailServer, Watcher
+from tests.system.cluster.common import run_cases
+from tests.system.packages.test_packages import deb
+from tests.system.parts.processes import PartFailed, end_orderly_on_signals, wait_until
+
+# A client that works needs about a second, but daemons that were just started need up to a minute.
+BLOCKED_S, WORKS_WITHIN_S = 6, 150
+MAIL_WITHIN_S = 180
+# An all-clear follows the recovery by 3 minutes, however often the timer fires.
+ALL_CLEAR_WITHIN_S = 300
+
+STARTS_DAEMON = r"orch (daemon )?(re)?start|unit (re)?start|systemctl (re)?start"
+NOT_TYPED = (
+    # The hosts may not read the log of the kernel that they share with this machine.
+    "dmesg ",
+    # These are advised only for an OSD that will not return, and for gateways that were removed on purpose.
+    "ceph osd out ",
+    "petanotify ack ",
+)
+
+# With this drop-in, each daemon fails at once, until systemd gives up.
+FAILING_START = "[Service]\nExecStartPre=\nExecStartPre=/bin/false\nExecStopPost=\nRestartSec=100ms\n"
+
+
+class Scenarios(unittest.TestCase):
+    # `main` sets these.
+    cluster = None
+    server = None
+    primary = None
+    standby = None
+
+    def setUp(self):
+        self.hosts = self.cluster.hosts
+        self.typed = []
+        # The mails that have been acted on.
+        self.read = []
+
+    def report(self):
+        return "\n".join(map(str, [*self.server.mails, *self.typed]))
+
+    def begin(self, **notify):
+        """Starts both watchers on a healthy cluster, with these settings of the section [notify]."""
+        watchers = (self.primary, self.standby)
+        self.cluster.power_on()
+        in_parallel(Watcher.stop, watchers)
+        self.cluster.heal()
+        self.server.mails.clear()
+        in_parallel(lambda it: it.start_anew(**notify), watchers)
+        self.expect_no_mail()
+
+    def expect_no_mail(self):
+        self.assertEqual([it.subject for it in self.server.mails], [])
+
+    def wait_for_mail(self, pattern, sender="n1", limit=MAIL_WITHIN_S):
+        """The first unread mail from this host that matches."""
+
+        def find():
+            unread = (it for it in self.server.mails if it not in self.read and it.sender == sender)
+            return next((it for it in unread if re.search(pattern, it.words)), None)
+
+        self.read.append(wait_until(find, f"a mail from {sender} with {pattern!r}", limit=limit))
+        return self.read[-1]
+
+    def follow(self, mail):
+        """Types the commands of all steps in their order. Each must succeed."""
+        self.assertTrue(commands_of(mail), "the mail has no command")
+        for step in steps_of(mail):
+            for command, comment in step.commands:
+                if not command.startswith(NOT_TYPED):
+                    for name in step.hosts_for(command, comment, mail.sender):
+                        self.type(self.hosts[name], command, step)
+
+    def type(self, host, command, step):
+        if step.cephadm_script and host.shell("command -v cephadm", check=False).returncode != 0:
+            # The shell completes the two placeholders, as the tab key would.
+            script = step.cephadm_script.replace("FSID", "*").replace("HASH", "*")
+            command = re.sub(r"\bcephadm (?=unit|logs|ceph-volume)", f"{script} ", command)
+        self.typed.append(f"{host.name}# {command}")
+        if os.environ.get("PETANOTIFY_SHOW_MAILS"):
+            print(self.typed[-1], flush=True)
+        host.run("timeout", "90", "bash", "-ec", command)
+
+    def expect_working(self, *kinds):
+        for kind in kinds:
+            wait_until(lambda it=kind: self.cluster.works(it, 30), f"{kind} to work", limit=WORKS_WITHIN_S)
+
+    def expect_blocked(self, kind):
+        wait_until(lambda: not self.cluster.works(kind, BLOCKED_S), f"{kind} to be blocked", limit=60)
+
+    def expect_serving(self, osd):
+        """A client can write while each pool needs all three copies, so the OSD does its share."""
+        wait_until(lambda: self.cluster.json("osd dump")["osds"][osd]["up"], f"osd.{osd} to be up", limit=120)
+        self.cluster.ceph(f"osd pool set {POOL} min_size 3")
+        try:
+            self.expect_working("rados")
+        finally:
+            self.cluster.ceph(f"osd pool set {POOL} min_size 2")
+
+    def stop_daemons(self, kind, names):
+        in_parallel(lambda it: self.hosts[it].run("systemctl", "stop", *self.hosts[it].units(kind)), names)
+
+    def expect_silence(self, watcher, name):
+        self.assertRegex(watcher.ask("silence list"), rf"(?is)(?=.*\b{name}\b).*maintenance")
+        self.assertRegex(watcher.ask("status"), rf"(?is)silence(?=.*\b{name}\b).*maintenance")
+
+    def test_patch_day(self):
+        """each host in turn enters maintenance mode and reboots: no mail, and both watchers show the silence"""
+        self.begin()
+        for name in ("n3", "n2", "n1"):
+            self.cluster.enter_maintenance(name)
+            # A monitor that is down is reported by the third pass.
+            in_parallel(lambda it: it.wait_for_passes(3), (self.primary, self.standby))
+            if name == "n3":
+                # The new manager does not raise HOST_IN_MAINTENANCE again.
+                self.cluster.fail_manager()
+                self.primary.wait_for_passes(2)
+            self.hosts[name].reboot()
+            self.expect_working("rados", "s3")
+            for watcher in (self.primary, self.standby):
+                self.expect_silence(watcher, name)
+            self.cluster.exit_maintenance(name)
+            self.cluster.wait_until_healthy()
+            self.expect_no_mail()
+        in_parallel(lambda it: it.wait_for_passes(3), (self.primary, self.standby))
+        self.expect_no_mail()
+        self.assertEqual([it.status()["incidents"] for it in (self.primary, self.standby)], [[], []])
+
+    def test_forgotten_maintenance(self):
+        """when the silence is over, the mail names maintenance mode, and its only command for the host ends it"""
+        self.begin(maintenance_mode="1m")
+        entered = time.monotonic()
+        self.cluster.enter_maintenance("n3")
+        mail = self.wait_for_mail("n3")
+        self.assertGreater(time.monotonic() - entered, 60)
+        self.assertRegex(mail.words, "Cause:.*maintenance mode.*Clients:")
+        self.assertEqual([it for it in commands_of(mail) if "n3" in it], ["ceph orch host maintenance exit n3"])
+        self.assertNotRegex(mail.words, f"{STARTS_DAEMON}|reason is not known")
+        self.follow(mail)
+        self.expect_serving(2)
+
+    def test_killed_osd(self):
+        """the advised commands start an OSD that systemd has given up, on the host without `cephadm`"""
+        self.begin()
+        host = self.hosts["n3"]
+        (unit,) = host.units("osd")
+
+        def is_given_up():
+            host.shell(f"pkill -KILL -x ceph-osd; systemctl kill --signal=KILL {unit}", check=False)
+            return host.run("systemctl", "is-failed", unit, check=False).returncode == 0
+
+        wait_until(is_given_up, "systemd to give up the OSD", limit=150)
+        self.follow(self.wait_for_mail("OSD down on n3"))
+        self.expect_serving(2)
+
+    def test_stopped_gateways(self):
+        """the advised commands start the S3 gateways"""
+        self.begin()
+        self.stop_daemons("rgw", GATEWAY_HOSTS)
+        self.expect_blocked("s3")
+        mail = self.wait_for_mail("no S3 gateway")
+        self.assertTrue(mail.wakes)
+        self.follow(mail)
+        self.expect_working("s3")
+        self.cluster.wait_until_healthy(limit=WORKS_WITHIN_S)
+
+    def test_no_manager(self):
+        """the advised commands start a manager, without the orchestrator"""
+        self.begin(blind_after="30s")
+        self.stop_daemons("mgr", MANAGER_HOSTS)
+        self.follow(self.wait_for_mail("no active manager"))
+        self.cluster.wait_for_orchestrator()
+        self.expect_working("rados")
+
+    def test_restart_of_all_hosts(self):
+        """after a power failure no daemon starts, and mail after mail leads to clients that work"""
+        self.begin(blind_after="30s")
+        drop_in = f"etc/systemd/system/ceph-{self.cluster.json('fsid')['fsid']}@.service.d/fail.conf"
+        for host in self.hosts.values():
+            self.addCleanup((host.root / drop_in).unlink, missing_ok=True)
+            host.write(f"/{drop_in}", FAILING_START)
+        in_parallel(Host.cut_power, self.hosts.values())
+        self.cluster.power_on()
+        for host in self.hosts.values():
+            wait_until(lambda it=host: it.have_all_daemons_failed(), f"the daemons of {host.name} to fail", limit=60)
+            host.shell(f"rm /{drop_in} && systemctl daemon-reload")
+        self.expect_blocked("rados")
+
+        mail = self.wait_for_mail("no monitor")
+        self.assertTrue(mail.wakes)
+        self.follow(mail)
+        self.follow(self.wait_for_mail(r"osd\.0"))
+        self.expect_working("rados")
+        self.cluster.wait_for_orchestrator()
+        self.follow(self.wait_for_mail("no S3 gateway"))
+        self.expect_working("s3")
+
+    def test_takeover(self):
+        """the standby reports that the primary's host has lost its power, and clears that when it is back"""
+        self.begin()
+        self.hosts["n1"].cut_power()
+        alert = self.wait_for_mail("down on n1", sender="n2")
+        self.assertTrue(alert.wakes)
+        self.assertIn("the standby for n1", alert.words)
+        self.expect_working("rados", "s3")
+        self.cluster.power_on()
+        self.follow(alert)
+        self.expect_serving(0)
+        self.wait_for_mail("Solved:.*n1", sender="n2", limit=ALL_CLEAR_WITHIN_S)
+
+
+def follow_quick_start(package):
+    Scenarios.cluster.heal()
+    for watcher in (Scenarios.primary, Scenarios.standby):
+        Scenarios.server.mails.clear()
+        watcher.install(package)
+        if not Scenarios.server.mails:
+            raise PartFailed(f"the test mail of {watcher.host.name} has not arrived")
+        wait_until(lambda it=watcher: it.status()["last_pass"], f"the timer of {watcher.host.name}", limit=60)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--keep", action="store_true")
+    parser.add_argument("--remove", action="store_true")
+    parser.add_argument("words", nargs="*")
+    options = parser.parse_args()
+    with Cluster().locked() as cluster:
+        if options.remove:
+            return cluster.remove()
+        package = os.environ.get("PETANOTIFY_DEB") or deb()
+        try:
+            if not (options.keep and cluster.join()):
+                cluster.create()
+            Scenarios.cluster, Scenarios.server = cluster, MailServer()
+            Scenarios.primary = Watcher(cluster.hosts["n1"])
+            Scenarios.standby = Watcher(cluster.hosts["n2"], standby_for="n1")
+            follow_quick_start(package)
+            return run_cases([Scenarios], options.words)
+        finally:
+            if not options.keep:
+                cluster.remove()
+
+
+if __name__ == "__main__":
+    end_orderly_on_signals()
+    sys.exit(main())
