@@ -224,31 +224,43 @@ fn relief_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
         .collect()
 }
 
-/// An attended harm is as urgent as before, so these headlines say who has taken it over, after what
-/// has ended. Returns `None` without such a harm.
+/// An attended harm is as urgent as before, so these headlines say who has taken it over, or that it
+/// is silenced. They begin with what is left to do, or else with what has ended. Returns `None`
+/// without such a harm.
 fn beside_attended_harm(outline: &Outline<'_>, catalog: &Catalog) -> Option<Vec<String>> {
-    let cluster = outline.cluster;
+    let (cluster, diff) = (outline.cluster, &outline.reader.diff);
     let mut reasons = cluster.assessment().reasons().into_iter();
     let harm = reasons.find(|it| it.is_attended && it.is_urgent())?;
-    let who = cluster.ack_of(harm).map(|it| name_taker(catalog, it));
-    let mut ended: Vec<_> = outline.reader.diff.all().collect();
-    ended.retain(|(_, it)| !it.is_active());
-    let ended = CauseGroup::group(&ended);
-    let solved = CauseGroup::leading(&ended).into_iter();
-    let solved = solved.flat_map(|it| solved_titles(catalog, cluster, it));
-    let with_rest = solved.map(|title| match &who {
-        Some(who) => tr!(catalog, "rest-taken-over-title", title, who),
-        None => tr!(catalog, "rest-silenced-title", title),
+    let is_attended = |(_, it): &ProblemRef<'_>| it.is_acknowledged() || it.is_silenced();
+    let left: Vec<_> = diff.active().filter(|it| !is_attended(it)).collect();
+    let ended: Vec<_> = diff.all().filter(|(_, it)| !it.is_active()).collect();
+    let news = match CauseGroup::leading(&CauseGroup::group(&left)) {
+        Some(fault) => cause_titles(catalog, cluster, fault),
+        None => CauseGroup::leading(&CauseGroup::group(&ended))
+            .map_or(Vec::new(), |it| solved_titles(catalog, cluster, it)),
+    };
+    let attended: Vec<_> = cluster
+        .topic(harm.topic)?
+        .active()
+        .filter(is_attended)
+        .collect();
+    let (news, harms) = (news.iter(), titles_of(outline, &attended, catalog));
+    let Some(who) = &cluster.ack_of(harm).map(|it| name_taker(catalog, it)) else {
+        let both = news.map(|title| tr!(catalog, "beside-silenced-title", title));
+        let alone = harms
+            .iter()
+            .map(|title| tr!(catalog, "silenced-title", title));
+        return Some(both.chain(alone).collect());
+    };
+    let both = news.map(|title| tr!(catalog, "beside-taken-over-title", title, who));
+    // A long name must not push the harm out.
+    let somebody = tr!(catalog, "somebody");
+    let alone = [who, &somebody].into_iter().flat_map(|name| {
+        harms
+            .iter()
+            .map(move |title| tr!(catalog, "taken-over-title", who = name, title))
     });
-    let mut attended: Vec<_> = cluster.topic(harm.topic)?.active().collect();
-    attended.retain(|(_, it)| it.is_acknowledged() || it.is_silenced());
-    let alone = titles_of(outline, &attended, catalog)
-        .into_iter()
-        .map(|title| match &who {
-            Some(who) => tr!(catalog, "taken-over-title", who, title),
-            None => tr!(catalog, "silenced-title", title),
-        });
-    Some(with_rest.chain(alone).collect())
+    Some(both.chain(alone).collect())
 }
 
 /// Returns the first nodes or OSDs that are up again. Leaves out those that were removed from the
