@@ -29,14 +29,16 @@ pub struct RepairProgress {
 }
 
 impl RepairProgress {
-    /// Returns the progress after this pass. The estimate begins anew if an OSD has changed or the
-    /// count has risen: just after an OSD goes out, the count dips for some seconds.
+    /// Returns the progress after this pass. The estimate begins anew after a standstill, and if an
+    /// OSD has changed or the count has risen: just after an OSD goes out, the count dips for some seconds.
     pub(crate) fn next(before: Option<Self>, health: &Health, now: Timestamp) -> Option<Self> {
         let count = Some(health.degraded_objects).filter(|it| *it > 0)?;
         let osds = (health.osds_up, health.awaited_osds);
         let can_finish = pg_states::count(health, &[&["active"]]) == pg_states::count(health, &[])
             && !pg_states::any(health, &[&NO_ROOM]);
-        let steady = before.filter(|it| can_finish && it.osds == osds && count <= it.count);
+        let steady = before.filter(|it| {
+            can_finish && it.osds == osds && count <= it.count && it.standstill().is_none()
+        });
         let without_fall = before.filter(|it| !it.may_have_fallen(count, now));
         Some(RepairProgress {
             began: steady.map_or(now, |it| it.began),
@@ -108,6 +110,8 @@ mod tests {
             None
         );
         assert_eq!(minutes_left(falling(10).chain([900; 10]), healing), None);
+        let after_standstill = [1000; 70].into_iter().chain([999]);
+        assert_eq!(minutes_left(after_standstill, healing), None);
         for stuck in ["active+degraded+backfill_toofull", "degraded+peered"] {
             assert_eq!(minutes_left(falling(20), stuck), None, "{stuck}");
         }

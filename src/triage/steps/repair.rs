@@ -51,7 +51,7 @@ pub(super) fn add_steps(cluster: &Cluster, steps: &mut StepList) {
     steps.extend(mark_out(cluster));
 }
 
-/// Returns whether [`add_steps`] knows more than to add OSDs or to lift flags.
+/// Returns whether [`add_steps`] has a specific step, which replaces the general one of the health check.
 pub(super) fn has_own_steps(cluster: &Cluster) -> bool {
     stands_still(cluster)
         || flags_in_the_way(cluster).next().is_some()
