@@ -258,9 +258,9 @@ pub struct Ceph {
     /// The file that an administrator sees. In the service, `keyring` may be systemd's copy of it.
     #[serde(skip)]
     pub original_keyring: Option<PathBuf>,
-    /// Set if `keyring` has the key of another user than `name`, so that no advice may overwrite it.
+    /// `None` if a new key could only be saved by overwriting others.
     #[serde(skip)]
-    pub is_keyring_shared: bool,
+    pub key_renewal: Option<KeyRenewal>,
     pub via: Via,
     /// The time limit for the questions that every pass asks.
     #[serde(with = "duration")]
@@ -268,6 +268,15 @@ pub struct Ceph {
     /// How long a pass that finds a new failure or restart waits for Ceph's figures to show it.
     #[serde(deserialize_with = "duration::or_off")]
     pub settle_timeout: Option<Duration>,
+}
+
+/// How an administrator saves a new key for petanotify.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct KeyRenewal {
+    pub user: String,
+    pub file: PathBuf,
+    /// Set if the key may be that of another cluster than this machine's.
+    pub conf: Option<PathBuf>,
 }
 
 impl Ceph {

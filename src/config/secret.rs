@@ -10,16 +10,16 @@ use serde_json::json;
 pub(crate) use self::audit::audit;
 use super::environment::{Environment, ServiceSecrets};
 use super::raw::RawSettings;
-use super::{KeyName, key};
+use super::{KeyName, KeyRenewal, key};
 use super::{Origin, Secret, access, admin_file, login};
 use crate::safe_fs;
 
 /// The Ceph user that the manual recommends. If this user has a keyring, systemd passes it to the
 /// service.
-pub(crate) const CEPH_NAME: &str = "client.petanotify";
+const CEPH_NAME: &str = "client.petanotify";
 pub(crate) const OWN_KEYRING: &str = "/etc/ceph/ceph.client.petanotify.keyring";
 /// The Ceph user that the `ceph` command uses by default.
-pub(crate) const CEPH_ADMIN: &str = "client.admin";
+const CEPH_ADMIN: &str = "client.admin";
 
 const CEPH_CONF: &str = "/etc/ceph/ceph.conf";
 
@@ -129,7 +129,7 @@ fn find_keyring(raw: &mut RawSettings, environment: &Environment) {
 /// Sets `ceph.name` to the only user in `ceph.keyring`. Ceph would look there for `client.admin`.
 fn find_name_in_keyring(raw: &mut RawSettings) {
     if !raw.is_set(key!("ceph.name"))
-        && let [name] = &users_in_keyring(raw)[..]
+        && let [name] = &users_in_keyring(raw).unwrap_or_default()[..]
         && name.starts_with("client.")
         && name != CEPH_ADMIN
     {
@@ -138,22 +138,39 @@ fn find_name_in_keyring(raw: &mut RawSettings) {
     }
 }
 
-/// Returns no users if the keyring cannot be read.
-fn users_in_keyring(raw: &RawSettings) -> Vec<String> {
+/// Returns `None` if `ceph.keyring` cannot be read.
+fn users_in_keyring(raw: &RawSettings) -> Option<Vec<String>> {
     const MAX_BYTES: u64 = 64 * 1024;
     let file: Option<PathBuf> = raw.value(key!("ceph.keyring"));
-    let file = file.filter(|it| it.is_file());
-    let bytes = file.and_then(|it| safe_fs::read_prefix(&it, MAX_BYTES).ok());
-    let text = String::from_utf8_lossy(bytes.as_deref().unwrap_or_default());
+    let bytes = safe_fs::read_prefix(&file.filter(|it| it.is_file())?, MAX_BYTES).ok()?;
+    let text = String::from_utf8_lossy(&bytes);
     let sections = text
         .lines()
         .filter_map(|it| it.trim().strip_prefix('[')?.strip_suffix(']'));
-    sections.map(str::to_owned).collect()
+    Some(sections.map(str::to_owned).collect())
 }
 
-pub(super) fn is_keyring_shared(raw: &RawSettings) -> bool {
+/// `ceph -o` overwrites its file, so that must be missing, or be known to have no other user's key.
+pub(super) fn key_renewal(raw: &RawSettings) -> Option<KeyRenewal> {
     let name = raw.text(key!("ceph.name"));
-    users_in_keyring(raw).into_iter().any(|it| Some(it) != name)
+    let user = name.clone().unwrap_or_else(|| CEPH_NAME.to_owned());
+    let is_configured = raw.is_in_file(key!("ceph.keyring"));
+    let file = match original_keyring(raw) {
+        // With the admin keyring or none, the service prefers its own as soon as that exists.
+        _ if name.is_none() && !is_configured => OWN_KEYRING.into(),
+        None if user == CEPH_NAME => OWN_KEYRING.into(),
+        Some(file) if user != CEPH_ADMIN => {
+            let is_own = match users_in_keyring(raw) {
+                Some(users) => users.iter().all(|it| *it == user),
+                None => file.try_exists().is_ok_and(|it| !it),
+            };
+            is_own.then_some(file)?
+        }
+        _ => return None,
+    };
+    let conf = raw.value::<Option<PathBuf>>(key!("ceph.conf"));
+    let conf = conf.filter(|_| is_configured && raw.is_in_file(key!("ceph.conf")));
+    Some(KeyRenewal { user, file, conf })
 }
 
 /// The packaged unit copies each keyring from the file of the same name in `/etc/ceph`.

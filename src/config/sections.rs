@@ -37,7 +37,7 @@ pub(super) fn build_settings(mut raw: RawSettings) -> Settings {
         cluster_name: raw.text(key!("cluster.name")),
         ceph: Ceph {
             original_keyring: secret::original_keyring(&raw),
-            is_keyring_shared: secret::is_keyring_shared(&raw),
+            key_renewal: secret::key_renewal(&raw),
             ..raw.section("ceph")
         },
         consul: Consul {

@@ -12,8 +12,8 @@ use rustix::io::Errno;
 
 use super::question::{Question, last_line};
 use crate::clients::process::Stream;
-use crate::config::secret::{CEPH_ADMIN, CEPH_NAME, OWN_KEYRING};
-use crate::config::{self, Via};
+use crate::config::secret::OWN_KEYRING;
+use crate::config::{self, KeyRenewal, Via};
 use crate::error::ClientError;
 use crate::facts::NO_MONITOR;
 use crate::text::{quote, shell_quote};
@@ -260,7 +260,13 @@ fn advice_for_stderr(settings: &config::Ceph, code: Option<i32>, stderr: &str) -
             format!(
                 "may this user read the keyring of {name}{keyring}, and does it hold the key that Ceph knows? \
              {}",
-                advice_for_new_key(settings)
+                settings.key_renewal.as_ref().map_or_else(
+                    || format!(
+                        "`ceph auth get {}` prints the current key",
+                        shell_quote(name)
+                    ),
+                    advice_for_new_key
+                )
             )
         } else if says("[errno 2]") || says("[errno 22]") {
             format!(
@@ -272,25 +278,15 @@ fn advice_for_stderr(settings: &config::Ceph, code: Option<i32>, stderr: &str) -
     )
 }
 
-/// The command is step 1 of the guide. It overwrites no file that has the key of another user.
-fn advice_for_new_key(settings: &config::Ceph) -> String {
-    let own = settings.name.as_deref().filter(|it| *it != CEPH_ADMIN);
-    let is_own = |file: &&Path| {
-        own.is_some() && !settings.is_keyring_shared && !file.ends_with("ceph.client.admin.keyring")
-    };
-    let user = own.unwrap_or(CEPH_NAME);
-    let usual = format!("/etc/ceph/ceph.{user}.keyring");
-    let original = settings.original_keyring.as_deref();
-    let file = original.filter(is_own).unwrap_or(Path::new(&usual));
-    let unless = if original == Some(file) {
-        ""
-    } else {
-        " (used unless ceph.name or ceph.keyring names another)"
-    };
-    let [user, file] = [user, &file.to_string_lossy()].map(shell_quote);
+/// The command is step 1 of the guide.
+fn advice_for_new_key(renewal: &KeyRenewal) -> String {
+    let quote_path = |path: &Path| shell_quote(&path.to_string_lossy());
+    let (user, file) = (shell_quote(&renewal.user), quote_path(&renewal.file));
+    let conf = renewal.conf.as_deref();
+    let conf = conf.map_or(String::new(), |it| format!(" -c {}", quote_path(it)));
     format!(
-        "`(umask 077; ceph auth get-or-create {user} mon 'allow r' mgr 'allow r' -o {file})` saves the current key{unless}. \
-         A standby needs it, too. If Ceph knows the user with other rights, first run \
-         `ceph auth caps {user} mon 'allow r' mgr 'allow r'`"
+        "`(umask 077; ceph auth get-or-create {user} mon 'allow r' mgr 'allow r' -o {file}{conf})` saves the current key. \
+         A standby needs it, too. If that fails because Ceph knows the user with other rights, run \
+         `ceph auth caps {user} mon 'allow r' mgr 'allow r'{conf}`, and repeat it"
     )
 }

@@ -31,7 +31,7 @@ fn settings(command: &[&str]) -> config::Ceph {
         name: None,
         keyring: None,
         original_keyring: None,
-        is_keyring_shared: false,
+        key_renewal: None,
         via: Via::Cli,
         timeout: Duration::from_secs(30),
         settle_timeout: None,
@@ -627,6 +627,11 @@ fn failure_is_reported_in_the_words_of_the_cli_and_what_to_do() {
         name: Some("client.petanotify".to_owned()),
         keyring: Some(PathBuf::from("/run/credentials/k")),
         original_keyring: Some(PathBuf::from("/etc/k")),
+        key_renewal: Some(config::KeyRenewal {
+            user: "client.petanotify".to_owned(),
+            file: PathBuf::from("/etc/k"),
+            conf: None,
+        }),
         ..cli(script)
     };
     for (settings, error) in [
@@ -648,15 +653,14 @@ fn failure_is_reported_in_the_words_of_the_cli_and_what_to_do() {
              may this user read the keyring of client.petanotify (/etc/k), and does it hold the key that Ceph knows? \
              `(umask 077; ceph auth get-or-create client.petanotify mon 'allow r' mgr 'allow r' -o /etc/k)` \
              saves the current key. A standby needs it, too. \
-             If Ceph knows the user with other rights, first run `ceph auth caps client.petanotify mon 'allow r' mgr 'allow r'`",
+             If that fails because Ceph knows the user with other rights, run \
+             `ceph auth caps client.petanotify mon 'allow r' mgr 'allow r'`, and repeat it",
         ),
         (
             cli("echo '[errno 13] RADOS permission denied' >&2; exit 13"),
             "ceph status: exit 13: [errno 13] RADOS permission denied; \
              may this user read the keyring of client.admin, and does it hold the key that Ceph knows? \
-             `(umask 077; ceph auth get-or-create client.petanotify mon 'allow r' mgr 'allow r' -o /etc/ceph/ceph.client.petanotify.keyring)` \
-             saves the current key (used unless ceph.name or ceph.keyring names another). A standby needs it, too. \
-             If Ceph knows the user with other rights, first run `ceph auth caps client.petanotify mon 'allow r' mgr 'allow r'`",
+             `ceph auth get client.admin` prints the current key",
         ),
         // This is the error if the monitors accept the key, but its user lacks a permission.
         (
@@ -705,7 +709,8 @@ fn failure_is_reported_in_the_words_of_the_cli_and_what_to_do() {
              may this user read the keyring of client.petanotify (/etc/k), and does it hold the key that Ceph knows? \
              `(umask 077; ceph auth get-or-create client.petanotify mon 'allow r' mgr 'allow r' -o /etc/k)` \
              saves the current key. A standby needs it, too. \
-             If Ceph knows the user with other rights, first run `ceph auth caps client.petanotify mon 'allow r' mgr 'allow r'`",
+             If that fails because Ceph knows the user with other rights, run \
+             `ceph auth caps client.petanotify mon 'allow r' mgr 'allow r'`, and repeat it",
         ),
         (
             cli(

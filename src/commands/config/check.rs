@@ -167,7 +167,7 @@ fn check_credential_modes(service: &ServiceUnit, found: &[Diagnostic]) -> Vec<Di
         .into_iter()
         .filter(|file| is_world_readable(file))
         .map(|file| {
-            let advice = format!("Run: {}", command_to_restrict(&file));
+            let advice = format!("Run: {}", command_to_restrict(file));
             let file = file.display();
             FILE.warning(
                 format!("everybody on this machine may read {file}"),

@@ -297,18 +297,27 @@ fn config_mistakes_are_failures_and_do_not_stop_the_probes() {
 
 #[test]
 fn advice_for_a_refused_key_names_the_original_file_and_spares_other_keys() {
-    const USUAL: &str = "/etc/ceph/ceph.client.petanotify.keyring";
+    // Returns what follows `-o` in the advice.
     let advised = |cluster: &Cluster| {
         cluster.ceph.fails(13, "[errno 13] RADOS permission denied");
         let said = cluster.check().stderr;
-        let (_, rest) = said.split_once("mgr 'allow r' -o ").expect(&said);
-        rest.split_once(')').unwrap().0.to_owned()
+        assert!(said.contains("the current key"), "{said}");
+        let (_, rest) = said.split_once("mgr 'allow r' -o ")?;
+        Some(rest.split_once(')')?.0.to_owned())
     };
     let (own, other) = (
         "[client.petanotify]\nkey = A\n",
         "[client.admin]\nkey = B\n",
     );
-    for (name, keys) in [("petanotify", own), ("admin", other)] {
+    let (both, usual) = (
+        format!("{own}{other}"),
+        Some("/etc/ceph/ceph.client.petanotify.keyring"),
+    );
+    for (name, keys, file) in [
+        ("petanotify", own, usual),
+        ("admin", other, usual),
+        ("petanotify", &both, None),
+    ] {
         let mut service = cluster();
         service.unset("ceph.keyring");
         service.unset("ceph.name");
@@ -317,20 +326,20 @@ fn advice_for_a_refused_key_names_the_original_file_and_spares_other_keys() {
             "CREDENTIALS_DIRECTORY",
             copy.parent().unwrap().to_str().unwrap(),
         );
-        assert_eq!(advised(&service), USUAL);
+        assert_eq!(advised(&service).as_deref(), file, "{name}: {keys}");
     }
-    for (keys, is_overwritten) in [(own.to_owned(), true), (format!("{own}{other}"), false)] {
-        let mut named = cluster();
-        let file = named.file("keys", &keys, 0o600);
-        named.set("ceph.name", "\"client.petanotify\"");
-        named.set("ceph.keyring", &format!("{file:?}"));
-        let expected = if is_overwritten {
-            file.to_str().unwrap()
-        } else {
-            USUAL
-        };
-        assert_eq!(advised(&named), expected);
-    }
+    let mut named = cluster();
+    let [file, conf] = ["keys", "staging.conf"].map(|it| named.file(it, own, 0o600));
+    named.set("ceph.name", "\"client.petanotify\"");
+    named.set("ceph.keyring", &format!("{file:?}"));
+    named.set("ceph.conf", &format!("{conf:?}"));
+    let expected = format!("{} -c {}", file.display(), conf.display());
+    assert_eq!(advised(&named), Some(expected));
+    named.file("keys", &both, 0o600);
+    assert_eq!(advised(&named), None);
+    // A file that cannot be read may have any key. Unlike a mode, this stops root too.
+    named.set("ceph.keyring", &format!("{:?}", named.folder()));
+    assert_eq!(advised(&named), None);
 }
 
 #[test]
