@@ -67,7 +67,10 @@ impl Account {
 
     pub(super) fn tell_mail(&mut self, mail: &Mail) {
         let answers = mail.text.answers.as_ref().map_or("", |it| &it.text);
-        let summary = format!("  to {}: {}\n{:12}{answers}", mail.to, mail.subject, "");
+        let summary = format!(
+            "  to {}: {} ({})\n{:12}{answers}",
+            mail.to, mail.subject, mail.incident, ""
+        );
         self.tell(mail.at, &summary);
     }
 

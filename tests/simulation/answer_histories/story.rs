@@ -446,6 +446,20 @@ impl Story {
     /// `fails`.
     pub(super) fn shortened(mut self, end: Minute, fails: impl Fn(&Story) -> bool) -> Self {
         self.events.retain(|(minute, _)| *minute <= end);
+        // A restless story has hundreds of events, most of which can go in blocks.
+        for length in [64, 16, 4] {
+            for first in (0..self.events.len()).step_by(length).rev() {
+                let mut shorter = self.clone();
+                let block = first..self.events.len().min(first + length);
+                let has_gap = shorter
+                    .events
+                    .drain(block)
+                    .any(|(_, it)| it == Event::TimerStops);
+                if !has_gap && fails(&shorter) {
+                    self = shorter;
+                }
+            }
+        }
         loop {
             let size = self.events.len() + self.pools.len();
             for place in (0..self.events.len()).rev() {
