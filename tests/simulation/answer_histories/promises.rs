@@ -282,7 +282,7 @@ impl<'a> Mailbox<'a> {
         } else {
             "promise 3: comfort while clients are stopped"
         };
-        ensure(!comforts || !truth.are_clients_hindered(), kind, subject)
+        ensure(!comforts || truth.visible_stops().is_empty(), kind, subject)
     }
 
     /// Promise 5.
