@@ -265,7 +265,7 @@ impl Claim {
             }
             Claim::NotBegun => truth.fates().any(|it| it != Fate::Restoring),
             Claim::NoPlace { pool: None } => is_any(Fate::NoPlace) || is_any(Fate::NoSource),
-            Claim::NoPlace { pool: Some(name) } => with_data(name).is_some_and(|it| {
+            Claim::NoPlace { pool: Some(name) } => truth.pool(name).is_some_and(|it| {
                 it.fates
                     .iter()
                     .any(|fate| matches!(fate, Fate::NoPlace | Fate::NoSource))
