@@ -90,7 +90,8 @@ impl Product {
 
     fn acknowledge(&mut self, now: Minute) {
         let ack = Ack {
-            at: at(now),
+            // Otherwise, a failure that the next pass finds would begin in the same instant.
+            at: at(now) - SignedDuration::from_secs(30),
             why: Some("disks ordered".to_owned()),
             by: None,
         };
