@@ -38,21 +38,33 @@ mod truth;
 mod world;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::sync::Mutex;
 
 use self::account::{Account, Finding};
-use self::known_faults::{KnownFaults, pins};
+use self::known_faults::KnownFaults;
 use self::record::{Pass, Record};
 use self::story::{Event, Kill, Minute, Story};
 use super::seeds::run_costly_seeds;
 
 struct Series {
+    name: &'static str,
     /// The number of histories, unless `HISTORIES` is set in the environment.
     default_seeds: u64,
     draw: fn(u64) -> Story,
     known: KnownFaults,
     must_settle: bool,
 }
+
+impl Series {
+    /// Returns whether [`known_faults`] has every finding of this seed.
+    fn is_pinned(&self, seed: u64) -> bool {
+        seed < self.default_seeds || SOAK_SEEDS.contains(&seed)
+    }
+}
+
+/// The seeds that `tests/soak` plays by default.
+const SOAK_SEEDS: Range<u64> = 200..600;
 
 /// Each history counts as this many of the number in `HISTORIES`.
 const COST: u64 = 50;
@@ -77,22 +89,36 @@ fn print_shortened(story: &Story, kind: &str, end: Minute) {
     );
 }
 
-/// `stories` has the known kinds of each story beyond the default seeds.
-fn assert_known_faults_stay_rare(series: &Series, stories: &[BTreeSet<&str>]) {
-    let (played, default_seeds) = (
-        stories.len(),
-        usize::try_from(series.default_seeds).unwrap(),
-    );
-    let mut frequent = Vec::new();
-    for kind in known_faults::kinds() {
-        let pinned = pins(series.known).filter(|(it, ..)| *it == kind).count();
-        // So few pins give only a rough rate, and a short run needs room for chance.
-        let ceiling = 2 * (pinned + 1) * played / default_seeds + 2;
-        let count = stories.iter().filter(|it| it.contains(kind)).count();
-        println!("known fault in {count} of {played} stories, at most {ceiling}: {kind}");
-        frequent.extend((count > ceiling).then_some(kind));
+/// `stories` has the kinds of fault in each story whose seed is not pinned.
+fn assert_only_rare_known_faults(series: &Series, stories: &[(u64, BTreeSet<String>)]) {
+    let faulty: Vec<_> = stories.iter().filter(|(_, it)| !it.is_empty()).collect();
+    for (seed, kinds) in &faulty {
+        println!("{seed}: {kinds:?}");
     }
-    assert!(frequent.is_empty(), "too frequent: {frequent:?}");
+    let (name, played) = (series.name, stories.len());
+    println!(
+        "new seeds: {} of {played} {name} stories break a rule",
+        faulty.len()
+    );
+    let pinned_seeds = (0..SOAK_SEEDS.end)
+        .filter(|it| series.is_pinned(*it))
+        .count();
+    let known = known_faults::kinds();
+    let mut found: BTreeMap<&str, usize> = BTreeMap::new();
+    for kind in faulty.iter().flat_map(|(_, kinds)| kinds) {
+        *found.entry(kind).or_default() += 1;
+    }
+    found.retain(|kind, count| {
+        if !known.contains(kind) {
+            return true;
+        }
+        let pinned = series.known.iter().filter(|(_, it, _)| it == kind).count();
+        // So few pins give only a rough rate, and a short run needs room for chance.
+        let ceiling = 2 * (pinned + 1) * played / pinned_seeds + 2;
+        println!("known fault in {count} of {played} stories, at most {ceiling}: {kind}");
+        *count > ceiling
+    });
+    assert!(found.is_empty(), "unknown or too frequent: {found:#?}");
 }
 
 fn judge_histories(series: &Series) {
@@ -105,21 +131,13 @@ fn judge_histories(series: &Series) {
             return Err(vec![story.to_string(), complaint.to_owned()]);
         }
         let mut findings = account.findings;
-        for (kind, _, pinned) in pins(series.known).filter(|(_, it, _)| *it == seed) {
-            let count = findings.remove(kind).map_or(0, |it| it.count);
-            if count != pinned {
+        for (_, kind, pinned) in series.known.iter().filter(|(it, ..)| *it == seed) {
+            let count = findings.remove(*kind).map_or(0, |it| it.count);
+            if count != *pinned {
                 let complaint = format!("a known fault occurs {count} times, not {pinned}: {kind}");
                 return Err(vec![story.to_string(), complaint]);
             }
         }
-        let tolerated = (seed >= series.default_seeds).then(|| {
-            let mut kinds = known_faults::kinds();
-            kinds.retain(|it| findings.remove(*it).is_some());
-            kinds
-        });
-        let Some(first) = findings.values().min_by_key(|it| it.minute) else {
-            return Ok(tolerated);
-        };
         for (kind, finding) in &findings {
             if std::env::var_os("NO_SHORTENING").is_none()
                 && printed.lock().unwrap().insert(kind.clone())
@@ -127,23 +145,32 @@ fn judge_histories(series: &Series) {
                 print_shortened(&story, kind, finding.minute);
             }
         }
-        let kinds: Vec<&str> = findings.keys().map(String::as_str).collect();
+        if !series.is_pinned(seed) {
+            return Ok(Some((seed, findings.into_keys().collect())));
+        }
+        let Some(first) = findings.values().min_by_key(|it| it.minute) else {
+            return Ok(None);
+        };
+        let kinds = findings
+            .iter()
+            .map(|(kind, it)| format!("{kind} ({} times)", it.count));
         Err([
             vec![story.to_string()],
             first.log.clone(),
-            vec![kinds.join(" / ")],
+            vec![kinds.collect::<Vec<_>>().join(" / ")],
         ]
         .concat())
     });
     let further: Vec<_> = outcomes.into_iter().flatten().collect();
     if !further.is_empty() {
-        assert_known_faults_stay_rare(series, &further);
+        assert_only_rare_known_faults(series, &further);
     }
 }
 
 #[test]
 fn answers_and_times_are_true_and_stay_true() {
     judge_histories(&Series {
+        name: "normal",
         default_seeds: 200,
         draw: Story::draw,
         known: known_faults::IN_HISTORIES,
@@ -154,6 +181,7 @@ fn answers_and_times_are_true_and_stay_true() {
 #[test]
 fn restless_cluster_leaves_no_recipient_misinformed() {
     judge_histories(&Series {
+        name: "restless",
         default_seeds: 100,
         draw: Story::draw_restless,
         known: known_faults::IN_RESTLESS_HISTORIES,
