@@ -9,7 +9,6 @@ use std::collections::BTreeSet;
 pub(super) type KnownFaults = &'static [(u64, &'static str, usize)];
 
 const END_AGAIN: &str = "a mail reports an end again";
-const STAYS: &str = "promise 2: what came and went, and now stays down, gets no mail";
 
 pub(super) const IN_HISTORIES: KnownFaults = &[
     // The all-clear to a recipient of critical alerts repeats "Solved" of the mail before it.
@@ -22,11 +21,6 @@ pub(super) const IN_RESTLESS_HISTORIES: KnownFaults = &[
     (38, "promise 3: comfort without knowledge", 1),
     // The all-clear to a recipient of critical alerts repeats "Solved" of the mail before it.
     (62, END_AGAIN, 1),
-    // The send reason "stays down" applies only once, but the judge expects it each time.
-    (68, STAYS, 2),
-    (70, STAYS, 1),
-    (88, STAYS, 1),
-    (94, STAYS, 4),
     // A pass is killed before a new recipient's first mail, about a harm that is acknowledged. A
     // silence follows, so the mail counts as read.
     (87, "left with Calm: urgency", 2),

@@ -10,7 +10,7 @@ use super::account::{Fault, ensure};
 use super::answers::Answers;
 use super::claims::Claim;
 use super::exceptions::{HOUR, REST, USUAL_PASSES};
-use super::ledger::{Ledger, Thing};
+use super::ledger::{Ledger, Spell, Thing};
 use super::moment::{Moment, thing_of};
 use super::recipients::is_asleep;
 use super::story::Minute;
@@ -25,6 +25,9 @@ const URGENT_WITHOUT_HOLD_BY: Minute = 2;
 
 /// Promise 2 is due when so many minutes have passed.
 const NAMED_WITHIN: Minute = 15;
+
+/// What came and went counts as staying down after so many minutes.
+const STAYS_DOWN: Minute = 10;
 
 /// Promise 5: what fails again within this time of its all-clear continues the thread.
 const THREAD_CONTINUES: Minute = 2 * HOUR;
@@ -476,12 +479,25 @@ impl<'a> Mailbox<'a> {
             "promise 2: what stays down is in no mail"
         } else if onsets.count() >= 3
             && last.is_some_and(|it| it.at < spells[spells.len() - 1].first_wrong)
+            && !self.has_heard_that_it_stays_down(thing, moment)
         {
             "promise 2: what came and went, and now stays down, gets no mail"
         } else {
             return Ok(());
         };
         self.fault(kind, &format!("{thing:?} is down in {passes} passes"))
+    }
+
+    /// Returns whether a mail since the last all-clear has named the thing after it had come back
+    /// and stayed down. A mail at each further return would only repeat that.
+    fn has_heard_that_it_stays_down(&self, thing: Thing, moment: Moment<'_>) -> bool {
+        let returns = &moment.ledger.spells(thing)[1..];
+        let outage = self.letters.iter().rev().filter(|it| it.topic == OUTAGE);
+        outage.take_while(|it| !it.is_all_clear).any(|letter| {
+            let has_stayed =
+                |it: &Spell| (it.first_wrong + STAYS_DOWN..=it.last_wrong).contains(&letter.at);
+            letter.names(thing, moment.world) && returns.iter().any(has_stayed)
+        })
     }
 
     /// Promise 2 for what is neither a node nor an OSD. A warning that returns may wait for a week.
