@@ -154,6 +154,7 @@ impl Product {
             duration_ms: 0,
             complete: true,
             obstacles: Default::default(),
+            unsendable: Default::default(),
         });
         // Screens and later passes know only what is stored. Doing this in every pass would take
         // most of the time.
