@@ -86,6 +86,9 @@ impl<'a> Knowledge<'a> {
         let resting = alert.flat_map(|it| &it.listing.resting).copied();
         self.symptoms.contains(&thing)
             || self.counted.contains(&thing)
+            || self
+                .last
+                .is_some_and(|it| it.listing.also_down.contains(&thing))
             || (moment.is_symptom(thing) && self.last.is_some_and(Mail::is_urgent))
             || self.open().chain(resting).any(|it| {
                 it == thing

@@ -15,6 +15,8 @@ pub(super) struct Listing {
     pub unmarked: Things,
     /// The OSDs that are named as a part of their node.
     pub included: Things,
+    /// What the answer "Also" calls down.
+    pub also_down: Things,
     pub eased: Things,
     pub resting: Things,
     pub over: Things,
@@ -30,6 +32,9 @@ impl Listing {
             is_cut: body.contains("more: petanotify status") || body.contains(" more host"),
             ..Listing::default()
         };
+        let also = body.lines().filter_map(|it| it.strip_prefix("Also:"));
+        let down = also.filter_map(|it| it.split_once(" down"));
+        listing.also_down = down.flat_map(|(names, _)| things_in(names)).collect();
         for (heading, rows) in body.split("\n\n").filter_map(|it| it.split_once(":\n")) {
             let (list, is_good) = match heading {
                 "Down" => {
