@@ -1,6 +1,6 @@
 //! Records when the passes saw each thing fail and recover.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use petanotify::facts::Flag;
 
@@ -189,6 +189,24 @@ impl Ledger {
             .flatten()
             .filter_map(|it| it.first_well)
             .max()
+    }
+
+    /// Returns in how many passes of the hour up to `end` anything was found to have failed or
+    /// recovered. What fails for the third time only repeats itself, and is not counted again.
+    pub(super) fn changes_in_hour(&self, end: Minute) -> usize {
+        let is_recent = |minute: &Minute| end - minute < 60;
+        let spells = self.0.values().flat_map(|all| {
+            let recent = all
+                .iter()
+                .filter(|it| it.first_well.as_ref().is_none_or(is_recent));
+            recent.take(2)
+        });
+        let changes = spells.flat_map(|it| [Some(it.first_wrong), it.first_well]);
+        changes
+            .flatten()
+            .filter(is_recent)
+            .collect::<BTreeSet<_>>()
+            .len()
     }
 
     /// Returns in how many passes of the two hours up to `end` anything was found to have failed.

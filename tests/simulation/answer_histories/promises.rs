@@ -32,6 +32,7 @@ const STAYS_DOWN: Minute = 10;
 /// Promise 5: what fails again within this time of its all-clear continues the thread.
 const THREAD_CONTINUES: Minute = 2 * HOUR;
 
+/// An hour in which more changes happen may have one mail for each.
 const MOST_MAILS_IN_AN_HOUR: usize = 12;
 
 /// What a recipient keeps of a mail.
@@ -319,7 +320,7 @@ impl<'a> Mailbox<'a> {
             .iter()
             .filter(|it| letter.at - it.at < HOUR && !it.is_requested);
         ensure(
-            recent.count() < MOST_MAILS_IN_AN_HOUR,
+            recent.count() < MOST_MAILS_IN_AN_HOUR.max(moment.ledger.changes_in_hour(letter.at)),
             "promise 5: a flood",
             subject,
         )
