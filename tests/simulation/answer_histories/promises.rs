@@ -296,9 +296,17 @@ impl<'a> Mailbox<'a> {
         };
         let subject = &letter.subject;
         let mut thread = self.letters.iter().filter(|it| it.thread == last.thread);
+        // In a long incident, a part may have been over for hours before the all-clear.
+        let was_long_over = |thing: &Thing| match moment.ledger.spells(*thing) {
+            [.., earlier, later] => earlier
+                .first_well
+                .is_some_and(|end| later.first_wrong - end > HOUR + THREAD_CONTINUES),
+            _ => false,
+        };
+        let has_returned = |it: &Letter| !it.causes.intersection(&letter.causes).all(was_long_over);
         let is_back = last.is_all_clear
             && letter.at - last.at < THREAD_CONTINUES
-            && thread.any(|it| !it.is_all_clear && !it.causes.is_disjoint(&letter.causes));
+            && thread.any(|it| !it.is_all_clear && has_returned(it));
         ensure(
             !is_back
                 || letter.thread == last.thread
@@ -327,7 +335,8 @@ impl<'a> Mailbox<'a> {
     }
 
     /// A topic has one incident at a time. Returns whether another failure has opened one after the
-    /// `all_clear`, before anything came back. A recipient of critical alerts hears of it only now.
+    /// `all_clear`, before anything came back. A recipient of critical alerts hears of it only now,
+    /// or never.
     fn joins_other_incident(&self, letter: &Letter, all_clear: &Letter, ledger: &Ledger) -> bool {
         let thread = self
             .letters
@@ -336,8 +345,14 @@ impl<'a> Mailbox<'a> {
         let known: BTreeSet<Thing> = thread.flat_map(|it| it.causes.iter().copied()).collect();
         let begin = |thing: &Thing| Some(ledger.spells(*thing).last()?.first_wrong);
         let returned = letter.causes.intersection(&known).filter_map(begin).min();
-        let mut others = letter.causes.difference(&known).filter_map(begin);
-        returned.is_some_and(|end| others.any(|it| (all_clear.at..end).contains(&it)))
+        let unheard = ledger.listable().filter(|_| {
+            self.recipient.severity == Severity::Critical || self.recipient.after.is_some()
+        });
+        let others = letter.causes.iter().copied().chain(unheard);
+        let mut spells = others
+            .filter(|it| !known.contains(it))
+            .flat_map(|it| ledger.spells(it));
+        returned.is_some_and(|end| spells.any(|it| (all_clear.at..end).contains(&it.first_wrong)))
     }
 
     /// An acknowledgement must not seem to cover an OSD that has failed since.
