@@ -100,6 +100,7 @@ pub fn pass(mut state: State, observed: Observations, now: Timestamp) -> State {
         duration_ms: 700,
         complete: state.queue.is_empty(),
         obstacles: Default::default(),
+        unsendable: None,
     });
     check_mails(&state, &any_sender(), now);
     check_metrics(&state);
