@@ -24,7 +24,7 @@ meanwhile, the story is played again on a new cluster, at most three times in al
 
 - No option: Plays the stories in `stories.py`, and six random events.
 - `--seed N`, `--rounds N`: Plays only random stories, with so many events. `tests/soak` plays
-  `PETANOTIFY_ROUNDS`, by default 200, on each of Ceph 16 and 18.
+  `PETANOTIFY_ROUNDS` on each of Ceph 16 and 18.
 - `--play STORY`: Plays this story. The events are the methods `on_…` in `cluster.py`.
 - `--suite trixie`: Uses Ceph 18, in a Debian root that is made once.
 
