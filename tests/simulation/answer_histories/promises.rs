@@ -504,14 +504,16 @@ impl<'a> Mailbox<'a> {
         self.fault(kind, &format!("{thing:?} is down in {passes} passes"))
     }
 
-    /// Returns whether a mail since the last all-clear has named the thing after it had come back
-    /// and stayed down. A mail at each further return would only repeat that.
+    /// Returns whether a mail since the last all-clear has named the thing during a return in which
+    /// it stayed down. A mail at each further return would only repeat that.
     fn has_heard_that_it_stays_down(&self, thing: Thing, moment: Moment<'_>) -> bool {
         let returns = &moment.ledger.spells(thing)[1..];
         let outage = self.letters.iter().rev().filter(|it| it.topic == OUTAGE);
         outage.take_while(|it| !it.is_all_clear).any(|letter| {
-            let has_stayed =
-                |it: &Spell| (it.first_wrong + STAYS_DOWN..=it.last_wrong).contains(&letter.at);
+            let has_stayed = |it: &Spell| {
+                it.last_wrong - it.first_wrong >= STAYS_DOWN
+                    && (it.first_wrong..=it.last_wrong).contains(&letter.at)
+            };
             letter.names(thing, moment.world) && returns.iter().any(has_stayed)
         })
     }
