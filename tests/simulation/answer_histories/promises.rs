@@ -297,11 +297,14 @@ impl<'a> Mailbox<'a> {
         let subject = &letter.subject;
         let mut thread = self.letters.iter().filter(|it| it.thread == last.thread);
         // In a long incident, a part may have been over for hours before the all-clear.
-        let was_long_over = |thing: &Thing| match moment.ledger.spells(*thing) {
-            [.., earlier, later] => earlier
-                .first_well
-                .is_some_and(|end| later.first_wrong - end > HOUR + THREAD_CONTINUES),
-            _ => false,
+        let was_long_over = |thing: &Thing| {
+            let hold = moment.settings.hold_passes.unwrap_or(1);
+            let [earlier @ .., later] = moment.ledger.spells(*thing) else {
+                return false;
+            };
+            let reported = earlier.iter().rfind(|it| it.passes >= hold);
+            let end = reported.and_then(|it| it.first_well);
+            end.is_some_and(|it| later.first_wrong - it > HOUR + THREAD_CONTINUES)
         };
         let has_returned = |it: &Letter| !it.causes.intersection(&letter.causes).all(was_long_over);
         let is_back = last.is_all_clear
