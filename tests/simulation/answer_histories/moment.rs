@@ -92,6 +92,10 @@ impl Moment<'_> {
         Some(self.world.now) < self.silenced_until(thing)
     }
 
+    pub(super) fn has_silence_ended_since(self, thing: Thing, minute: Minute) -> bool {
+        self.silenced_until(thing) > Some(minute) && !self.is_silenced(thing)
+    }
+
     /// Returns whether it was reportable at the last acknowledgement, and has not changed since.
     pub(super) fn is_acknowledged(self, thing: Thing) -> bool {
         let hold = Minute::from(self.settings.hold_passes.unwrap_or(1)) * self.settings.interval;

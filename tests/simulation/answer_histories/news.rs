@@ -184,6 +184,9 @@ impl News<'_> {
                 || failures.any(|it| !matches!(it, Thing::Code(_)) || self.moment.is_symptom(it))
                 || self.has_other_failure()
                 || self.is_repeat_due()
+                || known
+                    .last
+                    .is_some_and(|it| self.moment.has_silence_ended_since(Thing::Requests, it.at))
                 || (mail.is_takeover && was_urgent)
         } else {
             was_urgent
