@@ -234,15 +234,21 @@ impl TimeJudge<'_> {
     pub(super) fn judge_answers(&self, text: &str) -> Result<(), Fault> {
         if let Some((_, since)) = text.split_once("again since ") {
             let said = self.times_in(since)[0];
-            let end = self
-                .ledger
-                .spells(Thing::Clients)
-                .last()
+            let spells = self.ledger.spells(Thing::Clients);
+            let end = spells.last().and_then(|it| it.first_well);
+            // One pass without a monitor is no harm yet, and shows no other harm.
+            let timeouts = self.ledger.spells(Thing::AllMonitors);
+            let is_unseen = |harm: &Spell| {
+                harm.passes == 1 && timeouts.iter().any(|it| it.first_wrong == harm.first_wrong)
+            };
+            let seen_end = spells
+                .iter()
+                .rfind(|it| !is_unseen(it))
                 .and_then(|it| it.first_well);
             // Without figures, a doubt may have outlasted the harm.
             let mut blind = self.ledger.spells(Thing::Figures).iter();
             let was_blind = blind.any(|it| it.first_wrong <= said && Some(said) <= it.first_well);
-            let is_own = end == Some(said) || (end < Some(said) && was_blind);
+            let is_own = [end, seen_end].contains(&Some(said)) || (end < Some(said) && was_blind);
             ensure(is_own, "clients work since another time", text)?;
         }
         if let Some((_, length)) = text.split_once("not begun after ") {
