@@ -10,7 +10,7 @@ use super::account::{Fault, ensure};
 use super::answers::Answers;
 use super::claims::Claim;
 use super::exceptions::{HOUR, REST, USUAL_PASSES};
-use super::ledger::{Ledger, Thing};
+use super::ledger::{Ledger, Spell, Thing};
 use super::moment::{Moment, thing_of};
 use super::recipients::is_asleep;
 use super::story::Minute;
@@ -26,9 +26,13 @@ const URGENT_WITHOUT_HOLD_BY: Minute = 2;
 /// Promise 2 is due when so many minutes have passed.
 const NAMED_WITHIN: Minute = 15;
 
+/// What came and went counts as staying down after so many minutes.
+const STAYS_DOWN: Minute = 10;
+
 /// Promise 5: what fails again within this time of its all-clear continues the thread.
 const THREAD_CONTINUES: Minute = 2 * HOUR;
 
+/// An hour in which more changes happen may have one mail for each.
 const MOST_MAILS_IN_AN_HOUR: usize = 12;
 
 /// What a recipient keeps of a mail.
@@ -282,7 +286,7 @@ impl<'a> Mailbox<'a> {
         } else {
             "promise 3: comfort while clients are stopped"
         };
-        ensure(!comforts || !truth.are_clients_hindered(), kind, subject)
+        ensure(!comforts || truth.visible_stops().is_empty(), kind, subject)
     }
 
     /// Promise 5.
@@ -292,9 +296,20 @@ impl<'a> Mailbox<'a> {
         };
         let subject = &letter.subject;
         let mut thread = self.letters.iter().filter(|it| it.thread == last.thread);
+        // In a long incident, a part may have been over for hours before the all-clear.
+        let was_long_over = |thing: &Thing| {
+            let hold = moment.settings.hold_passes.unwrap_or(1);
+            let [earlier @ .., later] = moment.ledger.spells(*thing) else {
+                return false;
+            };
+            let reported = earlier.iter().rfind(|it| it.passes >= hold);
+            let end = reported.and_then(|it| it.first_well);
+            end.is_some_and(|it| later.first_wrong - it > HOUR + THREAD_CONTINUES)
+        };
+        let has_returned = |it: &Letter| !it.causes.intersection(&letter.causes).all(was_long_over);
         let is_back = last.is_all_clear
             && letter.at - last.at < THREAD_CONTINUES
-            && thread.any(|it| !it.is_all_clear && !it.causes.is_disjoint(&letter.causes));
+            && thread.any(|it| !it.is_all_clear && has_returned(it));
         ensure(
             !is_back
                 || letter.thread == last.thread
@@ -316,14 +331,15 @@ impl<'a> Mailbox<'a> {
             .iter()
             .filter(|it| letter.at - it.at < HOUR && !it.is_requested);
         ensure(
-            recent.count() < MOST_MAILS_IN_AN_HOUR,
+            recent.count() < MOST_MAILS_IN_AN_HOUR.max(moment.ledger.changes_in_hour(letter.at)),
             "promise 5: a flood",
             subject,
         )
     }
 
     /// A topic has one incident at a time. Returns whether another failure has opened one after the
-    /// `all_clear`, before anything came back. A recipient of critical alerts hears of it only now.
+    /// `all_clear`, before anything came back. A recipient of critical alerts hears of it only now,
+    /// or never.
     fn joins_other_incident(&self, letter: &Letter, all_clear: &Letter, ledger: &Ledger) -> bool {
         let thread = self
             .letters
@@ -332,8 +348,14 @@ impl<'a> Mailbox<'a> {
         let known: BTreeSet<Thing> = thread.flat_map(|it| it.causes.iter().copied()).collect();
         let begin = |thing: &Thing| Some(ledger.spells(*thing).last()?.first_wrong);
         let returned = letter.causes.intersection(&known).filter_map(begin).min();
-        let mut others = letter.causes.difference(&known).filter_map(begin);
-        returned.is_some_and(|end| others.any(|it| (all_clear.at..end).contains(&it)))
+        let unheard = ledger.listable().filter(|_| {
+            self.recipient.severity == Severity::Critical || self.recipient.after.is_some()
+        });
+        let others = letter.causes.iter().copied().chain(unheard);
+        let mut spells = others
+            .filter(|it| !known.contains(it))
+            .flat_map(|it| ledger.spells(it));
+        returned.is_some_and(|end| spells.any(|it| (all_clear.at..end).contains(&it.first_wrong)))
     }
 
     /// An acknowledgement must not seem to cover an OSD that has failed since.
@@ -476,12 +498,27 @@ impl<'a> Mailbox<'a> {
             "promise 2: what stays down is in no mail"
         } else if onsets.count() >= 3
             && last.is_some_and(|it| it.at < spells[spells.len() - 1].first_wrong)
+            && !self.has_heard_that_it_stays_down(thing, moment)
         {
             "promise 2: what came and went, and now stays down, gets no mail"
         } else {
             return Ok(());
         };
         self.fault(kind, &format!("{thing:?} is down in {passes} passes"))
+    }
+
+    /// Returns whether a mail since the last all-clear has named the thing during a return in which
+    /// it stayed down. A mail at each further return would only repeat that.
+    fn has_heard_that_it_stays_down(&self, thing: Thing, moment: Moment<'_>) -> bool {
+        let returns = &moment.ledger.spells(thing)[1..];
+        let outage = self.letters.iter().rev().filter(|it| it.topic == OUTAGE);
+        outage.take_while(|it| !it.is_all_clear).any(|letter| {
+            let has_stayed = |it: &Spell| {
+                it.last_wrong - it.first_wrong >= STAYS_DOWN
+                    && (it.first_wrong..=it.last_wrong).contains(&letter.at)
+            };
+            letter.names(thing, moment.world) && returns.iter().any(has_stayed)
+        })
     }
 
     /// Promise 2 for what is neither a node nor an OSD. A warning that returns may wait for a week.
