@@ -25,7 +25,9 @@ class Row(NamedTuple):
 INTENDED = []
 
 # For test_settings.py. The count is that of its files.
-INTENDED_SETTINGS = []
+INTENDED_SETTINGS = [
+    Row(r'fallback.command = (true|"on"): exit 0 -> 78;', 2, "A fallback command is no switch to turn on."),
+]
 
 
 class Tally:
