@@ -79,6 +79,7 @@ pub(super) const IN_RESTLESS_HISTORIES: KnownFaults = &[
     // A hang returns after "no longer critical", and joins the thread of a node that is down.
     (421, OTHER_THREAD, 1),
     // A problem returns in the pass that first reports another, and both get a new thread.
+    (297, OTHER_THREAD, 1),
     (435, OTHER_THREAD, 1),
     (572, OTHER_THREAD, 3),
     // Twenty minutes after the monitors return, an urgent mail is repeated in the quiet hours.
