@@ -67,8 +67,8 @@ impl Expected {
 /// How long petanotify waits before it reports the end of a failure.
 const CALM: i64 = 3 * MINUTE;
 
-/// Returns the mails to one recipient.
-pub(crate) fn of(scene: &Scene, recipient: &str) -> Vec<Expected> {
+/// Returns the mails to one recipient, given the times of all passes.
+pub(crate) fn of(scene: &Scene, recipient: &str, passes: &[i64]) -> Vec<Expected> {
     if recipient == NEWCOMER {
         return for_the_newcomer(scene);
     }
@@ -77,7 +77,32 @@ pub(crate) fn of(scene: &Scene, recipient: &str) -> Vec<Expected> {
     if scene.scenario == Scenario::NightFailures && recipient == SLEEPER {
         return reader.in_the_morning(scene);
     }
-    reader.of(scene)
+    let mut mails = reader.of(scene);
+    if is_first_seen_in_part(scene, passes)
+        && let Some(raise) = mails.first_mut()
+    {
+        // The alert names what that pass saw, and a second mail the rest.
+        let rest = Expected {
+            kind: MailKind::Updated,
+            about: std::mem::take(&mut raise.about),
+            ..raise.clone()
+        };
+        mails.push(rest.optional());
+    }
+    mails
+}
+
+/// The OSDs of failing hosts go down over some seconds, and a pass may fall between them.
+fn is_first_seen_in_part(scene: &Scene, passes: &[i64]) -> bool {
+    let first = scene.outages.iter().map(|it| it.seen).min();
+    let whole = scene.outages.iter().map(|it| it.seen_whole).max();
+    matches!(
+        scene.scenario,
+        Scenario::HostReboots
+            | Scenario::HostDies
+            | Scenario::RackLosesPower
+            | Scenario::RoomLosesPower
+    ) && passes.iter().any(|at| (first..whole).contains(&Some(*at)))
 }
 
 /// The new recipient gets a mail about the current failure, and the all-clear.

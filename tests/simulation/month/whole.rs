@@ -108,7 +108,7 @@ fn compare(scene: &Scene, record: &Record, arrivals: &[Arrived]) -> Row {
     };
     let recipients = RECIPIENTS.into_iter().map(|(recipient, _)| recipient);
     for recipient in recipients.chain([NEWCOMER]) {
-        let mut open = ideal::of(scene, recipient);
+        let mut open = ideal::of(scene, recipient, &record.passes);
         row.ideal += open.iter().filter(|mail| !mail.optional).count();
         let mut last = None;
         let mails = arrivals.iter();
@@ -225,7 +225,7 @@ fn judge_finds_each_tampered_mail() {
             scene.scenario
         );
         for (place, Arrived { at, mail }) in mails.iter().enumerate() {
-            let mut expected = ideal::of(scene, &mail.to);
+            let mut expected = ideal::of(scene, &mail.to, &record.passes);
             expected.retain(|it| it.is(mail, *at));
             // Another mail that is also in time can take the place of this one.
             let is_substitute = |it: &Arrived| {
