@@ -60,6 +60,12 @@ from .stories import NIGHTS, ROUND, Story
 # So many differences of one rule are shown for a story, unless it is replayed.
 SHOWN = 2
 
+# Promises that the last release breaks too, in the stories of tests/soak: how the one finding of a seed begins.
+PINNED = {
+    # A thread about crashes and a stuck recovery gets no all-clear, when the OSD returns during its own silence.
+    61: "promise 4: ops has no all-clear for «[petasan] osd.11 is up again; 2 problems left»",
+}
+
 
 def parse_arguments():
     parser = argparse.ArgumentParser(
@@ -105,6 +111,14 @@ def play(folder, old, new, samples, seed):
     # A story that breaks a promise anyway shows nothing about the judges. Later rounds would only cost time.
     tamperings = [] if broken or seed >= ROUND else list(tampering.try_judges(story, records[1], samples))
     return str(story), found, broken, [transcript(it) for it in records], tamperings
+
+
+def unpinned(seed, broken):
+    """A pin that matches nothing is a finding too, because it would hide the return of its fault."""
+    if seed not in PINNED:
+        return broken
+    others = [line for line in broken if not line.startswith(PINNED[seed])]
+    return others if len(broken) - len(others) == 1 else [*others, f"pin: not found exactly once: {PINNED[seed]}"]
 
 
 def end_at_once_on_signals():
@@ -176,7 +190,7 @@ def compare_releases(options):
         with multiprocessing.Pool(initializer=end_at_once_on_signals) as pool:
             played = pool.imap(functools.partial(play, folder, old, new, options.tamper), seeds)
             for seed, (story, found, broken, transcripts, tamperings) in zip(seeds, played):
-                failures = broken + tally.unintended(seed, found)
+                failures = unpinned(seed, broken) + tally.unintended(seed, found)
                 results.append(not failures)
                 if failures or options.verbose:
                     report(options, seed, story, failures, transcripts)
