@@ -13,6 +13,7 @@ const QUIET_HOURS: &str = "a mail breaks the quiet hours";
 const NOBODY_CALLED: &str = "on call: nobody is called";
 const COMFORT: &str = "promise 3: comfort without knowledge";
 const OTHER_THREAD: &str = "promise 5: what is back begins another thread";
+const UNREADABLE: &str = "this test cannot read the line";
 
 pub(super) const IN_HISTORIES: KnownFaults = &[
     // The all-clear to a recipient of critical alerts repeats "Solved" of the mail before it.
@@ -33,7 +34,7 @@ pub(super) const IN_HISTORIES: KnownFaults = &[
     (563, "promise 1: no urgent mail says Blocked", 15),
     (563, "promise 1: no urgent mail says Hanging", 9),
     // `status` dates a `PG_BACKFILL_FULL` of two hours from the manager's return.
-    (452, "this test cannot read the line", 27),
+    (452, UNREADABLE, 27),
     // The all-clear for a manager comes in the quiet hours, although nobody was woken.
     (506, QUIET_HOURS, 1),
     // An OSD fails beside an acknowledged harm, and the mail to a recipient of critical alerts
@@ -86,7 +87,9 @@ pub(super) const IN_RESTLESS_HISTORIES: KnownFaults = &[
     (516, QUIET_HOURS, 1),
 ];
 
+/// The kinds that only have to stay rare with new seeds. An unreadable line could be any fault.
 pub(super) fn kinds() -> BTreeSet<&'static str> {
     let all = IN_HISTORIES.iter().chain(IN_RESTLESS_HISTORIES);
-    all.map(|(_, kind, _)| *kind).collect()
+    let kinds = all.map(|(_, kind, _)| *kind);
+    kinds.filter(|kind| *kind != UNREADABLE).collect()
 }

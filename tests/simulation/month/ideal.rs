@@ -67,8 +67,13 @@ impl Expected {
 /// How long petanotify waits before it reports the end of a failure.
 const CALM: i64 = 3 * MINUTE;
 
-/// Returns the mails to one recipient, given the times of all passes.
-pub(crate) fn of(scene: &Scene, recipient: &str, passes: &[i64]) -> Vec<Expected> {
+/// Returns the mails to one recipient, given the times of all passes and their first mail.
+pub(crate) fn of(
+    scene: &Scene,
+    recipient: &str,
+    passes: &[i64],
+    first: Option<&Mail>,
+) -> Vec<Expected> {
     if recipient == NEWCOMER {
         return for_the_newcomer(scene);
     }
@@ -82,12 +87,14 @@ pub(crate) fn of(scene: &Scene, recipient: &str, passes: &[i64]) -> Vec<Expected
         && let Some(raise) = mails.first_mut()
     {
         // The alert names what that pass saw, and a second mail the rest.
+        let about = std::mem::take(&mut raise.about);
         let rest = Expected {
             kind: MailKind::Updated,
-            about: std::mem::take(&mut raise.about),
+            optional: first.is_some_and(|mail| about.iter().all(|name| mail.names(&name.0))),
+            about,
             ..raise.clone()
         };
-        mails.push(rest.optional());
+        mails.push(rest);
     }
     mails
 }

@@ -42,6 +42,14 @@ struct Record {
     old: Vec<(i64, usize)>,
 }
 
+impl Record {
+    fn expected(&self, scene: &Scene, recipient: &str) -> Vec<ideal::Expected> {
+        let mut mails = self.mails.iter();
+        let first = mails.find(|it| scene.holds(it.at) && it.mail.to == recipient);
+        ideal::of(scene, recipient, &self.passes, first.map(|it| &it.mail))
+    }
+}
+
 /// Returns the clocks of petanotify's node at this second.
 pub(crate) fn clock(world: &World, now: i64) -> Clock {
     Clock {
@@ -108,7 +116,7 @@ fn compare(scene: &Scene, record: &Record, arrivals: &[Arrived]) -> Row {
     };
     let recipients = RECIPIENTS.into_iter().map(|(recipient, _)| recipient);
     for recipient in recipients.chain([NEWCOMER]) {
-        let mut open = ideal::of(scene, recipient, &record.passes);
+        let mut open = record.expected(scene, recipient);
         row.ideal += open.iter().filter(|mail| !mail.optional).count();
         let mut last = None;
         let mails = arrivals.iter();
@@ -225,7 +233,7 @@ fn judge_finds_each_tampered_mail() {
             scene.scenario
         );
         for (place, Arrived { at, mail }) in mails.iter().enumerate() {
-            let mut expected = ideal::of(scene, &mail.to, &record.passes);
+            let mut expected = record.expected(scene, &mail.to);
             expected.retain(|it| it.is(mail, *at));
             // Another mail that is also in time can take the place of this one.
             let is_substitute = |it: &Arrived| {
