@@ -4,7 +4,7 @@ n1 is set up with the commands and settings of the guide's quick start, and n2 a
 package's timer, and send by SMTP. Each advised command is typed on the host that the mail names, except those in
 NOT_TYPED, and a real client judges the result.
 
-To save time, a drop-in makes the timer fire every 15 s, each test begins without a state, and two tests shorten a
+To save time, a drop-in makes the timer fire every 15 s, each test begins without a state, and three tests shorten a
 setting: `maintenance_mode` and `blind_after`. Needs root, tests/system/cephadm/template and the deb.
 
     python3 -m tests.system.cephadm.test_cephadm [--keep] [WORD…]    all tests, or those whose name has a WORD
