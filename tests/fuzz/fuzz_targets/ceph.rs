@@ -11,7 +11,7 @@ use petanotify::monitor::Topic;
 use petanotify::monitor::problems::usage::{check_plausible, used_percent};
 use petanotify::monitor::evaluation::Observations;
 use petanotify::state::State;
-use petanotify_fuzz::{deliver, minutes_later, pass};
+use petanotify_fuzz::{all_up, deliver, minutes_later, pass};
 use serde_json::Value;
 
 fuzz_target!(|printed: &[u8]| {
@@ -38,7 +38,7 @@ fuzz_target!(|printed: &[u8]| {
         Ok(status) => (Ok(status.usage), Some(status.maintenance)),
         Err(error) => (Err(error), None),
     };
-    let mut observed = Observations {
+    let observed = Observations {
         capacity: Some(usage),
         maintenance,
         osds: Some(tree.map_err(|error| CheckError::from(format!("{error:#}")))),
@@ -76,10 +76,11 @@ fuzz_target!(|printed: &[u8]| {
     for minute in 0..3 {
         state = pass(state, observed.clone(), minutes_later(minute));
     }
-    // In the last pass, Ceph has no OSD any more.
-    observed.osds = Some(Ok(OsdTree::default()));
-    let mut state = pass(state, observed, minutes_later(3));
-    deliver(&mut state, minutes_later(3));
+    // Then all checks work, and Ceph has no OSD any more. The all-clear may wait for an hour.
+    for minute in [3, 7, 70, 140] {
+        state = pass(state, all_up(&State::default()), minutes_later(minute));
+        deliver(&mut state, minutes_later(minute));
+    }
     let osds = state.cluster.topic(Topic::Outage);
     assert!(osds.is_none_or(|osds| osds.incident.is_none()));
 });

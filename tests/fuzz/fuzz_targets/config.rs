@@ -15,7 +15,7 @@ use petanotify::monitor::Topic;
 use petanotify::monitor::evaluation::Observations;
 use petanotify::monitor::checks::EvaluationRules;
 use petanotify::state::State;
-use petanotify_fuzz::{assert_one_line, check_mails, now, sender, settle};
+use petanotify_fuzz::{assert_one_line, check_mails, minutes_later, sender, settle};
 
 const PASSWORD: &str = "pa55-in-the-file";
 
@@ -82,7 +82,10 @@ fn use_them(settings: &Settings) {
         mgr_available: true,
     };
     let mut state = State::default();
-    for used_bytes in [0, 610_000, 1_000_000, 590_000, 0] {
+    // An alert ends only after the storage has stayed empty for some minutes.
+    let passes = [(0, 0), (1, 610_000), (2, 1_000_000), (3, 590_000), (4, 0), (6, 0), (8, 0)];
+    for (minute, used_bytes) in passes {
+        let now = minutes_later(minute);
         let observed = Observations {
             capacity: Some(Ok(usage(used_bytes))),
             nodes: Some(Err("timed out".into())),
@@ -95,10 +98,10 @@ fn use_them(settings: &Settings) {
             notify: &settings.notify,
             nodes_prefix: &settings.consul.nodes_prefix,
         };
-        state.cluster.evaluate(observed, rules, now());
-        settle(&mut state, &settings.recipients, now());
+        state.cluster.evaluate(observed, rules, now);
+        settle(&mut state, &settings.recipients, now);
         if let Some(from) = mail_transports(settings, None).first_sender() {
-            check_mails(&state, &sender(from.clone()), now());
+            check_mails(&state, &sender(from.clone()), now);
         }
     }
     let storage = state.cluster.topic(Topic::Capacity);
