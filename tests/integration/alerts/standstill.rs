@@ -1,6 +1,8 @@
 //! Ceph shows a recovery, but the number of missing copies does not fall.
 
-use jiff::SignedDuration;
+use jiff::civil::Time;
+use jiff::tz::TimeZone;
+use jiff::{SignedDuration, Timestamp};
 
 use super::answers::{assert_says, running};
 use crate::support::ceph::{Status, tree_of};
@@ -36,6 +38,15 @@ fn screen(cluster: &Cluster) -> String {
     one_line(&cluster.run(&["status"]).stdout)
 }
 
+/// The time of day in the mail depends on the clock, which is the machine's for the built program.
+fn minutes_of_standstill(mail: &str, now: Timestamp) -> i64 {
+    let (_, rest) = mail.split_once("number has not fallen since").unwrap();
+    let (time, _) = rest.split_once(" UTC").unwrap();
+    let since: Time = time[time.len() - "12:00".len()..].parse().unwrap();
+    let lasted = TimeZone::UTC.to_datetime(now).time().duration_since(since);
+    lasted.as_mins().rem_euclid(24 * 60)
+}
+
 #[test]
 fn count_that_stays_or_rises_is_reported_once_and_then_cleared() {
     for rise in [0, 3] {
@@ -43,14 +54,12 @@ fn count_that_stays_or_rises_is_reported_once_and_then_cleared() {
         let counts = |passes: std::ops::Range<u64>| passes.map(move |it| 111 + rise * it);
         assert_eq!(play(&cluster, counts(0..12)), [""; 0]);
         assert_says(&screen(&cluster), &["Ceph is restoring"], &[]);
-        let mails = play(&cluster, counts(12..60));
+        let mails = play(&cluster, counts(12..28));
         assert_eq!(mails.len(), 1, "{mails:?}");
-        let said = [
-            "Today: ",
-            "their number has not fallen since 12:0",
-            "ceph pg ls degraded",
-            "ceph config dump",
-        ];
+        let minutes = minutes_of_standstill(&mails[0], cluster.now());
+        assert!((125..=145).contains(&minutes), "{minutes}");
+        assert_eq!(play(&cluster, counts(28..60)), [""; 0]);
+        let said = ["Today: ", "ceph pg ls degraded", "ceph config dump"];
         assert_says(&mails[0], &said, &["Add OSDs", "flags", "is restoring"]);
         assert_says(&screen(&cluster), &["stands still"], &["is restoring"]);
         cluster.ceph.capacity(Status::healthy().into());
