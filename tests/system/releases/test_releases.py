@@ -64,6 +64,8 @@ SHOWN = 2
 PINNED = {
     # A thread about crashes and a stuck recovery gets no all-clear, when the OSD returns during its own silence.
     61: "promise 4: ops has no all-clear for «[petasan] osd.11 is up again; 2 problems left»",
+    # On three nodes, the first OSD that fails is mailed one run late.
+    68: "promise 2: ops has no mail that osd.10 is down after 0 min",
 }
 
 
