@@ -46,8 +46,8 @@ pub(super) fn is_on_by_default(key: &Key) -> bool {
     }
 }
 
-/// `ON` may be the body for a siren, and `false` is a program. So is `true`, but that would accept
-/// every alert and deliver none.
+/// `ON` may be the body for a siren, and `false` is a program. The program `true` is refused, because
+/// it would accept every alert and deliver none.
 fn is_text(key: &Key, is_on: bool) -> bool {
     matches!(key.kind, ValueKind::Template) || (key.name.ends_with(".command") && !is_on)
 }

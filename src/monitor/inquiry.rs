@@ -3,7 +3,7 @@
 //! A healthy pass asks none, except that the first one asks what starts the daemons. They are asked
 //! when something new is wrong, and then at ever longer intervals, because an answer may fail or come
 //! late. What is said about pools must describe this pass, so the maps are also asked for when they
-//! have changed. Each pass asks for the details of cephadm's checks, whose summaries only count.
+//! have changed. Each pass asks for the details of cephadm's checks, because only they have names.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;

@@ -63,7 +63,7 @@ impl MaintenanceMode {
             let mut flagged = lines(OSD_FLAGS).filter_map(|it| details::host_with_noout(it));
             flagged.any(|it| is_on_host(it, host))
         };
-        // The check alone is out of date if OSDs run on the host: cephadm sets the flag first.
+        // cephadm sets the flag before the check. Without it, the check is outdated if OSDs are up.
         named.retain(|it| has_flag(it) || !tree.is_some_and(|tree| has_osd_up(tree, it)));
         for (host, period) in &mut self.0 {
             // A new manager forgets the check (Ceph 18.2), but the flag stays until the exit.
