@@ -63,8 +63,12 @@ impl MaintenanceMode {
             let mut flagged = lines(OSD_FLAGS).filter_map(|it| details::host_with_noout(it));
             flagged.any(|it| is_on_host(it, host))
         };
-        // cephadm sets the flag before the check. Without it, the check is outdated if OSDs are up.
-        named.retain(|it| has_flag(it) || !tree.is_some_and(|tree| has_osd_up(tree, it)));
+        // cephadm sets the flag before the check, and keeps the check of a host that it removes. So
+        // without the flag, no host with OSDs enters the mode, and none with an OSD up stays in it.
+        let is_outdated = |host: &Name, tree: &OsdTree| {
+            has_osd_up(tree, host) || (has_osd_down(tree, host) && !self.covers(&host.0))
+        };
+        named.retain(|it| has_flag(it) || !tree.is_some_and(|tree| is_outdated(it, tree)));
         for (host, period) in &mut self.0 {
             // A new manager forgets the check (Ceph 18.2), but the flag stays until the exit.
             let is_stopped = has_flag(host) && tree.is_none_or(|it| has_osd_down(it, host));

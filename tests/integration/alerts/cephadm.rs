@@ -166,6 +166,29 @@ fn outdated_health_check_explains_no_failure() {
     assert_says(steps(&mail), &["osd.4"], &[EXIT]);
 }
 
+/// cephadm keeps its check if a host is removed while in maintenance mode, and then added again.
+#[test]
+fn outdated_health_check_silences_no_host_that_dies() {
+    let site = orchestrated();
+    let keep_check = |it: &mut World| {
+        announce(it, "node3");
+        it.warnings.remove("OSD_FLAGS");
+        it.cluster.has_noout = false;
+    };
+    assert_eq!(site.play(3, keep_check), "");
+    let mail = site.play(3, |it| stop(it, 3, FailureCause::Silence));
+    assert_says(&mail, &["Today: ", "Perhaps node3 is off"], &[EXIT]);
+}
+
+#[test]
+fn maintenance_lasts_if_its_flag_is_lifted_by_hand() {
+    let site = orchestrated();
+    assert_eq!(site.play(3, enter), "");
+    let lift_flag = |it: &mut World| _ = it.warnings.remove("OSD_FLAGS");
+    assert_eq!(site.play(1, lift_flag) + &wait(&site, 110), "");
+    assert_says(steps(&wait(&site, 10)), &[EXIT], &STARTS);
+}
+
 #[test]
 fn host_that_stays_down_after_its_exit_is_an_ordinary_failure() {
     let site = orchestrated();
