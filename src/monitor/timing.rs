@@ -135,6 +135,10 @@ pub(crate) const MIN_OBSERVATION: Duration = minutes(10);
 /// backfill may restore one object in ten minutes.
 pub(crate) const STANDSTILL: Duration = hours(1);
 
+/// If passes are further apart than this, a higher number of missing copies may have fallen between
+/// them. It must be well below [`STANDSTILL`], or a gap alone would make a standstill.
+pub(crate) const MAX_COUNT_GAP: Duration = minutes(30);
+
 // Pools that grow fast, see `memory::rises`.
 
 pub(crate) const DAY: Duration = days(1);

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::pg_states::{self, NO_ROOM};
 use crate::facts::Health;
 use crate::monitor::age;
-use crate::monitor::timing::{LONG_GAP, MIN_OBSERVATION, PASS_JITTER, STANDSTILL};
+use crate::monitor::timing::{MAX_COUNT_GAP, MIN_OBSERVATION, PASS_JITTER, STANDSTILL};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RepairProgress {
@@ -55,7 +55,7 @@ impl RepairProgress {
     fn may_have_fallen(self, count: u64, now: Timestamp) -> bool {
         let is_followed = self
             .counted
-            .is_some_and(|it| age(it, now) <= LONG_GAP + PASS_JITTER);
+            .is_some_and(|it| age(it, now) <= MAX_COUNT_GAP + PASS_JITTER);
         count < self.count || (count > self.count && !is_followed)
     }
 

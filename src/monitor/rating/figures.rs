@@ -160,7 +160,7 @@ impl Cluster {
         let is_count_reliable = !matches!(
             shown.data,
             DataRedundancy::Unknown | DataRedundancy::Undecided
-        ) && !pg_states::any(health, &[&UNKNOWN]);
+        );
         if is_count_reliable {
             let progress = RepairProgress::next(self.repair, health, now);
             // Only a fall ends a standstill, and not a pass in which the groups peer.

@@ -111,3 +111,26 @@ fn time_without_a_pass_counts_only_if_the_count_is_the_same() {
         assert_says(&screen(&cluster), &[said], &[]);
     }
 }
+
+#[test]
+fn higher_count_after_an_hour_without_a_pass_is_no_standstill() {
+    let cluster = running(&HOSTS);
+    play(&cluster, [300, 200, 200]);
+    cluster.advance_time(SignedDuration::from_mins(52));
+    play(&cluster, [900]);
+    assert_says(&screen(&cluster), &["is restoring"], &["stands still"]);
+}
+
+#[test]
+fn fall_ends_a_standstill_while_a_group_stays_unknown() {
+    let cluster = running(&HOSTS);
+    play(&cluster, [111; 14]);
+    assert_says(&screen(&cluster), &["stands still"], &[]);
+    let groups = [("active+clean", 28), ("unknown", 1), (RECOVERING, 3)];
+    for missing in [100, 90, 80] {
+        let falling = status(RECOVERING, missing).groups(&groups);
+        cluster.ceph.capacity(falling.into());
+        cluster.run_minutes(1);
+    }
+    assert_says(&screen(&cluster), &["is restoring"], &["stands still"]);
+}
