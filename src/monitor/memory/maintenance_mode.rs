@@ -64,11 +64,16 @@ impl MaintenanceMode {
             flagged.any(|it| is_on_host(it, host))
         };
         // cephadm sets the flag before the check, and keeps the check of a host that it removes. So
-        // without the flag, no host with OSDs enters the mode, and none with an OSD up stays in it.
-        let is_outdated = |host: &Name, tree: &OsdTree| {
-            has_osd_up(tree, host) || (has_osd_down(tree, host) && !self.covers(&host.0))
+        // without the flag, a host enters the mode only if it is known to have no OSD, and stays in
+        // it only until an OSD is up.
+        let needs_no_flag = |host: &Name| {
+            if self.covers(&host.0) {
+                tree.is_none_or(|it| !has_osd_up(it, host))
+            } else {
+                tree.is_some_and(|it| !has_osd_up(it, host) && !has_osd_down(it, host))
+            }
         };
-        named.retain(|it| has_flag(it) || !tree.is_some_and(|tree| is_outdated(it, tree)));
+        named.retain(|it| has_flag(it) || needs_no_flag(it));
         for (host, period) in &mut self.0 {
             // A new manager forgets the check (Ceph 18.2), but the flag stays until the exit.
             let is_stopped = has_flag(host) && tree.is_none_or(|it| has_osd_down(it, host));

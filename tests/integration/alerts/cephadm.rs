@@ -169,15 +169,27 @@ fn outdated_health_check_explains_no_failure() {
 /// cephadm keeps its check if a host is removed while in maintenance mode, and then added again.
 #[test]
 fn outdated_health_check_silences_no_host_that_dies() {
-    let site = orchestrated();
-    let keep_check = |it: &mut World| {
-        announce(it, "node3");
-        it.warnings.remove("OSD_FLAGS");
-        it.cluster.has_noout = false;
-    };
-    assert_eq!(site.play(3, keep_check), "");
-    let mail = site.play(3, |it| stop(it, 3, FailureCause::Silence));
-    assert_says(&mail, &["Today: ", "Perhaps node3 is off"], &[EXIT]);
+    for is_tree_lost in [false, true] {
+        let site = orchestrated();
+        let keep_check = |it: &mut World| {
+            announce(it, "node3");
+            it.warnings.remove("OSD_FLAGS");
+            it.cluster.has_noout = false;
+        };
+        assert_eq!(site.play(3, keep_check), "");
+        let mut mail = site.play(1, |it| {
+            stop(it, 3, FailureCause::Silence);
+            if is_tree_lost {
+                it.edit = |question, answer| {
+                    if question == "osd tree" {
+                        answer.take();
+                    }
+                };
+            }
+        });
+        mail += &site.play(15, |it| it.edit = |_, _| {});
+        assert_says(&mail, &["Today: ", "Perhaps node3 is off"], &[EXIT]);
+    }
 }
 
 #[test]
