@@ -9,7 +9,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::pg_states::{self, NO_ROOM};
+use super::pg_states::{self, NO_ROOM, UNKNOWN};
 use crate::facts::Health;
 use crate::monitor::age;
 use crate::monitor::timing::{MAX_COUNT_GAP, MIN_OBSERVATION, PASS_JITTER, STANDSTILL};
@@ -24,6 +24,8 @@ pub struct RepairProgress {
     pub counted: Option<Timestamp>,
     first_count: u64,
     count: u64,
+    #[serde(default)]
+    unknown_groups: u64,
     /// The numbers of OSDs that are up, and of those that are down but `in`.
     osds: (usize, u32),
 }
@@ -32,6 +34,16 @@ impl RepairProgress {
     /// Returns the progress after this pass. The estimate begins anew after a standstill, and if an
     /// OSD has changed or the count has risen: just after an OSD goes out, the count dips for some seconds.
     pub(crate) fn next(before: Option<Self>, health: &Health, now: Timestamp) -> Option<Self> {
+        let unknown_groups = pg_states::count(health, &[&UNKNOWN]);
+        // Groups that become unknown, as under a new manager, lower the count without any progress.
+        if let Some(before) = before.filter(|it| unknown_groups > it.unknown_groups) {
+            return Some(RepairProgress {
+                began: now,
+                first_count: before.count,
+                unknown_groups,
+                ..before
+            });
+        }
         let count = Some(health.degraded_objects).filter(|it| *it > 0)?;
         let osds = (health.osds_up, health.awaited_osds);
         let can_finish = pg_states::count(health, &[&["active"]]) == pg_states::count(health, &[])
@@ -46,17 +58,18 @@ impl RepairProgress {
             fell: without_fall.map_or(now, |it| it.fell),
             counted: Some(now),
             count,
+            unknown_groups,
             osds,
         })
     }
 
     /// A rise is no progress, because clients that write raise the count. But after a long time
-    /// without a pass, a higher count may belong to another repair.
+    /// without a pass, a higher count may belong to another repair. That doubt ends no standstill.
     fn may_have_fallen(self, count: u64, now: Timestamp) -> bool {
         let is_followed = self
             .counted
             .is_some_and(|it| age(it, now) <= MAX_COUNT_GAP + PASS_JITTER);
-        count < self.count || (count > self.count && !is_followed)
+        count < self.count || (count > self.count && !is_followed && self.standstill().is_none())
     }
 
     /// Returns when the count last fell, if the repair stands still.

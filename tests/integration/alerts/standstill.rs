@@ -93,7 +93,9 @@ fn pass_without_a_count_ends_no_standstill() {
     let cluster = running(&HOSTS);
     assert_eq!(play(&cluster, [111; 30]).len(), 1);
     let of_new_manager = Status::healthy().groups(&[("unknown", 32)]);
-    for blind in [of_new_manager, status("peering+degraded", 111)] {
+    let partly_reported = status(RECOVERING, 74).groups(&[("unknown", 30), (RECOVERING, 2)]);
+    let peering = status("peering+degraded", 111);
+    for blind in [of_new_manager, partly_reported, peering] {
         cluster.ceph.capacity(blind.into());
         assert_eq!(cluster.run_minutes(1), [""; 0]);
         assert_eq!(play(&cluster, [111; 4]), [""; 0]);
@@ -133,4 +135,13 @@ fn fall_ends_a_standstill_while_a_group_stays_unknown() {
         cluster.run_minutes(1);
     }
     assert_says(&screen(&cluster), &["is restoring"], &["stands still"]);
+}
+
+#[test]
+fn time_without_a_pass_ends_no_standstill() {
+    let cluster = running(&HOSTS);
+    assert_eq!(play(&cluster, [111; 30]).len(), 1);
+    cluster.advance_time(SignedDuration::from_mins(35));
+    assert_eq!(play(&cluster, [150; 4]), [""; 0]);
+    assert_says(&screen(&cluster), &["stands still"], &[]);
 }
