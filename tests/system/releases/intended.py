@@ -22,29 +22,10 @@ class Row(NamedTuple):
     reason: str
 
 
-INTENDED = [
-    Row(
-        r"calmer: \w+ (has|reads) the urgency no, not today.*; CEPHADM_FAILED_DAEMON ",
-        4,
-        "A failed crash collector can wait.",
-    ),
-    Row(
-        r"untold: \w+ never hears of «CEPHADM_FAILED_DAEMON [^»]*» again "
-        r"|missing: \w+ no longer gets the [\w-]+ «[^»]*(has failed: crash\.|sees no failed daemon)",
-        13,
-        "Like any warning that can wait, a crash collector that soon fails again is not mailed again.",
-    ),
-    Row(
-        r"late: night hears 361 min later of «CEPHADM_REFRESH_FAILED ",
-        1,
-        "The judge took the all-clear of that second failure, after quiet hours, for news of the next warning.",
-    ),
-]
+INTENDED = []
 
 # For test_settings.py. The count is that of its files.
-INTENDED_SETTINGS = [
-    Row(r'fallback.command = (true|"on"): exit 0 -> 78;', 2, "A fallback command is no switch to turn on."),
-]
+INTENDED_SETTINGS = []
 
 
 class Tally:
