@@ -20,6 +20,7 @@ pub(crate) mod locate;
 pub(crate) mod login;
 pub mod petasan;
 pub mod petasan_cache;
+pub(crate) mod proxmox;
 mod raw;
 mod request_parts;
 pub(crate) mod secret;

@@ -9,6 +9,7 @@ use rustix::fs::{Access, access};
 use rustix::io::Errno;
 
 use super::environment::Environment;
+use super::proxmox;
 use crate::text::shell_quote;
 
 /// Returns an error message with advice if this process lacks the permission to read the file.
@@ -64,6 +65,9 @@ pub(crate) fn is_world_readable(file: &Path) -> bool {
 }
 
 fn permission_advice(file: &Path) -> String {
+    if let Some(advice) = proxmox::advise_copy(file) {
+        return advice;
+    }
     let word = shell_quote(&file.to_string_lossy());
     let Ok(data) = fs::metadata(file) else {
         return format!(

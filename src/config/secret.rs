@@ -11,7 +11,7 @@ pub(crate) use self::audit::audit;
 use super::environment::{Environment, ServiceSecrets};
 use super::raw::RawSettings;
 use super::{KeyName, KeyRenewal, key};
-use super::{Origin, Secret, access, admin_file, login};
+use super::{Origin, Secret, access, admin_file, login, proxmox};
 use crate::safe_fs;
 
 /// The Ceph user that the manual recommends. If this user has a keyring, systemd passes it to the
@@ -21,7 +21,7 @@ pub(crate) const OWN_KEYRING: &str = "/etc/ceph/ceph.client.petanotify.keyring";
 /// The Ceph user that the `ceph` command uses by default.
 const CEPH_ADMIN: &str = "client.admin";
 
-const CEPH_CONF: &str = "/etc/ceph/ceph.conf";
+pub(crate) const CEPH_CONF: &str = "/etc/ceph/ceph.conf";
 
 /// The variable that contains the folder with the credentials of this process (systemd.exec(5)).
 pub(crate) const CREDENTIALS: &str = "CREDENTIALS_DIRECTORY";
@@ -184,16 +184,45 @@ pub(super) fn original_keyring(raw: &RawSettings) -> Option<PathBuf> {
     }
 }
 
-/// Sets `ceph.conf` to the copy in systemd's credentials if this process lacks the permission to
-/// read the original file, as on Proxmox VE.
+/// Sets `ceph.conf` to a copy if the original is in `/etc/pve`, or if this process lacks the
+/// permission to read it.
 fn find_ceph_conf(raw: &mut RawSettings, environment: &Environment) {
-    let is_chosen = raw.is_set(key!("ceph.conf")) || raw.is_in_file(key!("ceph.command"));
-    if !is_chosen
-        && access::explain_unreadable(Path::new(CEPH_CONF), environment).is_some()
-        && let Some((conf, origin)) = find_credential(environment, "ceph.conf")
-    {
+    if raw.is_in_file(key!("ceph.command")) {
+        return;
+    }
+    let original = Path::new(CEPH_CONF);
+    let chosen: Option<PathBuf> = raw.value(key!("ceph.conf"));
+    let copy = match proxmox::target_in_mount(original) {
+        Some(target) if chosen.iter().all(|it| it == original || *it == target) => {
+            find_last_good_copy(raw, environment)
+        }
+        None if chosen.is_none() => access::explain_unreadable(original, environment)
+            .and_then(|_| find_credential(environment, "ceph.conf")),
+        _ => None,
+    };
+    if let Some((conf, origin)) = copy {
         raw.set(key!("ceph.conf"), json!(conf), origin);
     }
+}
+
+/// The service always uses the copy. Root uses it only while the mount has failed, because root may
+/// depend on the keyring in `/etc/pve/priv`, which only the original names.
+fn find_last_good_copy(
+    raw: &mut RawSettings,
+    environment: &Environment,
+) -> Option<(PathBuf, Origin)> {
+    let error = proxmox::copy_error();
+    let copy = if environment.path(CREDENTIALS).is_some() {
+        find_credential(environment, "ceph.conf")
+    } else if environment.is_root && error.is_some() {
+        let stored = PathBuf::from(proxmox::CEPH_CONF_COPY);
+        stored.exists().then_some((stored, Origin::Default))
+    } else {
+        return None;
+    };
+    let warning = error.map(|it| proxmox::warn_of_old_copy(&it, copy.is_some()));
+    raw.warnings.extend(warning);
+    copy
 }
 
 /// Reads a secret from the file that the setting `key` names. If there is no such setting, or this

@@ -16,6 +16,7 @@ pub(crate) mod service;
 mod standby;
 
 use std::io::{self, ErrorKind};
+use std::path::Path;
 use std::thread;
 
 use serde::{Deserialize, Serialize};
@@ -27,6 +28,7 @@ use crate::clients::process::join_or_panic;
 use crate::commands::wording;
 use crate::config::access::{command_to_restrict, is_world_readable};
 use crate::config::environment::Environment;
+use crate::config::proxmox;
 use crate::console::Console;
 use crate::error::from_anyhow;
 use crate::logging::Log;
@@ -147,7 +149,7 @@ pub(crate) fn check_as_service(
         return Ok(ended.code);
     };
     let mut checks = found.checks;
-    checks.extend(check_credential_modes(service, &checks));
+    checks.extend(check_credential_files(service, &checks));
     checks.extend(service::diagnose(&Privileges::Service, environment, log));
     Ok(
         match print_diagnostics(log.console(), checks, format, style) {
@@ -159,21 +161,22 @@ pub(crate) fn check_as_service(
     )
 }
 
-/// Warns of the service's secrets that everybody may read, unless `found` contains that warning.
-/// The service itself sees only the private copies that systemd makes of them.
-fn check_credential_modes(service: &ServiceUnit, found: &[Diagnostic]) -> Vec<Diagnostic> {
-    service
-        .secret_files()
-        .into_iter()
-        .filter(|file| is_world_readable(file))
-        .map(|file| {
-            let advice = format!("Run: {}", command_to_restrict(file));
-            let file = file.display();
+/// Warns of the service's secrets that everybody may read or that are in `/etc/pve`, unless `found`
+/// contains that warning. The service itself sees only the private copies that systemd makes.
+fn check_credential_files(service: &ServiceUnit, found: &[Diagnostic]) -> Vec<Diagnostic> {
+    let check = |file: &Path| {
+        if let Some(warning) = proxmox::warn_if_in_mount(file) {
+            return Some(FILE.warning(split_advice(&warning), ""));
+        }
+        is_world_readable(file).then(|| {
             FILE.warning(
-                format!("everybody on this machine may read {file}"),
-                &advice,
+                format!("everybody on this machine may read {}", file.display()),
+                &format!("Run: {}", command_to_restrict(file)),
             )
         })
+    };
+    let warnings = service.secret_files().into_iter().filter_map(check);
+    warnings
         .filter(|warning| found.iter().all(|other| other.detail != warning.detail))
         .collect()
 }

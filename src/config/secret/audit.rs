@@ -7,7 +7,7 @@ use ureq::http::Uri;
 use crate::config::raw::RawSettings;
 use crate::config::value::{is_placeholder, is_sent_in_clear};
 use crate::config::{KeyName, key};
-use crate::config::{Origin, Settings, access};
+use crate::config::{Origin, Settings, access, proxmox};
 use crate::webhook::{Service, Url};
 
 /// Returns warnings for `config check` and `config show`. A check does not log them, because it
@@ -15,6 +15,8 @@ use crate::webhook::{Service, Url};
 pub(crate) fn audit(settings: &Settings) -> Vec<String> {
     let raw = &settings.raw;
     let mut warnings = Vec::new();
+    let config_file = settings.config_file.as_deref();
+    warnings.extend(config_file.and_then(proxmox::warn_if_in_mount));
     // petanotify does not load these files with its settings, so nothing else looks at them.
     for key in [key!("ceph.keyring"), key!("consul.client_key_file")] {
         let file: Option<PathBuf> = raw.value(key);

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use super::SERVICE;
+use crate::config::proxmox::{CEPH_CONF_COPY, COPY_UNIT};
 use crate::config::secret::CREDENTIAL_FOLDERS;
 
 /// The time limit for a command. It is long, because `test-mail` may have many recipients.
@@ -78,6 +79,7 @@ impl ServiceUnit {
             .iter()
             .filter(|(_, value)| !value.is_empty())
             .any(|(key, value)| match (key.as_str(), value.split_once(':')) {
+                ("LoadCredential", Some((_, CEPH_CONF_COPY))) => false,
                 ("LoadCredential", Some((name, path))) => !CREDENTIAL_FOLDERS
                     .iter()
                     .any(|folder| Path::new(folder).join(name) == Path::new(path)),
@@ -109,7 +111,8 @@ impl ServiceUnit {
     /// Returns the text of a unit file that runs `command` with the settings of the service.
     ///
     /// `StateDirectory=` sets the variable by which the command recognizes that it runs as the
-    /// service. Without it, the command could start another unit.
+    /// service. Without it, the command could start another unit. [`COPY_UNIT`] exists only on
+    /// Proxmox VE, and systemd ignores it elsewhere.
     pub(super) fn render_unit(
         &self,
         command: &[OsString],
@@ -150,6 +153,8 @@ impl ServiceUnit {
             "[Unit]\n\
              Description=petanotify by hand, as {SERVICE}\n\
              CollectMode=inactive-or-failed\n\
+             Wants={COPY_UNIT}\n\
+             After={COPY_UNIT}\n\
              [Service]\n\
              {settings}\
              {variables}\
@@ -189,6 +194,7 @@ mod tests {
     const OLDER: &str = include_str!("../../../packaging/systemd/older-than-247.conf");
     const OLDER_240: &str = include_str!("../../../packaging/systemd/older-than-240.conf");
     const OLDER_236: &str = include_str!("../../../packaging/systemd/older-than-236.conf");
+    const PROXMOX: &str = include_str!("../../../packaging/systemd/zz-ceph-conf-copy.conf");
     const OWN_KEY: &str = include_str!("../../../packaging/examples/own-key-only.conf");
 
     #[test]
@@ -232,6 +238,7 @@ mod tests {
             (OLDER_240, false),
             (OLDER_236, false),
             (OWN_KEY, false),
+            (PROXMOX, false),
             ("LoadCredential=hook:/etc/petanotify/hook", false),
             ("LoadCredential=smtp-password:/srv/vault/smtp", true),
             ("LoadCredential=smtp-password", true),

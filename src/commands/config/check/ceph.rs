@@ -4,7 +4,8 @@ use std::time::Duration;
 use super::diagnostic::{Diagnostic, Grade, Subject, split_advice};
 use super::{hosts, ports, standby};
 use crate::clients::ceph::{self, Answers, Session, Wanted, disks};
-use crate::config::PoolRules;
+use crate::config::secret::CEPH_CONF;
+use crate::config::{PoolRules, proxmox};
 use crate::error::from_anyhow;
 use crate::logging::Log;
 use crate::monitor::evaluation::answered;
@@ -21,8 +22,6 @@ const SMARTCTL: &str = "Ceph runs smartctl 7.0 or later on each host. What does 
                         ceph device query-daemon-health-metrics osd.0";
 
 const BY_HAND: &str = "Look by hand:\n  ceph status";
-
-const CONF: &str = "/etc/ceph/ceph.conf";
 
 /// Advice if `ceph.command` is `cephadm`. Only root may run `cephadm`, so the service needs the
 /// `ceph` command and its own key instead.
@@ -54,11 +53,13 @@ pub(super) fn diagnose(context: &Context, log: &Log) -> Vec<Diagnostic> {
             cluster.advice = Some(WITHOUT_CEPHADM.to_owned());
             return vec![cluster];
         }
-        let conf = settings.conf.as_deref().unwrap_or(Path::new(CONF));
-        return vec![cluster.blame_unreadable_file(
-            &[Some(conf), settings.keyring.as_deref()],
-            &context.environment,
-        )];
+        let conf = settings.conf.as_deref().unwrap_or(Path::new(CEPH_CONF));
+        // A failed mount has its own warning, and may hang.
+        let conf = proxmox::copy_error().is_none().then_some(conf);
+        return vec![
+            cluster
+                .blame_unreadable_file(&[conf, settings.keyring.as_deref()], &context.environment),
+        ];
     }
     let is_asked = cluster.outcome == Grade::Ok && checks.health.is_some();
     let disks = is_asked

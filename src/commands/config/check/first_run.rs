@@ -6,7 +6,8 @@ use std::path::Path;
 
 use super::diagnostic::{Diagnostic, Grade, Subject};
 use crate::config::Settings;
-use crate::config::secret::OWN_KEYRING;
+use crate::config::proxmox;
+use crate::config::secret::{CEPH_CONF, OWN_KEYRING};
 use crate::runtime::as_service::SERVICE_CONFIG;
 
 const KIND: Subject = Subject("setup", "cluster");
@@ -27,6 +28,10 @@ enum Kind {
 
 impl Kind {
     fn of_this_machine() -> Kind {
+        // This needs no answer from the mount, which may hang.
+        if proxmox::target_in_mount(Path::new(CEPH_CONF)).is_some() {
+            return Kind::Proxmox;
+        }
         let signs = [
             ("/etc/pve", Kind::Proxmox),
             ("/usr/sbin/cephadm", Kind::Cephadm),
