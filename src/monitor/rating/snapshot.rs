@@ -10,8 +10,7 @@ use crate::monitor::memory::acknowledged::AcknowledgedHarms;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::incident::{Ack, TopicState};
 use crate::monitor::problems::problem::Problem;
-use crate::monitor::timing::REST;
-use crate::monitor::{Topic, age, codes};
+use crate::monitor::{Topic, codes};
 
 impl Cluster {
     /// Returns whether mails report this harm.
@@ -94,15 +93,12 @@ impl Cluster {
         reasons.flat_map(Reason::snapshot).chain(unseen).collect()
     }
 
-    /// Returns the harms that the last pass could not see, or that may only be pausing.
+    /// Returns the harms that the last pass could not see. One that has ended is not among them,
+    /// because its return must ring.
     fn unseen_harms(&self) -> impl Iterator<Item = (HarmKind, Objects)> {
         let said = self.assessment.implied_harms();
         let spells = self.spells.harms.iter().filter(move |it| {
-            let has_rested = it
-                .ended
-                .zip(self.last_evaluated)
-                .is_some_and(|(end, now)| age(end, now) >= REST);
-            !has_rested && it.kind.witness() > Witness::None && !said.contains(&it.kind)
+            it.ended.is_none() && it.kind.witness() > Witness::None && !said.contains(&it.kind)
         });
         spells.map(|it| (it.kind, Objects::default()))
     }
