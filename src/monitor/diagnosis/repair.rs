@@ -23,6 +23,7 @@ pub struct RepairProgress {
     #[serde(default)]
     pub counted: Option<Timestamp>,
     first_count: u64,
+    /// Stays as it is during a standstill, so that a rise and its fall do not end that.
     count: u64,
     #[serde(default)]
     unknown_groups: u64,
@@ -35,8 +36,10 @@ impl RepairProgress {
     /// OSD has changed or the count has risen: just after an OSD goes out, the count dips for some seconds.
     pub(crate) fn next(before: Option<Self>, health: &Health, now: Timestamp) -> Option<Self> {
         let unknown_groups = pg_states::count(health, &[&UNKNOWN]);
-        // Groups that become unknown, as under a new manager, lower the count without any progress.
-        if let Some(before) = before.filter(|it| unknown_groups > it.unknown_groups) {
+        // While groups report to a new manager, the count falls and rises without any progress.
+        let is_count_partial =
+            |it: &Self| unknown_groups > 0 && unknown_groups != it.unknown_groups;
+        if let Some(before) = before.filter(is_count_partial) {
             return Some(RepairProgress {
                 began: now,
                 first_count: before.count,
@@ -52,24 +55,25 @@ impl RepairProgress {
             can_finish && it.osds == osds && count <= it.count && it.standstill().is_none()
         });
         let without_fall = before.filter(|it| !it.may_have_fallen(count, now));
+        let standing = without_fall.filter(|it| it.standstill().is_some());
         Some(RepairProgress {
             began: steady.map_or(now, |it| it.began),
             first_count: steady.map_or(count, |it| it.first_count),
             fell: without_fall.map_or(now, |it| it.fell),
             counted: Some(now),
-            count,
+            count: standing.map_or(count, |it| it.count),
             unknown_groups,
             osds,
         })
     }
 
     /// A rise is no progress, because clients that write raise the count. But after a long time
-    /// without a pass, a higher count may belong to another repair. That doubt ends no standstill.
+    /// without a pass, a higher count may belong to another repair.
     fn may_have_fallen(self, count: u64, now: Timestamp) -> bool {
         let is_followed = self
             .counted
             .is_some_and(|it| age(it, now) <= MAX_COUNT_GAP + PASS_JITTER);
-        count < self.count || (count > self.count && !is_followed && self.standstill().is_none())
+        count < self.count || (count > self.count && !is_followed)
     }
 
     /// Returns when the count last fell, if the repair stands still.

@@ -203,7 +203,7 @@ class Advice(Reader):
     def test_recovery_stopped(self):
         """a recovery that a setting has stopped is reported, and the commands show its groups and that setting"""
         self.throttle_recovery("osd_max_backfills", 0)
-        self.assertRegex(self.pass_minutes(140), "Today: .*their number has not fallen since")
+        self.assertRegex(self.pass_minutes(140), "Today: .*their number has not fallen below")
         self.assertNotRegex(self.text, "Add OSDs|lift the flags")
         groups = self.shell(*self.advised("ceph pg ls degraded"))
         self.assertRegex(groups, r"active\S*degraded")
