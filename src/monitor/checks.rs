@@ -41,6 +41,8 @@ pub(super) struct Evaluation<'a> {
     pub(super) previous_pass: Option<Timestamp>,
     /// The machines on which OSDs are up; `None` if Ceph did not answer.
     pub(super) osd_liveness: Option<OsdLiveness>,
+    /// See [`Cluster::still_lifts_planned_silences`].
+    pub(super) lifts_planned_silences: bool,
     /// Problems of [`Category::Other`] that this pass has found so far, such as checks that cannot
     /// run.
     pub(super) other_problems: BTreeMap<Entity, ProblemDetail>,

@@ -139,6 +139,7 @@ impl Cluster {
         let ignores = |code: &str| rules.checks.ignores(code);
         self.read_figures(observed.health.as_ref(), osds, ignores, now);
         self.record_silenced_monitors(health.is_some(), &rules.checks.hosts);
+        let lifts_planned_silences = self.still_lifts_planned_silences();
         // With the flag `nodown`, Ceph reports dead OSDs as up. Single OSDs or hosts may have flags
         // that the status does not name, so assume that these include `nodown`.
         let Maintenance { flags, flagged, .. } = &self.maintenance;
@@ -155,6 +156,7 @@ impl Cluster {
             now,
             previous_pass,
             osd_liveness,
+            lifts_planned_silences,
             other_problems: BTreeMap::new(),
             early_nodes: BTreeSet::new(),
             returned_nodes: BTreeMap::new(),
@@ -178,7 +180,7 @@ impl Cluster {
         });
         evaluation.evaluate_other_category(observed.iscsi, observed.contacts);
         self.count_pauses(observed.has_waited_out_pause, &rules.checks.hosts, now);
-        self.record_holders(&rules.checks.hosts);
+        self.record_holders(&rules.checks.hosts, lifts_planned_silences);
         self.assess(now);
     }
 

@@ -216,6 +216,9 @@ pub(crate) const RETURNING_FOR: Duration = minutes(45);
 /// returns every night is read at all.
 pub(crate) const WARNING_PAUSE: Duration = days(7);
 
+/// A repetition is reported all the same once it has stayed this long, which is longer than a night.
+pub(crate) const REPETITION_HOLD: Duration = hours(12);
+
 // When it is over.
 
 /// A problem or a harm is over once it has been gone for this long. One good pass proves little.

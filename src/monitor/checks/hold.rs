@@ -12,8 +12,8 @@ use crate::monitor::problems::entity::{ContactKind, Entity, Name};
 use crate::monitor::problems::iscsi_fault::IscsiFault;
 use crate::monitor::problems::problem::{Problem, ProblemDetail, Suppression, scope};
 use crate::monitor::timing::{
-    FENCING_OFF_HOLD, FEW_PATHS_HOLD, LEADER_ELECTION_HOLD, MANAGER_DEAF, REBOOT, STARTUP_GRACE,
-    UNREACHABLE_RECIPIENT_HOLD,
+    FENCING_OFF_HOLD, FEW_PATHS_HOLD, LEADER_ELECTION_HOLD, MANAGER_DEAF, REBOOT, REPETITION_HOLD,
+    STARTUP_GRACE, UNREACHABLE_RECIPIENT_HOLD,
 };
 use crate::monitor::{Category, age};
 
@@ -27,18 +27,23 @@ static DEFAULT_BLIND_AFTER: LazyLock<Duration> = LazyLock::new(|| Notify::defaul
 impl Evaluation<'_> {
     /// Returns the reason why mails do not report a problem yet, or `None` if they can report it.
     pub(super) fn suppression(&self, entity: &Entity, problem: &Problem) -> Option<Suppression> {
-        let silences = &self.cluster.silences;
-        if self
-            .cluster
-            .is_silenced(silences, entity, problem, &self.rules.checks.hosts)
-        {
+        let (silences, hosts) = (&self.cluster.silences, &self.rules.checks.hosts);
+        if (self.cluster).is_covered(
+            silences,
+            (entity, problem),
+            hosts,
+            self.lifts_planned_silences,
+        ) {
             return Some(Suppression::Silenced);
         }
         if problem.is_announced() {
             return None;
         }
         let warnings = &self.cluster.warnings_announced;
-        if self.rules.notify.flapping && scope::is_repetition(warnings, entity, problem) {
+        if self.rules.notify.flapping
+            && age(problem.last_onset(), self.now) < REPETITION_HOLD
+            && scope::is_repetition(warnings, entity, problem)
+        {
             return Some(Suppression::Early);
         }
         let has_lasted = self.has_outlasted(self.required_hold(entity, problem), entity, problem);

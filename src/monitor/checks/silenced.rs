@@ -6,6 +6,7 @@ use std::slice;
 
 use crate::config::{CheckName, Hosts, Severity};
 use crate::facts::OsdId;
+use crate::monitor::assessment::Assessment;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::Effect;
 use crate::monitor::harm::Urgency;
@@ -19,6 +20,20 @@ use crate::monitor::{Category, Topic, codes};
 use crate::text::MachineIndex;
 
 impl Cluster {
+    /// Returns whether planned silences leave out nodes and OSDs, by which a recipient of only these
+    /// checks hears of harm to clients.
+    fn lifts_planned_silences(&self) -> bool {
+        self.assessment().wakes_for(Topic::Outage)
+    }
+
+    /// The same within a pass, whose figures are read but not yet assessed. The harm must be in the
+    /// previous assessment too, because most harms of a single pass get no mail.
+    pub(in crate::monitor) fn still_lifts_planned_silences(&self) -> bool {
+        self.silences.iter().any(|it| it.is_planned)
+            && self.lifts_planned_silences()
+            && Assessment::of(self).wakes_for(Topic::Outage)
+    }
+
     pub(crate) fn is_silenced(
         &self,
         silences: &[Silence],
@@ -26,8 +41,18 @@ impl Cluster {
         problem: &Problem,
         hosts: &Hosts,
     ) -> bool {
-        // A recipient of only nodes and OSDs hears of harm to clients by these.
-        let is_lifted = |it: &Silence| it.is_planned && self.assessment().wakes_for(Topic::Outage);
+        let lifts_planned = self.lifts_planned_silences();
+        self.is_covered(silences, (entity, problem), hosts, lifts_planned)
+    }
+
+    pub(super) fn is_covered(
+        &self,
+        silences: &[Silence],
+        (entity, problem): (&Entity, &Problem),
+        hosts: &Hosts,
+        lifts_planned: bool,
+    ) -> bool {
+        let is_lifted = |it: &Silence| it.is_planned && lifts_planned;
         let covers_rest = |silence: &Silence| {
             let is_harmless =
                 || !problem.detail.is_symptom() && problem.detail.severity() == Severity::Warning;
@@ -172,12 +197,13 @@ fn is_each<T>(items: impl IntoIterator<Item = T>, is_so: impl FnMut(T) -> bool) 
 
 impl Cluster {
     /// Remembers which silence keeps each problem out of mails, for the mail that follows its end.
-    pub(in crate::monitor) fn record_holders(&mut self, hosts: &Hosts) {
+    pub(in crate::monitor) fn record_holders(&mut self, hosts: &Hosts, lifts_planned: bool) {
         let problems = self.topics.values().flat_map(TopicState::active);
         let held = problems.filter(|(_, it)| it.is_silenced() && !it.is_announced());
         let holder = |(entity, problem): (&Entity, &Problem)| {
-            let covers =
-                |it: &&Silence| self.is_silenced(slice::from_ref(it), entity, problem, hosts);
+            let covers = |it: &&Silence| {
+                self.is_covered(slice::from_ref(it), (entity, problem), hosts, lifts_planned)
+            };
             let last = self
                 .silences
                 .iter()
