@@ -75,6 +75,7 @@ pub(super) fn plan(outline: &Outline<'_>, watcher: Watcher<'_>) -> Vec<Step> {
     }
     if may_have_lost_network(cluster) {
         steps.remove_those_that_need(Needs::Monitors);
+        // An earlier step starts these monitors, because the exit needs a quorum.
         let monitors = cluster.topology.monitors.iter();
         let hosts = monitors.filter_map(|it| cluster.maintenance_mode.host_of(&it.0));
         steps.extend(hosts.map(|it| machines::exit_maintenance_mode(context, it)));
@@ -91,19 +92,11 @@ fn add_pressing_faults(context: Context<'_>, items: &[Item<'_>], steps: &mut Ste
     let Context {
         outline, cluster, ..
     } = context;
-    let mut ranked = if outline.is_all_clear() {
+    let ranked = if outline.is_all_clear() {
         Vec::new()
     } else {
         of_silent_monitors(cluster)
     };
-    // A monitor in maintenance mode is a cause, but no step may start it.
-    ranked.retain_mut(|suspect| match suspect {
-        Suspect::SilencedMonitors(monitors) => {
-            monitors.retain(|it| !cluster.maintenance_mode.covers(&it.0));
-            !monitors.is_empty()
-        }
-        _ => true,
-    });
     // The failed check has the step for `AnyMonitor`. The other suspects come before and after it.
     let mut parts = ranked.split(|it| *it == Suspect::AnyMonitor);
     let (likely, unlikely) = (

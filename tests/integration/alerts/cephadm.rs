@@ -251,14 +251,16 @@ fn blocked_clients_beside_a_maintenance_are_urgent() {
 }
 
 #[test]
-fn lost_quorum_beside_a_maintenance_starts_only_the_other_monitors() {
+fn lost_quorum_beside_a_maintenance_starts_its_monitor_before_the_exit() {
     for minutes in [0, 130] {
         let site = orchestrated();
         site.play(5, enter);
         wait(&site, minutes);
         let mail = site.play(3, |it| it.has_quorum = false);
-        let said = ["(node1, node2)", "only once the monitors answer", EXIT];
-        assert_says(steps(&mail), &said, &["mon.node3", "start its monitor"]);
+        let (first, later) = steps(&mail).split_once("When the monitors answer").unwrap();
+        let said = ["(node1, node2)", "working on node3", "--name mon.node3"];
+        assert_says(first, &said, &["ceph orch"]);
+        assert_says(later, &[EXIT], &[]);
     }
 }
 

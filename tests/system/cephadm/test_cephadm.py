@@ -87,10 +87,10 @@ class Scenarios(unittest.TestCase):
         self.read.append(wait_until(find, f"a mail from {sender} with {pattern!r}", limit=limit))
         return self.read[-1]
 
-    def follow(self, mail):
-        """Types the commands of all steps in their order. Each must succeed."""
+    def follow(self, mail, steps=None):
+        """Types the commands of these steps, or of all, in their order. Each must succeed."""
         self.assertTrue(commands_of(mail), "the mail has no command")
-        for step in steps_of(mail):
+        for step in steps or steps_of(mail):
             for command, comment in step.commands:
                 if not command.startswith(NOT_TYPED):
                     for name in step.hosts_for(command, comment, mail.sender):
@@ -163,6 +163,22 @@ class Scenarios(unittest.TestCase):
         self.assertNotRegex(mail.words, f"{STARTS_DAEMON}|reason is not known")
         self.follow(mail)
         self.expect_serving(2)
+
+    def test_lost_quorum_in_maintenance(self):
+        """a host dies while another is in maintenance mode: the steps start the monitor there, and then end the mode"""
+        self.begin()
+        self.cluster.enter_maintenance("n3")
+        self.primary.wait_for_passes(2)
+        self.hosts["n2"].cut_power()
+        mail = self.wait_for_mail("no monitor")
+        self.assertTrue(mail.wakes)
+        steps = [it for it in steps_of(mail) if re.search(r"(working|work) on n3", it.sentence)]
+        self.assertEqual(len(steps), 2)
+        self.follow(mail, steps[:1])
+        wait_until(lambda: self.cluster.json("status")["quorum_names"] == ["n1", "n3"], "a quorum", limit=120)
+        self.cluster.wait_for_orchestrator()
+        self.follow(mail, steps[1:])
+        self.expect_working("rados")
 
     def test_killed_osd(self):
         """the advised commands start an OSD that systemd has given up, on the host without `cephadm`"""
