@@ -87,9 +87,14 @@ pub(super) const IN_RESTLESS_HISTORIES: KnownFaults = &[
     (516, QUIET_HOURS, 1),
 ];
 
-/// The kinds that only have to stay rare with new seeds. An unreadable line could be any fault.
+/// The kinds that only have to stay rare with new seeds. Only its seed excuses a missing urgent
+/// mail or call, and an unreadable line could be any fault.
 pub(super) fn kinds() -> BTreeSet<&'static str> {
     let all = IN_HISTORIES.iter().chain(IN_RESTLESS_HISTORIES);
     let kinds = all.map(|(_, kind, _)| *kind);
-    kinds.filter(|kind| *kind != UNREADABLE).collect()
+    kinds
+        .filter(|kind| {
+            !kind.starts_with("promise 1") && ![NOBODY_CALLED, UNREADABLE].contains(kind)
+        })
+        .collect()
 }

@@ -34,6 +34,10 @@ pub(super) fn judge_news(
                 "a subject calls down what is up",
             ),
             (
+                news.calls_all_up_beside_one_down(),
+                "a subject calls all up while one is down",
+            ),
+            (
                 news.calls_solved_what_is_wrong(),
                 "a mail calls solved what is wrong",
             ),
@@ -158,6 +162,16 @@ impl News<'_> {
         let parts = self.mail.subject.split("; ");
         let down = parts.filter(|it| it.contains(" down") && !it.ends_with(" up again"));
         down.flat_map(things_in).any(|it| !self.moment.is_wrong(it))
+    }
+
+    fn calls_all_up_beside_one_down(&self) -> bool {
+        let says = |words| self.mail.subject.contains(words);
+        let mut things = self.moment.ledger.listable();
+        things.any(|it| match it {
+            Thing::Osd(_) => says("all OSDs are up") && self.moment.is_wrong(it),
+            Thing::Node(_) => says("all nodes are up") && self.moment.is_wrong(it),
+            _ => false,
+        })
     }
 
     fn calls_solved_what_is_wrong(&self) -> bool {

@@ -180,6 +180,9 @@ impl TimeJudge<'_> {
         if line.contains("not come back from the maintenance") {
             return self.judge_maintenance(line);
         }
+        if line.starts_with("Clients were blocked between") {
+            return self.judge_missed_harm(line);
+        }
         let is_about_cluster = ![
             "quiet hours",
             "set in Ceph",
@@ -217,6 +220,21 @@ impl TimeJudge<'_> {
             }
         }
         Ok(())
+    }
+
+    /// A harm to clients must have begun at the first of the two times, and one ended at the second.
+    fn judge_missed_harm(&self, line: &str) -> Result<(), Fault> {
+        let said = self.times_in(line);
+        let harms = [
+            Thing::Clients,
+            Thing::Requests,
+            Thing::Writes,
+            Thing::FileSystem,
+        ];
+        let spells = || harms.iter().flat_map(|it| self.ledger.spells(*it));
+        let is_true = spells().any(|it| it.first_wrong == said[0])
+            && spells().any(|it| it.first_well == Some(said[1]));
+        ensure(is_true, "clients were blocked at another time", line)
     }
 
     /// Returns how long an OSD was down with the node in this line before a monitor could tell.
