@@ -150,6 +150,22 @@ impl<'a> Notification<'a> {
         self.queued.kind == MailKind::Cleared && !self.last_notified.has_open_alert()
     }
 
+    /// Returns the worst harm to clients that has come and gone while this mail waited for a server,
+    /// with its beginning and its end.
+    fn missed_harm(&self) -> Option<(Harm, Timestamp, Timestamp)> {
+        let last_mail = self.last_notified.mails.last();
+        let missed = self.topic_state.problems.values().filter_map(|it| {
+            let end = it.recovered_at().filter(|end| *end > self.queued.since)?;
+            let is_missed = it.changed > 0 && last_mail < Some(&it.since);
+            Some((
+                it.detail.harm_to_clients().filter(|_| is_missed)?,
+                it.since,
+                end,
+            ))
+        });
+        missed.reduce(|a, b| (a.0.max(b.0), a.1.min(b.1), a.2.max(b.2)))
+    }
+
     fn comparison(&self) -> Comparison<'_> {
         Comparison {
             cluster: self.cluster,
@@ -230,6 +246,11 @@ impl<'a> Notification<'a> {
             }
             (MailKind::Raised | MailKind::Updated, _) if !self.has_only_recoveries() => {
                 Occasion::News
+            }
+            (MailKind::Updated, _)
+                if self.diff.resolved.is_empty() && self.comparison().is_repair_unstuck() =>
+            {
+                Occasion::RepairUnstuck
             }
             _ => Occasion::Reminder,
         }
@@ -345,12 +366,12 @@ impl<'a> Notification<'a> {
             number, severity, ..
         } = self.last_notified;
         let topic = self.queued.topic();
-        let delay = self.delay();
+        let delay = (self.delay(), self.missed_harm());
         let is_good = self.has_only_recoveries();
         let digest = self.diff.digest();
         let thread = (
             self.incident_id(),
-            self.is_relief(),
+            (self.is_relief(), self.comparison().is_repair_unstuck()),
             self.last_notified.was_relieved,
             self.queued.attempts == 0,
             (
@@ -551,6 +572,10 @@ fn delay_notes(notification: &Notification<'_>, sender: &SenderSettings) -> Vec<
     let now = format_clock_time(notification.now, notification.now, &sender.zone);
     let now = now.as_str();
     let mut text = Vec::new();
+    text.extend(notification.missed_harm().map(|(harm, from, to)| {
+        let [from, to] = [from, to].map(|it| format_clock_time(it, notification.now, &sender.zone));
+        tr!(catalog, "missed-harm", harm = harm.selector(), from, to)
+    }));
     if notification
         .diff
         .resolved

@@ -258,6 +258,7 @@ effect-no-copy = keine brauchbare Kopie
 effect-no-monitor = kein Monitor
 effect-no-gateway = kein Gateway
 effect-no-iscsi = iSCSI-Disks offline
+effect-standstill = die Wiederherstellung steht still
 effect-stuck = Recovery stockt
 effect-everything = Clients erreichen keine Daten
 effect-perhaps-blocked = Clients sind vielleicht noch blockiert
@@ -288,6 +289,7 @@ last-monitors = { $number ->
 
 ## Was wieder in Ordnung ist.
 
+unstuck-title = Recovery stockt nicht mehr; noch: { $title }
 back-title = { $title }; { $names } wieder in Betrieb
 all-again = alle { $what } wieder in Betrieb
 monitors-back = { $number ->
@@ -660,7 +662,7 @@ data-unrepaired = die Reparatur von { $number ->
 data-place-unknown = { $copies } fehlen; ob Ceph einen Ort hat, um sie wiederherzustellen, ist unbekannt
 data-may-lack-room = { $copies } fehlen; Ceph hat vielleicht keinen Platz, um sie wiederherzustellen
 data-will-not-fit = { $copies } fehlen und werden nicht { $place }
-data-stands-still = { $copies } fehlen, und die Wiederherstellung steht still: Ihre Zahl ist seit { $time } nicht gesunken
+data-stands-still = { $copies } fehlen, und die Wiederherstellung steht still: Ihre Zahl ist nicht unter den Stand von { $time } gesunken
 data-overdue = { $copies } fehlen, und ihre Wiederherstellung hat nach { $length } noch nicht begonnen
 data-flagged = { $copies } fehlen. Mit gesetztem { $flags } stellt Ceph nicht alle wieder her
 data-also-flagged = { $data }. Zudem hat jemand { $flags } gesetzt
@@ -787,6 +789,11 @@ ceph-moves-data = Ceph verschiebt die Daten von { $number ->
 } (Backfill oder Recovery); das kann Clients bremsen.
 more-lines = und { $number } weitere: petanotify status --json
 more-details = und { $number } weitere: ceph health detail
+missed-harm = Zwischen { $from } und { $to } waren Clients blockiert: { $harm ->
+    [Waiting] Sie warteten minutenlang auf Antwort
+    [ReadOnly] Sie konnten nicht schreiben
+   *[Unreachable] Sie erreichten die Daten ganz oder teilweise nicht
+}.
 untold = Als es begann, bekamen Sie keine Mail, weil keine zugestellt werden konnte.
 restless = Mehrere Ausfälle in zwei Stunden: Die Entwarnung kommt, wenn { $calm } lang nichts mehr ausfällt.
 back-once = { $what }: war um { $time } zu Ende
@@ -830,7 +837,7 @@ step-start-needed-node = Die Clients brauchen { $names } jetzt. Erst anrufen, we
 } aus, einschalten, sobald das gefahrlos ist.
 step-exit-maintenance = { $case ->
     [Urgent] Anrufen, wer an { $host } arbeitet. Sobald es gefahrlos ist und der Host läuft, seinen Wartungsmodus beenden:
-    [NoMonitor] Kommt das Quorum nicht zurück, braucht Ceph den Monitor von { $host }, das im Wartungsmodus ist. Anrufen, wer dort arbeitet. Das beendet den Modus, aber erst, wenn die Monitore antworten:
+    [NoMonitor] Wenn die Monitore wieder antworten und die Arbeit an { $host } erledigt ist, seinen Wartungsmodus beenden:
    *[WhenDone] Wenn die Arbeit an { $host } erledigt ist und der Host läuft, seinen Wartungsmodus beenden:
 }
 step-except-maintenance = { $first } Nicht auf { $names }: { $number ->

@@ -228,6 +228,7 @@ effect-no-copy = 无可用副本
 effect-no-monitor = Monitor 无响应
 effect-no-gateway = 无网关
 effect-no-iscsi = iSCSI 磁盘离线
+effect-standstill = 数据恢复已停滞
 effect-stuck = 恢复停滞
 effect-everything = 客户端无法访问任何数据
 effect-perhaps-blocked = 客户端可能仍被阻塞
@@ -254,6 +255,7 @@ last-monitors = { $number ->
 
 ## 已恢复正常的事物。
 
+unstuck-title = 恢复不再停滞；仍未恢复：{ $title }
 back-title = { $title }；{ $names } 已恢复
 all-again = 所有{ $what }均已恢复
 monitors-back = { $number ->
@@ -593,7 +595,7 @@ data-unrepaired = { $number } 个损坏的放置组修复失败；可能没有�
 data-place-unknown = 缺少{ $copies }；尚不清楚 Ceph 是否有位置恢复它们
 data-may-lack-room = 缺少{ $copies }；Ceph 可能没有空间来恢复
 data-will-not-fit = 缺少{ $copies }，且{ $place }
-data-stands-still = 缺少{ $copies }，且恢复已停滞：缺失数量自 { $time } 起没有减少
+data-stands-still = 缺少{ $copies }，且恢复已停滞：缺失数量未降到 { $time } 时的水平以下
 data-overdue = 缺少{ $copies }，且 { $length }后仍未开始恢复
 data-flagged = 缺少{ $copies }。由于设置了 { $flags }，Ceph 不会全部恢复
 data-also-flagged = { $data }。此外还设置了 { $flags }
@@ -712,6 +714,11 @@ slowest-line = { $number ->
 ceph-moves-data = Ceph 正在迁移 { $number } 个放置组的数据（backfill 或 recovery），这可能拖慢客户端。
 more-lines = 另有 { $number } 个：petanotify status --json
 more-details = 另有 { $number } 条：ceph health detail
+missed-harm = 客户端在 { $from } 至 { $to } 期间曾被阻塞：{ $harm ->
+    [Waiting] 请求等待了数分钟
+    [ReadOnly] 无法写入
+   *[Unreachable] 无法访问部分或全部数据
+}。
 untold = 问题开始时您没有收到邮件，因为当时邮件无法送达。
 restless = 两小时内多次发生故障。连续 { $calm }没有新故障后，您会收到解除通知。
 back-once = { $what }：曾于 { $time } 恢复
@@ -755,7 +762,7 @@ step-start-needed-node = 即使是计划内停机，客户端也需要 { $names 
 }。
 step-exit-maintenance = { $case ->
     [Urgent] 请联系正在操作 { $host } 的人员。确认安全且主机已开机后，立即退出其维护模式：
-    [NoMonitor] 如果仲裁仍未恢复，Ceph 需要 { $host } 上的 Monitor，而该主机处于维护模式。请联系正在操作的人员。此命令可退出维护模式，但须等 Monitor 恢复响应：
+    [NoMonitor] Monitor 恢复响应且 { $host } 上的工作完成后，请退出其维护模式：
    *[WhenDone] 如果 { $host } 上的工作已完成且主机已开机，请退出其维护模式：
 }
 step-except-maintenance = { $first }请跳过 { $names }，{ $number ->

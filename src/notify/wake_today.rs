@@ -8,11 +8,12 @@ use super::diff::{ProblemRef, Subscription};
 use super::log::LastNotified;
 use super::news::Comparison;
 use crate::config::Wake;
-use crate::monitor::Topic;
 use crate::monitor::assessment::Reason;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::harm::Harm;
+use crate::monitor::harm::{Harm, HarmKind};
 use crate::monitor::problems::problem::Problem;
+use crate::monitor::timing::REST;
+use crate::monitor::{Topic, age};
 
 fn is_unacknowledged(problem: &Problem) -> bool {
     problem.is_active() && problem.is_unattended() && !problem.is_acknowledged()
@@ -99,13 +100,20 @@ impl Comparison<'_> {
             && (send_reason.renews_call() || has_news())
     }
 
-    /// Returns whether a mail would report the end of a problem that has woken the recipient.
+    /// Returns whether a mail would report the end of what has woken the recipient.
     pub(super) fn ends_call_for_today(self, wake: Wake) -> bool {
+        let mut resolved = self.diff.resolved.iter();
         wake == Wake::Today
-            && self
-                .diff
-                .resolved
-                .iter()
-                .any(|it| was_woken_by(self.told, *it))
+            && (resolved.any(|it| was_woken_by(self.told, *it)) || self.is_repair_unstuck())
+    }
+
+    /// Returns whether the last mail said that Ceph does not restore copies, and that is over. Beside
+    /// a dead OSD, no problem ends then.
+    pub(crate) fn is_repair_unstuck(self) -> bool {
+        let told = self.told.harms.as_ref();
+        let spell = self.cluster.spells.harm(HarmKind::NotRestored);
+        self.topic == Topic::Outage
+            && told.is_some_and(|it| it.contains(&HarmKind::NotRestored))
+            && spell.is_none_or(|it| it.ended.is_some_and(|end| age(end, self.now) >= REST))
     }
 }

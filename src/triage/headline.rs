@@ -44,6 +44,7 @@ pub(crate) enum Consequence<'a> {
     Paused,
     NothingReachable,
     PerhapsBlocked,
+    Standstill,
     Other(Harm),
 }
 
@@ -201,7 +202,9 @@ impl<'a> Consequence<'a> {
     pub(crate) fn harms_clients(self) -> bool {
         !matches!(
             self,
-            Consequence::MonitorsDown { .. } | Consequence::Other(Harm::Copies)
+            Consequence::MonitorsDown { .. }
+                | Consequence::Standstill
+                | Consequence::Other(Harm::Copies)
         )
     }
 
@@ -221,6 +224,7 @@ impl<'a> Consequence<'a> {
             Consequence::NothingReachable
             | Consequence::PerhapsBlocked
             | Consequence::Other(Harm::Unreachable) => fault.is_of_pools(),
+            Consequence::Standstill => fault.problem.detail.effect() == Some(Effect::Copies),
             Consequence::Other(harm) => {
                 fault.problem.detail.effect().map(Effect::harm) == Some(harm)
                     || (harm == Harm::ReadOnly && fault.refuses_writes())
@@ -242,6 +246,9 @@ impl<'a> Consequence<'a> {
                 .any(|(_, it)| it.is_announced() && it.detail.is_of_missing_monitors());
             return (fault.entity.is_node_or_osd() && !has_own_title && (1..all).contains(&down))
                 .then_some(Consequence::MonitorsDown { down, all });
+        }
+        if assessment.has_standstill() {
+            return Some(Consequence::Standstill);
         }
         let (since, now) = assessment
             .repair_stuck_since()

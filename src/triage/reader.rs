@@ -23,6 +23,8 @@ pub(crate) enum Occasion<'a> {
     Reminder,
     /// The incident goes on, perhaps with a new problem, but nobody has to get up any more.
     Relief,
+    /// The same problems last, but Ceph restores their missing copies again, or has done so.
+    RepairUnstuck,
     /// A failure has ended, and only problems remain that predate it.
     FailureOver,
     AllClear {

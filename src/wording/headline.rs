@@ -184,6 +184,7 @@ fn describe_consequence(
         Consequence::Paused => tr!(catalog, "health-paused"),
         Consequence::NothingReachable => tr!(catalog, "effect-everything"),
         Consequence::PerhapsBlocked => tr!(catalog, "effect-perhaps-blocked"),
+        Consequence::Standstill => tr!(catalog, "effect-standstill"),
         Consequence::Other(harm) => tr!(catalog, "effect", effect = harm.selector()),
     }
 }
@@ -202,7 +203,7 @@ fn abbreviate(catalog: &Catalog, consequence: Consequence<'_>) -> Option<String>
         ),
         Consequence::NoGateway(_) => tr!(catalog, "effect-no-gateway"),
         Consequence::IscsiUnreachable(_) => tr!(catalog, "effect-no-iscsi"),
-        Consequence::Other(Harm::Copies) => tr!(catalog, "effect-stuck"),
+        Consequence::Standstill | Consequence::Other(Harm::Copies) => tr!(catalog, "effect-stuck"),
         Consequence::NothingReachable | Consequence::Other(Harm::Unreachable) => {
             tr!(catalog, "effect-blocked")
         }

@@ -98,7 +98,9 @@ impl Subject {
     pub(crate) fn new(cluster: &str, outline: &Outline<'_>, catalog: &Catalog) -> Self {
         // Mail filters make phones ring for the mark, so good news and takeovers have none.
         let mark = match outline.reader.occasion {
-            Occasion::News | Occasion::Reminder => mark(catalog, outline.urgency()),
+            Occasion::News | Occasion::Reminder | Occasion::RepairUnstuck => {
+                mark(catalog, outline.urgency())
+            }
             _ => String::new(),
         };
         let (cluster, headline) = fit_beside_mark(cluster, &mark, headlines(outline, catalog));
@@ -138,6 +140,9 @@ fn headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
     match outline.reader.occasion {
         Occasion::News => alert_headlines(outline, catalog),
         Occasion::Reminder => reminder_headlines(outline, catalog),
+        Occasion::RepairUnstuck => (alert_headlines(outline, catalog).into_iter())
+            .map(|title| tr!(catalog, "unstuck-title", title))
+            .collect(),
         Occasion::Relief => relief_headlines(outline, catalog),
         Occasion::FailureOver | Occasion::AllClear { .. } => all_clear_headlines(outline, catalog),
         Occasion::TakenOver(ack) => {
@@ -226,11 +231,12 @@ fn relief_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> {
 
 /// An attended harm is as urgent as before, so these headlines say who has taken it over, or that it
 /// is silenced. They begin with what is left to do, or else with what has ended. Returns `None`
-/// without such a harm.
+/// without such a harm in this topic.
 fn beside_attended_harm(outline: &Outline<'_>, catalog: &Catalog) -> Option<Vec<String>> {
     let (cluster, diff) = (outline.cluster, &outline.reader.diff);
     let mut reasons = cluster.assessment().reasons().into_iter();
-    let harm = reasons.find(|it| it.is_attended && it.is_urgent())?;
+    let harm =
+        reasons.find(|it| it.topic == outline.reader.topic && it.is_attended && it.is_urgent())?;
     let is_attended = |(_, it): &ProblemRef<'_>| it.is_acknowledged() || it.is_silenced();
     let left: Vec<_> = diff.active().filter(|it| !is_attended(it)).collect();
     let ended: Vec<_> = diff.all().filter(|(_, it)| !it.is_active()).collect();
@@ -290,10 +296,14 @@ fn all_clear_headlines(outline: &Outline<'_>, catalog: &Catalog) -> Vec<String> 
     let over = CauseGroup::group(&diff.resolved);
     let mut left = pending_problems(cluster);
     left.extend(diff.active());
-    let is_any_down = left.iter().any(|(_, it)| it.detail.finding().is_none());
+    // The reader may not know of all that is down, and what was removed is not up.
+    let are_all_up = left.iter().all(|(_, it)| it.detail.finding().is_some())
+        && cluster.situation().nodes_and_osds_down().next().is_none()
+        && cluster.topology.never_started.is_empty()
+        && !over.iter().any(|it| it.problem.is_removed());
     let number = CauseGroup::group(&left).len();
     let up = recovered_cause(&over).filter(|_| {
-        !is_any_down
+        are_all_up
             && outline.reader.occasion
                 != Occasion::AllClear {
                     was_reported: false,

@@ -13,6 +13,7 @@ mod growth;
 mod health;
 mod hidden_outages;
 mod language;
+mod last_mail;
 mod names;
 mod on_call;
 mod pass;

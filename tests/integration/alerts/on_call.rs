@@ -12,7 +12,7 @@ use crate::support::time_of_day::{NIGHT, set_local_hour};
 pub(super) type Harm = (&'static str, &'static str);
 
 pub(super) const OFFLINE: Harm = ("MDS_ALL_DOWN", "1 filesystem is offline");
-const HANG: Harm = (
+pub(super) const HANG: Harm = (
     "SLOW_OPS",
     "412 slow ops, oldest one blocked for 305 sec, osd.7 has slow ops",
 );

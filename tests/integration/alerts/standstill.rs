@@ -40,7 +40,9 @@ fn screen(cluster: &Cluster) -> String {
 
 /// The time of day in the mail depends on the clock, which is the machine's for the built program.
 fn minutes_of_standstill(mail: &str, now: Timestamp) -> i64 {
-    let (_, rest) = mail.split_once("number has not fallen since").unwrap();
+    let (_, rest) = mail
+        .split_once("number has not fallen below what it was at")
+        .unwrap();
     let (time, _) = rest.split_once(" UTC").unwrap();
     let since: Time = time[time.len() - "12:00".len()..].parse().unwrap();
     let lasted = TimeZone::UTC.to_datetime(now).time().duration_since(since);
@@ -86,6 +88,22 @@ fn standstill_beside_a_dead_osd_has_its_own_steps() {
         &["stands still", "ceph pg ls degraded"],
         &["Add OSDs"],
     );
+}
+
+#[test]
+fn standstill_beside_a_dead_osd_is_named_and_its_end_is_told_to_whoever_it_woke() {
+    for (keys, mails_at_the_end) in [("wake = \"today\"", 1), ("", 0)] {
+        let mut cluster = running(&HOSTS);
+        cluster.recipients(&[]);
+        cluster.recipient_with("ops@example.org", keys);
+        cluster.ceph.osds(tree_of(&HOSTS, 2, &[0]));
+        let mails = play(&cluster, [111; 30]);
+        let subject = "Today: 1 OSD down on node1: osd.0; the recovery stands still";
+        assert_says(mails.last().unwrap(), &[subject], &[]);
+        cluster.ceph.capacity(Status::healthy().into());
+        let end = "[prod] recovery no longer stuck; still: 1 OSD down on node1: osd.0";
+        assert_eq!(cluster.run_minutes(90), vec![end; mails_at_the_end]);
+    }
 }
 
 #[test]
@@ -138,10 +156,39 @@ fn fall_ends_a_standstill_while_a_group_stays_unknown() {
 }
 
 #[test]
-fn time_without_a_pass_ends_no_standstill() {
+fn higher_count_after_a_gap_belongs_to_a_new_repair() {
     let cluster = running(&HOSTS);
     assert_eq!(play(&cluster, [111; 30]).len(), 1);
-    cluster.advance_time(SignedDuration::from_mins(35));
-    assert_eq!(play(&cluster, [150; 4]), [""; 0]);
+    cluster.advance_time(SignedDuration::from_hours(48));
+    play(&cluster, [9000, 8000]);
+    assert_says(&screen(&cluster), &["is restoring"], &["stands still"]);
+}
+
+#[test]
+fn standstill_ends_only_below_the_count_at_which_it_stopped() {
+    let cluster = running(&HOSTS);
+    assert_eq!(play(&cluster, [111; 30]).len(), 1);
+    assert_eq!(play(&cluster, [112, 111, 111, 900, 500, 111, 111]), [""; 0]);
+    assert_says(&screen(&cluster), &["stands still"], &[]);
+    assert_eq!(play(&cluster, [110, 100, 90]).len(), 1);
+    assert_says(&screen(&cluster), &["is restoring"], &["stands still"]);
+}
+
+#[test]
+fn groups_that_report_one_by_one_end_no_standstill() {
+    let cluster = running(&HOSTS);
+    assert_eq!(play(&cluster, [111; 30]).len(), 1);
+    for unknown in [16, 4] {
+        let groups = [
+            ("active+clean", 30 - unknown),
+            ("unknown", unknown),
+            (RECOVERING, 2),
+        ];
+        cluster
+            .ceph
+            .capacity(status(RECOVERING, 74).groups(&groups).into());
+        assert_eq!(cluster.run_minutes(1), [""; 0]);
+    }
+    assert_eq!(play(&cluster, [111; 4]), [""; 0]);
     assert_says(&screen(&cluster), &["stands still"], &[]);
 }

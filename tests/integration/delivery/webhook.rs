@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use crate::support::ceph::Status;
 use crate::support::cluster::Cluster;
 use crate::support::consul::{Request, read, respond_with};
-use crate::support::lab::{install_recorded_state, lab, make_healthy, osds};
+use crate::support::lab::{install_recorded_state, lab, lab_for_story, make_healthy, osds};
 use crate::support::relay::{self, Stage};
 use crate::support::socket::{Closed, Socket, listen};
 
@@ -287,6 +287,31 @@ fn pager_gets_one_event_per_incident_and_always_its_end() {
     let key = events[0]["dedup_key"].as_str().unwrap();
     assert!(key.starts_with("prod/"), "{key}");
     assert_eq!(events[0]["payload"]["severity"], "warning");
+}
+
+#[test]
+fn page_about_a_standstill_ends_before_the_dead_osd_is_replaced() {
+    let service = Service::start("pagerduty");
+    let mut cluster = lab_for_story();
+    let keys = "severity = \"critical\"\nwake = \"today\"\n";
+    cluster.recipient_from_toml(&(service.recipient(&cluster) + keys));
+    let actions = |status: Status, passes| -> Vec<Value> {
+        cluster.ceph.capacity(status.into());
+        for _ in 0..passes {
+            cluster.advance_time(SignedDuration::from_mins(9));
+            cluster.run_minutes(1);
+        }
+        let events = service.take();
+        events
+            .iter()
+            .map(|it| it.json()["event_action"].clone())
+            .collect()
+    };
+    cluster.ceph.osds(osds(&[4]));
+    let groups = [("active+clean", 29), ("active+recovering+degraded", 3)];
+    let stuck = Status::healthy().groups(&groups).missing_objects(111);
+    assert_eq!(actions(stuck, 15), ["trigger"]);
+    assert_eq!(actions(Status::healthy(), 3), ["resolve"]);
 }
 
 #[test]
