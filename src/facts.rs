@@ -138,6 +138,10 @@ pub struct Maintenance {
     /// Health checks that administrators have muted, from `health.mutes` in the answer to
     /// `ceph status`. Only the first 20 are kept. Ceph 14.2 has no mutes.
     pub mutes: BTreeSet<String>,
+    /// Set while cephadm's upgrade is among the `progress_events`. It stays there while the upgrade
+    /// is paused or has failed, and is missing for some 15 s when the manager changes (Ceph 18.2).
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_upgrading: bool,
 }
 
 impl Maintenance {

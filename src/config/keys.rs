@@ -215,8 +215,8 @@ pub const KEYS: &[Key] = keys! {
     "checks.osds.hosts" = {} e.g. { "ceph-a-ssd" = "node1" }, Table(&Text, "names such as { \"ceph-a-ssd\" = \"node1\" }"),
         "The node of each CRUSH host that has another name than its node. Capital letters are ignored, and a domain may be left out.";
     "checks.osds.hold_while_noout" = "off", LengthOrOff(WEEK),
-        "After the flag noout was set for the whole cluster, OSDs that are down are not reported for this time. It counts from the \
-        run that first saw the flag, not from the failure, and ends early if the flag is lifted.";
+        "OSDs that are down under the flag noout are not reported for this time. It counts from the run that first saw the \
+        cluster's flag, or any flag on single OSDs or hosts, and ends early if the flag is lifted.";
 
     "checks.health.enabled" = true, Flag,
         "Whether this check runs.";

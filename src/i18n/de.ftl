@@ -900,6 +900,7 @@ step-rescue-disk = Die { $number ->
     [one] { $role } von { $ids } und ihr Kabel
    *[other] Platten von { $ids } und ihre Kabel
 } prüfen. Eine defekte Platte aufbewahren: Die Daten darauf müssen vielleicht gerettet werden.
+step-silent-machines = { $nodes } prüfen: Strom, Konsole, Arbeitsspeicher, Plattencontroller, Speichernetz. Dort sind alle OSDs ausgefallen.
 step-all-osds-of-node = { $nodes } prüfen: Konsole, Arbeitsspeicher, Plattencontroller, Speichernetz. Dort sind alle OSDs ausgefallen, obwohl die Maschine geantwortet hat.
 step-replace-destroyed = Den Austausch von { $ids } abschließen: Ein zerstörtes OSD lässt sich nicht wieder starten.
 step-unset-noup = Solange noup gesetzt ist, kommt kein OSD hoch: { $command }
@@ -928,7 +929,7 @@ step-start-gateways-later = Wenn { $hosts } wieder { $number ->
     [one] läuft
    *[other] laufen
 }, dort das Gateway starten, falls es nicht von selbst startet.
-step-retire-gateways = Nur wenn jedes fehlende Gateway absichtlich entfernt wurde und alles andere behoben ist, die Alarme der Prüfung health bestätigen: { $command }
+step-retire-gateways = Nur wenn jedes fehlende Gateway absichtlich entfernt wurde und alles andere behoben ist, die Alarme der Prüfung health bestätigen, auch auf einem Standby: { $command }
 step-start-daemons = { $number ->
     [one] Den ausgefallenen Daemon starten. Fällt er wieder aus, nennt sein Log den Grund.
    *[other] Die ausgefallenen Daemons starten. Fällt einer wieder aus, nennt sein Log den Grund.

@@ -825,6 +825,7 @@ step-rescue-disk = 检查 { $ids } 的{ $number ->
     [1] { $role }
    *[other] 磁盘
 }及其线缆。磁盘如有故障请保留：其中的数据可能需要抢救。
+step-silent-machines = 检查 { $nodes }：电源、控制台、内存、磁盘控制器、存储网络。其上所有 OSD 均已离线。
 step-all-osds-of-node = 检查 { $nodes }：控制台、内存、磁盘控制器、存储网络。其上所有 OSD 均已离线，尽管该机器仍有响应。
 step-replace-destroyed = 完成 { $ids } 的更换：已销毁的 OSD 无法再次启动。
 step-unset-noup = 设置 noup 期间任何 OSD 都无法上线：{ $command }
@@ -853,7 +854,7 @@ step-start-gateways-later = { $hosts } { $number ->
     [1] 恢复
    *[other] 中有主机恢复
 }运行后，如果其上的网关没有自动启动，请启动它。
-step-retire-gateways = 仅当缺失的网关都是有意移除的，且其他问题均已修复时，才确认健康告警：{ $command }
+step-retire-gateways = 仅当缺失的网关都是有意移除的，且其他问题均已修复时，才确认健康告警（备用节点上也要确认）：{ $command }
 step-start-daemons = { $number ->
     [1] 启动故障的守护进程。如果再次停止，其日志会说明原因。
    *[other] 启动这些故障的守护进程。如果再次停止，其日志会说明原因。

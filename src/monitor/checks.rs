@@ -41,8 +41,8 @@ pub(super) struct Evaluation<'a> {
     pub(super) previous_pass: Option<Timestamp>,
     /// The machines on which OSDs are up; `None` if Ceph did not answer.
     pub(super) osd_liveness: Option<OsdLiveness>,
-    /// See [`Cluster::still_lifts_planned_silences`].
-    pub(super) lifts_planned_silences: bool,
+    /// See [`Cluster::does_harm_last`].
+    pub(super) does_harm_last: bool,
     /// Problems of [`Category::Other`] that this pass has found so far, such as checks that cannot
     /// run.
     pub(super) other_problems: BTreeMap<Entity, ProblemDetail>,
@@ -52,6 +52,8 @@ pub(super) struct Evaluation<'a> {
     pub(super) returned_nodes: BTreeMap<Name, Timestamp>,
     /// OSDs that no pass has seen up.
     pub(super) new_osds: BTreeSet<OsdId>,
+    /// OSDs under a `noout` that is not the cluster's. `None` if this pass lacks the maps.
+    pub(super) flagged_osds: Option<BTreeSet<OsdId>>,
 }
 
 impl Evaluation<'_> {

@@ -207,6 +207,9 @@ pub struct Cluster {
     pub maintenance: Maintenance,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub noout_since: Option<Timestamp>,
+    /// Since when some OSDs, hosts or device classes have had flags of their own.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub flagged_since: Option<Timestamp>,
     #[serde(
         skip_serializing_if = "is_default",
         deserialize_with = "deserialize_or_default"

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 
+use super::assessment::Assessment;
 use super::checks::{Evaluation, EvaluationRules};
 use super::cluster::Cluster;
 use super::codes::PG_AVAILABILITY;
@@ -17,7 +18,7 @@ use super::memory::smart::SmartCursor;
 use super::memory::topology::OsdLiveness;
 use super::memory::wear;
 use super::problems::entity::{Entity, Name};
-use super::{Category, age};
+use super::{Category, Topic, age};
 use crate::config::{CheckName, Hosts};
 use crate::facts::Stop;
 use crate::facts::{
@@ -139,7 +140,7 @@ impl Cluster {
         let ignores = |code: &str| rules.checks.ignores(code);
         self.read_figures(observed.health.as_ref(), osds, ignores, now);
         self.record_silenced_monitors(health.is_some(), &rules.checks.hosts);
-        let lifts_planned_silences = self.still_lifts_planned_silences();
+        let does_harm_last = self.does_harm_last();
         // With the flag `nodown`, Ceph reports dead OSDs as up. Single OSDs or hosts may have flags
         // that the status does not name, so assume that these include `nodown`.
         let Maintenance { flags, flagged, .. } = &self.maintenance;
@@ -156,11 +157,12 @@ impl Cluster {
             now,
             previous_pass,
             osd_liveness,
-            lifts_planned_silences,
+            does_harm_last,
             other_problems: BTreeMap::new(),
             early_nodes: BTreeSet::new(),
             returned_nodes: BTreeMap::new(),
             new_osds: BTreeSet::new(),
+            flagged_osds: None,
         };
         evaluation.record_gaps();
         let space = observed.space.unwrap_or_else(|| Ok(SpaceUsage::default()));
@@ -180,7 +182,7 @@ impl Cluster {
         });
         evaluation.evaluate_other_category(observed.iscsi, observed.contacts);
         self.count_pauses(observed.has_waited_out_pause, &rules.checks.hosts, now);
-        self.record_holders(&rules.checks.hosts, lifts_planned_silences);
+        self.record_holders(&rules.checks.hosts, does_harm_last);
         self.assess(now);
     }
 
@@ -309,6 +311,12 @@ impl Cluster {
             .collect()
     }
 
+    /// Returns whether the outage has been urgent in the previous pass, and still is by the figures
+    /// of this one. Planned work then no longer keeps nodes and OSDs out of mails.
+    fn does_harm_last(&self) -> bool {
+        self.assessment.wakes_for(Topic::Outage) && Assessment::of(self).wakes_for(Topic::Outage)
+    }
+
     fn record_pass_time(&mut self, has_just_started: bool, now: Timestamp) {
         let last = self.last_evaluated.replace(now);
         let is_long_ago = |then: Timestamp| age(then, now) >= STARTUP_GRACE;
@@ -320,14 +328,17 @@ impl Cluster {
     }
 
     /// Records the flags from Ceph's status. If Ceph was asked but did not return its status, keeps
-    /// the last known flags.
+    /// the last known flags, but holds no OSD back for an upgrade: harm would go unseen.
     fn update_maintenance(&mut self, seen: Option<Maintenance>, is_asked: bool, now: Timestamp) {
         if seen.is_none() && is_asked {
+            self.maintenance.is_upgrading = false;
             return;
         }
         self.maintenance = seen.unwrap_or_default();
         let noout = self.maintenance.flags.contains(&Flag::Noout);
         self.noout_since = noout.then(|| self.noout_since.unwrap_or(now));
+        let has_own_flags = self.maintenance.flagged > 0;
+        self.flagged_since = has_own_flags.then(|| self.flagged_since.unwrap_or(now));
     }
 }
 

@@ -131,19 +131,22 @@ impl Spells {
 }
 
 impl Cluster {
-    /// Counts a pause that this pass has waited out, unless administrators have silenced all that
-    /// has just restarted.
+    /// Counts a pause that this pass has waited out, unless all that has just restarted is silenced,
+    /// or is being upgraded.
     pub(super) fn count_pauses(&mut self, has_waited_out: bool, hosts: &Hosts, now: Timestamp) {
         self.spells.pauses.retain(|it| age(*it, now) < PAUSE_WINDOW);
-        if has_waited_out && !self.is_restart_silenced(hosts, now) {
+        if has_waited_out && !self.is_restart_planned(hosts, now) {
             self.spells.pauses.push(now);
         }
     }
 
-    fn is_restart_silenced(&self, hosts: &Hosts, now: Timestamp) -> bool {
+    fn is_restart_planned(&self, hosts: &Hosts, now: Timestamp) -> bool {
         let mut restarts = self.stops().filter(|(_, it)| is_recent(it, now)).peekable();
         restarts.peek().is_some()
-            && restarts.all(|(entity, it)| self.is_silenced(&self.silences, entity, it, hosts))
+            && restarts.all(|(entity, it)| {
+                self.is_silenced(&self.silences, entity, it, hosts)
+                    || self.awaits_restart(entity, it, now)
+            })
     }
 
     /// Returns the nodes and OSDs that are down, or were a short time ago.

@@ -64,7 +64,7 @@ pub(crate) struct OsdHost<'a> {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum HostCondition {
     Unsuspected,
-    /// The machine runs, but all its OSDs have failed.
+    /// All its OSDs have failed, and the machine runs, or still ran at that moment.
     RunsWithoutOsds,
     /// None of its OSDs is up, and nothing shows that it runs.
     Lost,

@@ -184,6 +184,9 @@ pub(crate) const STARTUP_GRACE: Duration = minutes(10);
 /// cephadm ends its maintenance mode before the daemons of the host are up.
 pub(crate) const MAINTENANCE_EXIT_GRACE: Duration = STARTUP_GRACE;
 
+/// An OSD has this long to return while cephadm upgrades the cluster.
+pub(crate) const UPGRADE_GRACE: Duration = STARTUP_GRACE;
+
 /// A reboot takes a daemon, a gateway or a mail server away for at most this long.
 pub(crate) const REBOOT: Duration = minutes(15);
 

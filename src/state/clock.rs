@@ -152,6 +152,7 @@ impl ClockJump {
         self.shift_past(&mut cluster.switched_on);
         self.shift_past(&mut cluster.lacks_copies_since);
         self.shift_past(&mut cluster.noout_since);
+        self.shift_past(&mut cluster.flagged_since);
         self.shift_past(cluster.maintenance_mode.times_mut());
         self.shift_past(&mut cluster.harm_hold.seen);
         self.shift_past(&mut cluster.harm_hold.grew);

@@ -35,6 +35,8 @@ pub(crate) enum Action {
     CheckSharedCause,
     /// These machines run, but all their OSDs are down.
     CheckRunningMachines(Vec<Name>),
+    /// They still ran when their OSDs ended, but nothing on them answers now.
+    CheckSilentMachines(Vec<Name>),
     CheckOwnNetwork(Name),
     CheckHostNetwork(Name),
     CheckSuspectHost(Name),

@@ -134,6 +134,7 @@ pub(crate) fn sentence(catalog: &Catalog, step: &Step) -> String {
         PowerOn(machines, consent) => staggered(power_on(catalog, machines, *consent)),
         CheckFailureDomains(domains) => tr!(catalog, "step-shared", place = list_domains(catalog, domains)),
         CheckSharedCause => tr!(catalog, "step-shared-by-all"),
+        CheckSilentMachines(nodes) => tr!(catalog, "step-silent-machines", nodes = list(nodes)),
         CheckRunningMachines(nodes) => tr!(catalog, "step-all-osds-of-node", nodes = list(nodes)),
         CheckHostNetwork(host) => tr!(catalog, "step-host-network", host = quote_word(catalog, host)),
         CheckSuspectHost(host) => tr!(catalog, "step-suspect-host", host = quote_word(catalog, host)),

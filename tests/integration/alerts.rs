@@ -20,6 +20,7 @@ mod pass;
 mod planned;
 mod promises;
 mod recipients;
+mod restarts;
 mod root_cause;
 mod silences;
 mod site;

@@ -151,7 +151,7 @@ pub fn parse_status(printed: &[u8]) -> anyhow::Result<ClusterStatus> {
             mgr_available: mgrmap.available,
         },
         maintenance: deserialize_part(&whole)
-            .map(|WithHealth { health, .. }| extract_maintenance(health))
+            .map(|WithHealth { health, .. }| extract_maintenance(health, &whole["progress_events"]))
             .unwrap_or_default(),
     })
 }
@@ -462,9 +462,11 @@ fn gateway_zone(metadata: &Value) -> Option<GatewayZone> {
     Some(GatewayZone { id, name, realm })
 }
 
-/// Extracts the flags that are set during maintenance, such as `noout`, and the muted health
-/// checks.
-fn extract_maintenance(health: HealthSection) -> Maintenance {
+/// Extracts the flags that are set during maintenance, such as `noout`, the muted health checks,
+/// and whether cephadm upgrades the cluster. A read-only key may not run `orch upgrade status`.
+fn extract_maintenance(health: HealthSection, progress_events: &Value) -> Maintenance {
+    let events = progress_events.as_object().into_iter().flatten();
+    let mut messages = events.filter_map(|(_, it)| it["message"].as_str());
     let first_word = |code: &str| {
         let summary = &health.checks.get(code)?.summary.message;
         Some(summary.split_whitespace().next().unwrap_or_default())
@@ -484,6 +486,7 @@ fn extract_maintenance(health: HealthSection) -> Maintenance {
         // {NOOUT} flags set".
         flagged: first_word(codes::OSD_FLAGS).map_or(0, |number| number.parse().unwrap_or(1)),
         mutes: mutes.map(|mute| text::sanitize_name(&mute.code)).collect(),
+        is_upgrading: messages.any(|it| it.starts_with("Upgrade to ")),
     }
 }
 

@@ -928,6 +928,7 @@ fn maintenance_flags_and_mutes_are_read() {
     let maintenance = |flags: &[Flag], flagged, mutes: &[&str]| Maintenance {
         flags: flags.iter().copied().collect(),
         flagged,
+        is_upgrading: false,
         mutes: mutes.iter().map(|&code| code.to_owned()).collect(),
     };
     let of = |printed: &[u8]| answer::parse_status(printed).unwrap().maintenance;

@@ -708,6 +708,7 @@ fn at_work() -> Play {
         play.maintenance = Maintenance {
             flags: [Flag::Noout, Flag::Nodown, Flag::Norebalance].into(),
             flagged: 3,
+            is_upgrading: false,
             mutes: ["OSD_DOWN", "OSDMAP_FLAGS"].map(str::to_owned).into(),
         };
     })

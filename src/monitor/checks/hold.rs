@@ -3,17 +3,22 @@
 use std::sync::LazyLock;
 use std::time::Duration;
 
+use jiff::Timestamp;
+
 use super::Evaluation;
 use crate::config::{CheckName, HealthRules, Hold, Notify, Severity};
-use crate::facts::CheckErrorKind;
+use crate::facts::{CheckErrorKind, OsdId};
+use crate::monitor::cluster::Cluster;
 use crate::monitor::codes::Mailed;
 use crate::monitor::effect::Effect;
 use crate::monitor::problems::entity::{ContactKind, Entity, Name};
 use crate::monitor::problems::iscsi_fault::IscsiFault;
-use crate::monitor::problems::problem::{Problem, ProblemDetail, Suppression, scope};
+use crate::monitor::problems::problem::{
+    MaintenanceStage, Problem, ProblemDetail, Suppression, scope,
+};
 use crate::monitor::timing::{
     FENCING_OFF_HOLD, FEW_PATHS_HOLD, LEADER_ELECTION_HOLD, MANAGER_DEAF, REBOOT, REPETITION_HOLD,
-    STARTUP_GRACE, UNREACHABLE_RECIPIENT_HOLD,
+    STARTUP_GRACE, UNREACHABLE_RECIPIENT_HOLD, UPGRADE_GRACE,
 };
 use crate::monitor::{Category, age};
 
@@ -24,16 +29,27 @@ const BLOCKING_PASSES: u32 = 2;
 static DEFAULT_HEALTH_PASSES: LazyLock<u32> = LazyLock::new(|| HealthRules::default().hold.passes);
 static DEFAULT_BLIND_AFTER: LazyLock<Duration> = LazyLock::new(|| Notify::default().blind_after);
 
+impl Cluster {
+    /// Returns whether cephadm's upgrade may have stopped this OSD, and it has time left to return.
+    /// An upgrade restarts an OSD at most twice.
+    pub(crate) fn awaits_restart(
+        &self,
+        entity: &Entity,
+        problem: &Problem,
+        now: Timestamp,
+    ) -> bool {
+        self.maintenance.is_upgrading
+            && entity.osd().is_some()
+            && problem.flap_count().is_none()
+            && age(problem.last_onset(), now) < UPGRADE_GRACE
+    }
+}
+
 impl Evaluation<'_> {
     /// Returns the reason why mails do not report a problem yet, or `None` if they can report it.
     pub(super) fn suppression(&self, entity: &Entity, problem: &Problem) -> Option<Suppression> {
         let (silences, hosts) = (&self.cluster.silences, &self.rules.checks.hosts);
-        if (self.cluster).is_covered(
-            silences,
-            (entity, problem),
-            hosts,
-            self.lifts_planned_silences,
-        ) {
+        if (self.cluster).is_covered(silences, (entity, problem), hosts, self.does_harm_last) {
             return Some(Suppression::Silenced);
         }
         if problem.is_announced() {
@@ -92,7 +108,8 @@ impl Evaluation<'_> {
     }
 
     /// Returns whether it is too early to report an OSD, because it will probably return by itself.
-    /// That is so during maintenance, shortly after its node failed, and while the OSD is starting.
+    /// That is so during maintenance or an upgrade, shortly after its node failed, and while the OSD
+    /// is starting.
     fn may_return_by_itself(&self, entity: &Entity, problem: &Problem) -> bool {
         let Some(id) = entity.osd() else {
             return false;
@@ -100,14 +117,32 @@ impl Evaluation<'_> {
         let cluster = &self.cluster;
         let now = self.now;
         let is_new = self.new_osds.contains(&id) || cluster.switched_on.is_some();
-        let noout = cluster.noout_since.zip(self.rules.checks.hold_while_noout);
         let host = problem.detail.host();
         let machine = host.map(|host| cluster.topology.machine_of(host));
-        noout.is_some_and(|(since, longest)| age(since, now) < longest)
+        let is_announced_restart = cluster.awaits_restart(entity, problem, now)
+            || (self.is_noout_recent(cluster.flagged_since) && self.has_own_noout(id, problem));
+        self.is_noout_recent(cluster.noout_since)
+            || (is_announced_restart && !self.does_harm_last)
             || machine.is_some_and(|machine| {
                 self.early_nodes.contains(&machine) || self.is_in_grace(&machine, problem)
             })
             || (is_new && age(problem.since, now) < STARTUP_GRACE)
+    }
+
+    fn is_noout_recent(&self, since: Option<Timestamp>) -> bool {
+        let hold = since.zip(self.rules.checks.hold_while_noout);
+        hold.is_some_and(|(since, longest)| age(since, self.now) < longest)
+    }
+
+    /// The flag that cephadm sets for its maintenance mode does not count, because
+    /// `notify.maintenance_mode` decides about that.
+    fn has_own_noout(&self, id: OsdId, osd: &Problem) -> bool {
+        let is_flagged = match &self.flagged_osds {
+            Some(flagged) => flagged.contains(&id),
+            None => osd.maintenance == Some(MaintenanceStage::Running),
+        };
+        let mode = &self.cluster.maintenance_mode;
+        is_flagged && !osd.detail.host().is_some_and(|it| mode.covers(it))
     }
 
     /// Returns whether `checks.osds.host_grace` or `return_grace` holds back an OSD of this

@@ -8,6 +8,7 @@ use crate::facts::{CheckError, Evidence, OsdTree};
 use crate::monitor::Category;
 use crate::monitor::cluster::CheckResult;
 use crate::monitor::diagnosis::osd_evidence::OsdEvidence;
+use crate::monitor::diagnosis::placement::osds_under_noout;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::incident::CategoryObservation;
 use crate::monitor::problems::problem::{ProblemDetail, Suppression};
@@ -37,6 +38,8 @@ impl Evaluation<'_> {
         let hosts = &self.rules.checks.hosts;
         let topology = &mut self.cluster.topology;
         self.new_osds = topology.update(&tree, nodes.iter(), hosts);
+        let maps = evidence.osd_map.as_ref().zip(evidence.crush_map.as_ref());
+        self.flagged_osds = maps.map(|(map, crush)| osds_under_noout(map, crush));
         let total = tree.up.len() + tree.down.len();
         let of_osds = OsdEvidence::new(evidence, &tree);
         let down = tree
@@ -49,7 +52,7 @@ impl Evaluation<'_> {
             is_removed: &|entity| entity.osd().is_none_or(|id| !tree.up.contains(&id)),
         };
         self.update_problems(Category::Osds, seen);
-        self.follow_maintenance(evidence);
+        self.follow_maintenance();
         self.learn_causes(&of_osds);
         Ok(CheckResult {
             total,

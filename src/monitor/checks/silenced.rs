@@ -6,7 +6,6 @@ use std::slice;
 
 use crate::config::{CheckName, Hosts, Severity};
 use crate::facts::OsdId;
-use crate::monitor::assessment::Assessment;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::Effect;
 use crate::monitor::harm::Urgency;
@@ -20,20 +19,6 @@ use crate::monitor::{Category, Topic, codes};
 use crate::text::MachineIndex;
 
 impl Cluster {
-    /// Returns whether planned silences leave out nodes and OSDs, by which a recipient of only these
-    /// checks hears of harm to clients.
-    fn lifts_planned_silences(&self) -> bool {
-        self.assessment().wakes_for(Topic::Outage)
-    }
-
-    /// The same within a pass, whose figures are read but not yet assessed. The harm must be in the
-    /// previous assessment too, because most harms of a single pass get no mail.
-    pub(in crate::monitor) fn still_lifts_planned_silences(&self) -> bool {
-        self.silences.iter().any(|it| it.is_planned)
-            && self.lifts_planned_silences()
-            && Assessment::of(self).wakes_for(Topic::Outage)
-    }
-
     pub(crate) fn is_silenced(
         &self,
         silences: &[Silence],
@@ -41,10 +26,12 @@ impl Cluster {
         problem: &Problem,
         hosts: &Hosts,
     ) -> bool {
-        let lifts_planned = self.lifts_planned_silences();
+        let lifts_planned = self.assessment().wakes_for(Topic::Outage);
         self.is_covered(silences, (entity, problem), hosts, lifts_planned)
     }
 
+    /// With `lifts_planned`, a planned silence covers no node or OSD, because a recipient of only
+    /// these checks hears of harm to clients by them.
     pub(super) fn is_covered(
         &self,
         silences: &[Silence],

@@ -81,6 +81,10 @@ fn manual_has_the_durations_of_the_code() {
         ("fencing is off | {} |", timing::FENCING_OFF_HOLD),
         ("has kept returning for {}", timing::RETURNING_FOR),
         ("if it returns within {}", timing::WARNING_PAUSE),
+        (
+            "upgrades the cluster, an OSD is reported after {}",
+            timing::UPGRADE_GRACE,
+        ),
         ("or has stayed for {}", timing::REPETITION_HOLD),
         ("a mirror daemon, is missing | {} |", timing::REBOOT),
         ("fallback command fails | {} |", timing::REBOOT),

@@ -127,6 +127,7 @@ fn at_work() -> Play {
         play.state.cluster.maintenance = Maintenance {
             flags: [Flag::Noout, Flag::Norebalance].into(),
             flagged: 2,
+            is_upgrading: false,
             mutes: ["OSD_DOWN".to_owned()].into(),
         };
         play.state.cluster.noout_since = Some(at("00:20"));

@@ -27,7 +27,7 @@ const JUMP: SignedDuration = SignedDuration::from_hours(-7);
 const SHIFTED: &str = "
     Ack.at AdminChange.at CheckResult.since Clock.wall ClockGap.after ClockGap.before
     Cluster.lacks_copies_since Cluster.last_evaluated Cluster.noout_since Cluster.switched_on
-    Contact.accepted Contact.worked Period.entered Period.exited RepairProgress.counted
+    Cluster.flagged_since Contact.accepted Contact.worked Period.entered Period.exited RepairProgress.counted
     ContactFailure.last ContactFailure.since DroppedMail.at Incident.began IscsiState.forgotten
     IscsiState.looked LastNotified.mails LastPass.started Problem.onsets Problem.since
     ProblemState.Recovering ProblemState.Removed ProblemState.Resolved QueuedMail.held_until
@@ -62,6 +62,7 @@ fn fill(state: &mut State) {
         &mut cluster.switched_on,
         &mut cluster.lacks_copies_since,
         &mut cluster.noout_since,
+        &mut cluster.flagged_since,
         &mut cluster.crashes.reported_at,
         &mut cluster.crashes.unreported_since,
         &mut cluster.harm_hold.seen,

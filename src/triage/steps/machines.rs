@@ -174,8 +174,13 @@ fn check_running_machines(hosts: &[&OsdHost<'_>]) -> Option<Step> {
     let running = hosts
         .iter()
         .filter(|it| it.condition == HostCondition::RunsWithoutOsds);
+    let action = if running.clone().all(|it| it.answers) {
+        Action::CheckRunningMachines
+    } else {
+        Action::CheckSilentMachines
+    };
     let names: Vec<Name> = running.filter_map(|it| it.name.cloned()).collect();
-    (!names.is_empty()).then(|| Action::CheckRunningMachines(names).running([Command::KernelLog]))
+    (!names.is_empty()).then(|| action(names).running([Command::KernelLog]))
 }
 
 /// Sends the reader to the power supply or switch that this number of failed `machines` share.

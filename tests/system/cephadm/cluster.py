@@ -13,6 +13,7 @@ import shutil
 import signal
 import stat
 import subprocess
+import time
 import zlib
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -258,6 +259,21 @@ class Cluster:
     def exit_maintenance(self, name):
         # After a reboot of the host, the first attempt can fail on the manager's old SSH connection.
         wait_until(lambda: self.ceph(f"orch host maintenance exit {name}"), f"the end of {name}'s maintenance")
+
+    def make_newer_image(self):
+        """Gives all hosts an image that differs only in a label, and returns its name."""
+        tag = int(time.time())
+        image = f"{IMAGE}-{tag}"
+
+        def build(host):
+            host.write("/root/newer/Containerfile", f"FROM {IMAGE}\nLABEL newer={tag}\n")
+            # With a fixed time, the image has the same digest on all hosts.
+            host.shell(f"podman build --quiet --timestamp {tag} --tag {image} /root/newer")
+            # There is no registry to pull it from.
+            host.shell("""sed -i '2i [[ $1 != pull ]] || exec /usr/bin/podman image exists "$2"' /usr/local/bin/podman""")
+
+        in_parallel(build, self.hosts.values())
+        return image
 
     def wait_until_healthy(self, limit=300):
         def is_healthy():

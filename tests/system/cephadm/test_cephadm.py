@@ -4,8 +4,9 @@ n1 is set up with the commands and settings of the guide's quick start, and n2 a
 package's timer, and send by SMTP. Each advised command is typed on the host that the mail names, except those in
 NOT_TYPED, and a real client judges the result.
 
-To save time, a drop-in makes the timer fire every 15 s, each test begins without a state, and three tests shorten a
-setting: `maintenance_mode` and `blind_after`. Needs root, tests/system/cephadm/template and the deb.
+To save time, a drop-in makes the timer fire every 15 s, except during the upgrade. Each test begins without a state,
+and three tests shorten a setting: `maintenance_mode` and `blind_after`.
+Needs root, tests/system/cephadm/template and the deb.
 
     python3 -m tests.system.cephadm.test_cephadm [--keep] [WORD…]    all tests, or those whose name has a WORD
     python3 -m tests.system.cephadm.test_cephadm --remove            only removes a cluster that was kept
@@ -24,7 +25,7 @@ import unittest
 from tests.system.cephadm.client import POOL
 from tests.system.cephadm.cluster import GATEWAY_HOSTS, MANAGER_HOSTS, Cluster, Host, in_parallel
 from tests.system.cephadm.steps import commands_of, steps_of
-from tests.system.cephadm.watchers import MailServer, Watcher
+from tests.system.cephadm.watchers import PASS_S, MailServer, Watcher
 from tests.system.cluster.common import run_cases
 from tests.system.packages.test_packages import deb
 from tests.system.parts.processes import PartFailed, end_orderly_on_signals, wait_until
@@ -34,6 +35,7 @@ BLOCKED_S, WORKS_WITHIN_S = 6, 150
 MAIL_WITHIN_S = 180
 # An all-clear follows the recovery by 3 minutes, however often the timer fires.
 ALL_CLEAR_WITHIN_S = 300
+UPGRADE_WITHIN_S = 900
 
 STARTS_DAEMON = r"orch (daemon )?(re)?start|unit (re)?start|systemctl (re)?start"
 NOT_TYPED = (
@@ -46,6 +48,8 @@ NOT_TYPED = (
 
 # With this drop-in, each daemon fails at once, until systemd gives up.
 FAILING_START = "[Service]\nExecStartPre=\nExecStartPre=/bin/false\nExecStopPost=\nRestartSec=100ms\n"
+# An empty OSD starts within seconds, and a pass that waits for Ceph's figures would find it up again.
+SLOW_START = "[Service]\nExecStartPre=/bin/sleep 30\n"
 
 
 class Scenarios(unittest.TestCase):
@@ -248,6 +252,36 @@ class Scenarios(unittest.TestCase):
         self.follow(alert)
         self.expect_serving(0)
         self.wait_for_mail("Solved:.*n1", sender="n2", limit=ALL_CLEAR_WITHIN_S)
+
+    def test_upgrade(self):
+        """`ceph orch upgrade` restarts every daemon, and both watchers run while an OSD is down: no mail"""
+        watchers = (self.primary, self.standby)
+        self.begin()
+        for watcher in watchers:
+            self.addCleanup(watcher.set_interval, PASS_S)
+            watcher.set_interval(60)
+        for host in self.hosts.values():
+            drop_in = f"etc/systemd/system/{host.units('osd')[0]}.d/slow.conf"
+            self.addCleanup(host.shell, f"rm /{drop_in} && systemctl daemon-reload")
+            host.write(f"/{drop_in}", SLOW_START)
+        image = self.cluster.make_newer_image()
+        self.cluster.ceph(f"orch upgrade start --image {image}")
+        held = set()
+
+        def is_over():
+            if any(not it["up"] and it["osd"] not in held for it in self.cluster.json("osd dump")["osds"]):
+                in_parallel(lambda it: it.host.shell("systemctl start petanotify.service"), watchers)
+                waiting = re.findall(r"osd\.(\d): down for [^;]*; while Ceph is upgraded", self.primary.ask("status"))
+                held.update(map(int, waiting))
+            return not self.cluster.json("orch upgrade status")["in_progress"]
+
+        wait_until(is_over, "the end of the upgrade", limit=UPGRADE_WITHIN_S)
+        daemons = [it for it in self.cluster.json("orch ps") if it["daemon_type"] == "osd"]
+        self.assertEqual([it["container_image_name"] for it in daemons], [image] * 3)
+        self.assertEqual(held, {0, 1, 2})
+        self.cluster.wait_until_healthy()
+        in_parallel(lambda it: it.wait_for_passes(1), watchers)
+        self.expect_no_mail()
 
 
 def follow_quick_start(package):

@@ -17,7 +17,6 @@ GUIDE = "man/setup-ceph.md"
 CONFIG = "/etc/petanotify/petanotify.toml"
 # OSDs report every 5 s, and a pass that waits for Ceph's figures takes up to 15 s.
 PASS_S = 15
-FASTER_TIMER = f"[Timer]\nOnBootSec=\nOnBootSec={PASS_S}s\nOnUnitActiveSec={PASS_S}s\n"
 
 
 def from_guide(language, words):
@@ -39,12 +38,16 @@ class Watcher:
         self.host.shell("dpkg --purge petanotify")
         shutil.copy(deb, self.host.path("/tmp/petanotify.deb"))
         self.host.shell("apt-get install --yes /tmp/petanotify.deb")
-        self.host.write("/etc/systemd/system/petanotify.timer.d/faster.conf", FASTER_TIMER)
-        self.host.shell("systemctl daemon-reload")
+        self.set_interval(PASS_S)
         self.host.run("sh", "-ec", from_guide("sh", "ceph auth get-or-create"))
         self.config = self.host.path(CONFIG).read_text() + self.config
         self.configure()
         self.host.run("sh", "-ec", from_guide("sh", "petanotify test-mail"))
+
+    def set_interval(self, seconds):
+        timer = f"[Timer]\nOnBootSec=\nOnBootSec={seconds}s\nOnUnitActiveSec={seconds}s\n"
+        self.host.write("/etc/systemd/system/petanotify.timer.d/interval.conf", timer)
+        self.host.shell("systemctl daemon-reload")
 
     def configure(self, **notify):
         """Writes the guide's settings, and these settings of the section [notify]."""

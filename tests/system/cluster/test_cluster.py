@@ -499,6 +499,20 @@ class QuietScenarios(Scenario):
         self.ceph.command("osd", "unset", "noout")
         self.expect_wrong("osd.1", "osd.2")
 
+    def test_restarts_under_own_flags(self):
+        """OSDs restart under their own noout or their host's without a mail, and one without the flag is mailed"""
+        self.petanotify.settings["checks.osds"] = {"hold_while_noout": "2h"}
+        self.set_flag("osd", "set-group", "noout", "osd.0")
+        self.set_flag("osd", "set-group", "noout", "node2")
+        for osd in (0, 1, 3):
+            self.ceph.kill_osd(osd)
+            self.check_quiet()
+            self.check_quiet()
+            self.ceph.heal()
+            self.check_quiet()
+        self.ceph.kill_osd(2)
+        self.expect_wrong("osd.2")
+
 
 class OneCauseScenarios(Scenario):
     """A host is a CRUSH host of Ceph, and a node of Consul; node2 holds osd.1 and osd.3."""

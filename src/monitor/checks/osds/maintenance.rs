@@ -1,8 +1,6 @@
 //! Notices OSDs that do not come back from a maintenance.
 
-use crate::facts::Evidence;
 use crate::monitor::checks::Evaluation;
-use crate::monitor::diagnosis::placement::osds_under_noout;
 use crate::monitor::problems::problem::MaintenanceStage;
 
 /// Administrators may lift `noout` while the last OSDs are still starting.
@@ -10,13 +8,12 @@ const PASSES_TO_RETURN: u32 = 5;
 
 impl Evaluation<'_> {
     /// Reports once that `noout` has been lifted, and an OSD that went down under it stays away.
-    pub(super) fn follow_maintenance(&mut self, evidence: &Evidence) {
+    pub(super) fn follow_maintenance(&mut self) {
         let now = self.now;
         let cluster = &mut *self.cluster;
         let is_for_all = cluster.noout_since.is_some();
         let is_held = is_for_all || cluster.maintenance.flagged > 0;
-        let maps = evidence.osd_map.as_ref().zip(evidence.crush_map.as_ref());
-        let flagged = maps.map(|(map, crush)| osds_under_noout(map, crush));
+        let flagged = &self.flagged_osds;
         let is_covered = |id| is_for_all || flagged.as_ref().is_none_or(|it| it.contains(&id));
         let revision = cluster.revision;
         for (id, problem) in cluster.osds_down_mut() {

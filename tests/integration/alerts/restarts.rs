@@ -1,0 +1,175 @@
+//! Restarts that Ceph announces: cephadm's upgrade, and `noout` on single OSDs or hosts.
+
+use jiff::SignedDuration;
+use petanotify::facts::OsdId;
+use petanotify::simulator::FailureCause;
+use serde_json::{Value, json};
+
+use super::site::{Site, World, assert_says};
+
+/// Copies the progress events from this recorded answer of a real cephadm 18.2.
+fn add_events(recorded: &str, question: &str, answer: &mut Value) {
+    if question == "status" {
+        let status: Value = serde_json::from_str(recorded).unwrap();
+        answer["progress_events"] = status["progress_events"].clone();
+    }
+}
+
+fn upgrade(question: &str, answer: &mut Value) {
+    let running = include_str!("../../fixtures/cephadm/upgrade/status-running.json");
+    add_events(running, question, answer);
+}
+
+fn stop(ids: &[i64]) -> impl Fn(&mut World) {
+    move |world| {
+        for id in ids {
+            world.cluster.stop_osd(OsdId(*id), FailureCause::Silence);
+        }
+    }
+}
+
+fn restart(site: &Site, ids: &[i64]) -> String {
+    let start = |world: &mut World| {
+        ids.iter()
+            .for_each(|id| world.cluster.start_osd(OsdId(*id)))
+    };
+    site.play(2, stop(ids)) + &site.play(1, start)
+}
+
+#[test]
+fn upgrade_may_restart_each_osd_twice() {
+    let site = Site::with_edit(upgrade);
+    for host in [[0, 1], [2, 3], [4, 5], [6, 7]] {
+        assert_eq!(restart(&site, &host) + &restart(&site, &host), "");
+    }
+    assert_says(&site.play(1, stop(&[7])), &["1 OSD down", "osd.7"], &[]);
+}
+
+#[test]
+fn osd_that_stays_down_in_an_upgrade_is_mailed_after_ten_minutes() {
+    let site = Site::with_edit(|question, answer| {
+        let paused = include_str!("../../fixtures/cephadm/upgrade/status-paused.json");
+        add_events(paused, question, answer);
+    });
+    assert_eq!(site.play(10, stop(&[4])), "");
+    let status = site.cluster.run(&["status"]).stdout;
+    assert_says(
+        &status,
+        &["osd.4: down for 9 min; while Ceph is upgraded"],
+        &[],
+    );
+    assert_says(&site.play(1, |_| {}), &["1 OSD down", "osd.4"], &[]);
+}
+
+#[test]
+fn other_events_or_no_status_hold_no_osd_back() {
+    let recovering = Site::with_edit(|question, answer| {
+        if question == "status" {
+            answer["progress_events"] = json!({"1": {"message": "Global Recovery Event"}, "2": 7});
+        }
+    });
+    assert_says(&recovering.play(1, stop(&[4])), &["osd.4"], &[]);
+
+    let blind = Site::with_edit(upgrade);
+    blind.play(0, |it| {
+        it.edit = |question, answer| _ = (question == "status").then(|| answer.take())
+    });
+    assert_says(&blind.play(1, stop(&[4])), &["osd.4"], &[]);
+}
+
+/// Sets `noout` on node2, which has osd.2 and osd.3.
+fn flag_node2(world: &mut World) {
+    let summary = "1 OSDs or CRUSH {nodes, device-classes} have {NOUP,NODOWN,NOIN,NOOUT} flags set";
+    let details = vec!["host node2 has flags noout".to_owned()];
+    world
+        .warnings
+        .insert("OSD_FLAGS", (summary.to_owned(), details));
+    world.edit = |question, answer| {
+        if question == "osd dump" {
+            answer["crush_node_flags"] = json!({"node2": ["noout"]});
+        }
+    };
+}
+
+fn flagged() -> Site {
+    let mut site = Site::set_up(flag_node2);
+    site.cluster.set("checks.osds.hold_while_noout", "\"2h\"");
+    site
+}
+
+#[test]
+fn own_flag_holds_only_its_osds_back_and_only_with_the_setting() {
+    let site = flagged();
+    assert_eq!(restart(&site, &[2]) + &site.play(9, stop(&[2, 3])), "");
+    let other = flagged();
+    assert_says(&other.play(1, stop(&[4])), &["osd.4"], &[]);
+    assert_says(
+        &Site::set_up(flag_node2).play(1, stop(&[2])),
+        &["osd.2"],
+        &[],
+    );
+}
+
+#[test]
+fn forgotten_flag_hides_nothing() {
+    let site = flagged();
+    site.cluster.advance_time(SignedDuration::from_hours(2));
+    assert_says(&site.play(1, stop(&[2])), &["osd.2"], &[]);
+}
+
+#[test]
+fn flag_of_maintenance_mode_leaves_the_time_to_its_own_setting() {
+    let mut site = flagged();
+    site.cluster.set("notify.maintenance_mode", "\"5m\"");
+    let enter = |world: &mut World| {
+        let details = vec!["node2 is in maintenance".to_owned()];
+        let check = ("1 host is in maintenance mode".to_owned(), details);
+        world.warnings.insert("HOST_IN_MAINTENANCE", check);
+        stop(&[2, 3])(world);
+    };
+    assert_eq!(site.play(5, enter), "");
+    assert_says(
+        &site.play(1, |_| {}),
+        &["node2 is in maintenance mode"],
+        &[],
+    );
+}
+
+#[test]
+fn blocked_clients_end_both_holds_for_a_reader_of_only_osds() {
+    for mut site in [Site::with_edit(upgrade), flagged()] {
+        site.cluster.recipients(&[]);
+        site.cluster.recipient_for("ops@example.org", "[\"osds\"]");
+        let mails = site.play(3, stop(&[0, 1, 2, 3]));
+        assert_says(&mails, &["URGENT: 4 OSDs down"], &[]);
+    }
+}
+
+#[test]
+fn machine_is_said_to_be_on_only_if_something_on_it_answers() {
+    for has_monitor_failed in [false, true] {
+        let site = Site::with_edit(|question, answer| {
+            if question.starts_with("log last") {
+                for (line, id) in answer.as_array_mut().unwrap().iter_mut().zip([4, 5]) {
+                    let refused = "(connection refused reported by osd.0)";
+                    line["message"] = json!(format!(
+                        "osd.{id} failed (root=default,host=node3) {refused}"
+                    ));
+                }
+            }
+        });
+        let mail = site.play(1, |it| {
+            stop(&[4, 5])(it);
+            it.cluster.machines[2].has_monitor_failed = has_monitor_failed;
+        });
+        let (on, off) = (
+            ["The machine is on"],
+            ["Check node3: power, console, memory"],
+        );
+        if has_monitor_failed {
+            assert_says(&mail, &off, &on);
+        } else {
+            assert_says(&mail, &on, &off);
+        }
+    }
+}
