@@ -259,7 +259,7 @@ pub struct Ceph {
     /// The file that an administrator sees. In the service, `keyring` may be systemd's copy of it.
     #[serde(skip)]
     pub original_keyring: Option<PathBuf>,
-    /// `None` if a new key could only be saved by overwriting others.
+    /// `None` for another user's key, or if a new key could only be saved by overwriting others.
     #[serde(skip)]
     pub key_renewal: Option<KeyRenewal>,
     pub via: Via,
@@ -271,10 +271,9 @@ pub struct Ceph {
     pub settle_timeout: Option<Duration>,
 }
 
-/// How an administrator saves a new key for petanotify.
+/// How an administrator saves a new key for `client.petanotify`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KeyRenewal {
-    pub user: String,
     pub file: PathBuf,
     /// Set if the key may be that of another cluster than this machine's.
     pub conf: Option<PathBuf>,

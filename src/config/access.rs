@@ -10,7 +10,10 @@ use rustix::io::Errno;
 
 use super::environment::Environment;
 use super::proxmox;
+use super::secret::{USE_OWN_KEY, is_borrowed_keyring};
 use crate::text::shell_quote;
+
+const PACKAGED_UNIT: &str = "/usr/lib/systemd/system/petanotify.service";
 
 /// Returns an error message with advice if this process lacks the permission to read the file.
 /// Returns `None` if the file is readable, and also if it does not exist.
@@ -39,20 +42,38 @@ pub(super) fn explain_refusal(what: &str, file: &Path, environment: &Environment
 }
 
 /// Returns a warning with advice if everybody may read this file, which contains a secret.
-pub(super) fn warn_if_world_readable(file: &Path) -> Option<String> {
+pub(crate) fn warn_if_world_readable(file: &Path) -> Option<String> {
     is_world_readable(file).then(|| {
+        let advice = if is_borrowed_keyring(file) {
+            let word = shell_quote(&file.to_string_lossy());
+            format!(
+                "once neither ceph.keyring nor another client depends on that, run: chmod o= {word}"
+            )
+        } else {
+            format!("run: {}", command_to_restrict(file, has_service_group()))
+        };
         format!(
-            "everybody on this machine may read {}; run: {}",
-            file.display(),
-            command_to_restrict(file)
+            "everybody on this machine may read {}; {advice}",
+            file.display()
         )
     })
 }
 
-/// Works for every file. Mode 600 would stop the alerts if the service reads the file itself.
-pub(crate) fn command_to_restrict(file: &Path) -> String {
+/// Only the packages create the group. Without them, petanotify runs as root or as the file's owner.
+fn has_service_group() -> bool {
+    let is_listed = |groups: String| groups.lines().any(|it| it.starts_with("petanotify:"));
+    // The group may also come from a directory service.
+    fs::read_to_string("/etc/group").is_ok_and(is_listed) || Path::new(PACKAGED_UNIT).exists()
+}
+
+/// Where the service reads the file itself, mode 600 would stop the alerts.
+fn command_to_restrict(file: &Path, has_service_group: bool) -> String {
     let word = shell_quote(&file.to_string_lossy());
-    format!("chgrp petanotify {word} && chmod 640 {word}")
+    if has_service_group {
+        format!("chgrp petanotify {word} && chmod 640 {word}")
+    } else {
+        format!("chmod 600 {word}")
+    }
 }
 
 /// Returns whether everybody may read the file, and enter all folders above it.
@@ -68,6 +89,9 @@ fn permission_advice(file: &Path) -> String {
     if let Some(advice) = proxmox::advise_copy(file) {
         return advice;
     }
+    if is_borrowed_keyring(file) {
+        return USE_OWN_KEY.to_owned();
+    }
     let word = shell_quote(&file.to_string_lossy());
     let Ok(data) = fs::metadata(file) else {
         return format!(
@@ -80,7 +104,7 @@ fn permission_advice(file: &Path) -> String {
     if data.gid() != 0 && data.mode() & 0o040 != 0 {
         return format!("run: usermod --append --groups \"$(stat -Lc %G {word})\" petanotify");
     }
-    format!("run: {}", command_to_restrict(file))
+    format!("run: {}", command_to_restrict(file, true))
 }
 
 #[cfg(test)]
@@ -90,6 +114,32 @@ mod tests {
     use std::os::unix::fs::{PermissionsExt as _, chown};
 
     use super::*;
+
+    #[test]
+    fn command_names_the_group_only_where_it_exists() {
+        let commands = [true, false].map(|it| command_to_restrict(Path::new("/a"), it));
+        assert_eq!(
+            commands,
+            ["chgrp petanotify /a && chmod 640 /a", "chmod 600 /a"]
+        );
+    }
+
+    #[test]
+    fn keyring_of_another_user_is_not_handed_to_the_service() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("key");
+        for (user, is_borrowed) in [("admin", true), ("cinder", true), ("petanotify", false)] {
+            fs::write(&file, format!("[client.{user}]\nkey = AAAA\n")).unwrap();
+            let unreadable = format!("/missing/ceph.client.{user}.keyring");
+            for path in [&file, Path::new(&unreadable)] {
+                assert_eq!(
+                    permission_advice(path) == USE_OWN_KEY,
+                    is_borrowed,
+                    "{path:?}"
+                );
+            }
+        }
+    }
 
     #[test]
     #[ignore = "needs root"]

@@ -737,7 +737,7 @@ fn secret_that_everybody_may_read_is_a_warning() {
     folder.set_mode("secret", 0o644);
     let warnings = folder.load(&[]).warnings;
     assert!(
-        warnings.len() == 1 && warnings[0].contains("run: chgrp petanotify "),
+        warnings.len() == 1 && warnings[0].contains("may read") && warnings[0].contains("chmod 6"),
         "{warnings:?}"
     );
 }

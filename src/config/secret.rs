@@ -16,8 +16,11 @@ use crate::safe_fs;
 
 /// The Ceph user that the manual recommends. If this user has a keyring, systemd passes it to the
 /// service.
-const CEPH_NAME: &str = "client.petanotify";
+pub(crate) const CEPH_NAME: &str = "client.petanotify";
 pub(crate) const OWN_KEYRING: &str = "/etc/ceph/ceph.client.petanotify.keyring";
+/// The advice for a borrowed key. New rights for its user, or for its file, could stop other clients.
+pub(crate) const USE_OWN_KEY: &str = "give petanotify a key of its own, remove ceph.keyring, and set ceph.name to client.petanotify: \
+    `(umask 077 && ceph auth get-or-create client.petanotify mon 'allow r' mgr 'allow r' -o /etc/ceph/ceph.client.petanotify.keyring)`";
 /// The Ceph user that the `ceph` command uses by default.
 const CEPH_ADMIN: &str = "client.admin";
 
@@ -129,7 +132,7 @@ fn find_keyring(raw: &mut RawSettings, environment: &Environment) {
 /// Sets `ceph.name` to the only user in `ceph.keyring`. Ceph would look there for `client.admin`.
 fn find_name_in_keyring(raw: &mut RawSettings) {
     if !raw.is_set(key!("ceph.name"))
-        && let [name] = &users_in_keyring(raw).unwrap_or_default()[..]
+        && let [name] = &configured_users(raw).unwrap_or_default()[..]
         && name.starts_with("client.")
         && name != CEPH_ADMIN
     {
@@ -139,10 +142,23 @@ fn find_name_in_keyring(raw: &mut RawSettings) {
 }
 
 /// Returns `None` if `ceph.keyring` cannot be read.
-fn users_in_keyring(raw: &RawSettings) -> Option<Vec<String>> {
+fn configured_users(raw: &RawSettings) -> Option<Vec<String>> {
+    users_in_keyring(&raw.value::<Option<PathBuf>>(key!("ceph.keyring"))?)
+}
+
+/// Returns whether the file is a keyring that other clients of Ceph may need. If it cannot be read,
+/// its name decides.
+pub(super) fn is_borrowed_keyring(file: &Path) -> bool {
+    let name = file.file_name().unwrap_or_default().to_string_lossy();
+    match users_in_keyring(file) {
+        Some(users) => (users.iter()).any(|it| it.starts_with("client.") && it != CEPH_NAME),
+        None => name.contains("client.") && name.ends_with(".keyring") && !name.contains(CEPH_NAME),
+    }
+}
+
+fn users_in_keyring(file: &Path) -> Option<Vec<String>> {
     const MAX_BYTES: u64 = 64 * 1024;
-    let file: Option<PathBuf> = raw.value(key!("ceph.keyring"));
-    let bytes = safe_fs::read_prefix(&file.filter(|it| it.is_file())?, MAX_BYTES).ok()?;
+    let bytes = safe_fs::read_prefix(Some(file).filter(|it| it.is_file())?, MAX_BYTES).ok()?;
     let text = String::from_utf8_lossy(&bytes);
     let sections = text
         .lines()
@@ -150,18 +166,19 @@ fn users_in_keyring(raw: &RawSettings) -> Option<Vec<String>> {
     Some(sections.map(str::to_owned).collect())
 }
 
-/// `ceph -o` overwrites its file, so that must be missing, or be known to have no other user's key.
+/// `ceph -o` empties its file, so that must be missing, or be known to have no other user's key.
 pub(super) fn key_renewal(raw: &RawSettings) -> Option<KeyRenewal> {
-    let name = raw.text(key!("ceph.name"));
-    let user = name.clone().unwrap_or_else(|| CEPH_NAME.to_owned());
     let is_configured = raw.is_in_file(key!("ceph.keyring"));
-    let file = match original_keyring(raw) {
+    let file = match (
+        raw.text(key!("ceph.name")).as_deref(),
+        original_keyring(raw),
+    ) {
         // With the admin keyring or none, the service prefers its own as soon as that exists.
-        _ if name.is_none() && !is_configured => OWN_KEYRING.into(),
-        None if user == CEPH_NAME => OWN_KEYRING.into(),
-        Some(file) if user != CEPH_ADMIN => {
-            let is_own = match users_in_keyring(raw) {
-                Some(users) => users.iter().all(|it| *it == user),
+        (None, _) if !is_configured => OWN_KEYRING.into(),
+        (Some(CEPH_NAME), None) => OWN_KEYRING.into(),
+        (None | Some(CEPH_NAME), Some(file)) => {
+            let is_own = match configured_users(raw) {
+                Some(users) => users.iter().all(|it| it == CEPH_NAME),
                 None => file.try_exists().is_ok_and(|it| !it),
             };
             is_own.then_some(file)?
@@ -170,7 +187,7 @@ pub(super) fn key_renewal(raw: &RawSettings) -> Option<KeyRenewal> {
     };
     let conf = raw.value::<Option<PathBuf>>(key!("ceph.conf"));
     let conf = conf.filter(|_| is_configured && raw.is_in_file(key!("ceph.conf")));
-    Some(KeyRenewal { user, file, conf })
+    Some(KeyRenewal { file, conf })
 }
 
 /// The packaged unit copies each keyring from the file of the same name in `/etc/ceph`.

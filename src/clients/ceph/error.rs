@@ -12,7 +12,7 @@ use rustix::io::Errno;
 
 use super::question::{Question, last_line};
 use crate::clients::process::Stream;
-use crate::config::secret::OWN_KEYRING;
+use crate::config::secret::{CEPH_NAME, OWN_KEYRING, USE_OWN_KEY};
 use crate::config::{self, KeyRenewal, Via};
 use crate::error::ClientError;
 use crate::facts::NO_MONITOR;
@@ -238,15 +238,15 @@ fn advice_for_stderr(settings: &config::Ceph, code: Option<i32>, stderr: &str) -
             )
         } else if says("EACCES") {
             // Ceph accepts the key, but the user lacks a permission. `ceph auth caps` can grant it,
-            // but revokes all other permissions of the user. So do not recommend that command for
-            // client.admin, whose permissions other programs need.
-            match own.filter(|own| *own != "client.admin") {
-                Some(own) => format!(
-                    "{own} lacks the right to ask this; `ceph auth caps {own} mon 'allow r' mgr 'allow r'` gives it that right alone"
-                ),
-                None => format!(
-                    "{name} lacks the right to ask this; `ceph auth get {name}` lists its rights"
-                ),
+            // but revokes all other permissions of the user, which other clients may need.
+            if name == CEPH_NAME {
+                format!(
+                    "{name} lacks the right to ask this; `ceph auth caps {name} mon 'allow r' mgr 'allow r'` gives it that right alone"
+                )
+            } else {
+                format!(
+                    "{name} lacks the right to ask this, and other clients may need it as it is; {USE_OWN_KEY}"
+                )
             }
         } else if (code == Some(13) || says("[errno 13]"))
             && own.is_none()
@@ -257,16 +257,16 @@ fn advice_for_stderr(settings: &config::Ceph, code: Option<i32>, stderr: &str) -
                 "this user may not use {name}, and only root and the service get the key in {OWN_KEYRING}: run this as root"
             )
         } else if code == Some(13) || says("[errno 13]") {
+            let print = format!(
+                "`ceph auth get {}` prints the current key",
+                shell_quote(name)
+            );
+            let remedy = match &settings.key_renewal {
+                Some(renewal) => advice_for_new_key(renewal),
+                None => format!("{print}. Or {USE_OWN_KEY}"),
+            };
             format!(
-                "may this user read the keyring of {name}{keyring}, and does it hold the key that Ceph knows? \
-             {}",
-                settings.key_renewal.as_ref().map_or_else(
-                    || format!(
-                        "`ceph auth get {}` prints the current key",
-                        shell_quote(name)
-                    ),
-                    advice_for_new_key
-                )
+                "may this user read the keyring of {name}{keyring}, and does it hold the key that Ceph knows? {remedy}"
             )
         } else if says("[errno 2]") || says("[errno 22]") {
             format!(
@@ -281,12 +281,12 @@ fn advice_for_stderr(settings: &config::Ceph, code: Option<i32>, stderr: &str) -
 /// The command is step 1 of the guide.
 fn advice_for_new_key(renewal: &KeyRenewal) -> String {
     let quote_path = |path: &Path| shell_quote(&path.to_string_lossy());
-    let (user, file) = (shell_quote(&renewal.user), quote_path(&renewal.file));
+    let file = quote_path(&renewal.file);
     let conf = renewal.conf.as_deref();
     let conf = conf.map_or(String::new(), |it| format!(" -c {}", quote_path(it)));
     format!(
-        "`(umask 077; ceph auth get-or-create {user} mon 'allow r' mgr 'allow r' -o {file}{conf})` saves the current key. \
+        "`(umask 077; ceph auth get-or-create {CEPH_NAME} mon 'allow r' mgr 'allow r' -o {file}{conf})` saves the current key. \
          A standby needs it, too. If that fails because Ceph knows the user with other rights, run \
-         `ceph auth caps {user} mon 'allow r' mgr 'allow r'{conf}`, and repeat it"
+         `ceph auth caps {CEPH_NAME} mon 'allow r' mgr 'allow r'{conf}`, and repeat it"
     )
 }

@@ -628,7 +628,6 @@ fn failure_is_reported_in_the_words_of_the_cli_and_what_to_do() {
         keyring: Some(PathBuf::from("/run/credentials/k")),
         original_keyring: Some(PathBuf::from("/etc/k")),
         key_renewal: Some(config::KeyRenewal {
-            user: "client.petanotify".to_owned(),
             file: PathBuf::from("/etc/k"),
             conf: None,
         }),

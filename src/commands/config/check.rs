@@ -16,7 +16,6 @@ pub(crate) mod service;
 mod standby;
 
 use std::io::{self, ErrorKind};
-use std::path::Path;
 use std::thread;
 
 use serde::{Deserialize, Serialize};
@@ -26,7 +25,7 @@ use crate::cli::OutputFormat;
 use crate::clients::heartbeat;
 use crate::clients::process::join_or_panic;
 use crate::commands::wording;
-use crate::config::access::{command_to_restrict, is_world_readable};
+use crate::config::access::warn_if_world_readable;
 use crate::config::environment::Environment;
 use crate::config::proxmox;
 use crate::console::Console;
@@ -164,19 +163,10 @@ pub(crate) fn check_as_service(
 /// Warns of the service's secrets that everybody may read or that are in `/etc/pve`, unless `found`
 /// contains that warning. The service itself sees only the private copies that systemd makes.
 fn check_credential_files(service: &ServiceUnit, found: &[Diagnostic]) -> Vec<Diagnostic> {
-    let check = |file: &Path| {
-        if let Some(warning) = proxmox::warn_if_in_mount(file) {
-            return Some(FILE.warning(split_advice(&warning), ""));
-        }
-        is_world_readable(file).then(|| {
-            FILE.warning(
-                format!("everybody on this machine may read {}", file.display()),
-                &format!("Run: {}", command_to_restrict(file)),
-            )
-        })
-    };
-    let warnings = service.secret_files().into_iter().filter_map(check);
-    warnings
+    let files = service.secret_files().into_iter();
+    files
+        .filter_map(|it| proxmox::warn_if_in_mount(it).or_else(|| warn_if_world_readable(it)))
+        .map(|warning| FILE.warning(split_advice(&warning), ""))
         .filter(|warning| found.iter().all(|other| other.detail != warning.detail))
         .collect()
 }

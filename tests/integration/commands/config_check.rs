@@ -822,7 +822,12 @@ fn password_that_everybody_may_read_is_a_warning_of_its_own() {
     let cluster = cluster();
     let password = cluster.file("password", PASSWORD, 0o644);
     let file = password.display();
-    let chmod = format!("Run: chgrp petanotify {file} && chmod 640 {file}");
+    let groups = std::fs::read_to_string("/etc/group").unwrap();
+    let chmod = if groups.contains("\npetanotify:") {
+        format!("Run: chgrp petanotify {file} && chmod 640 {file}")
+    } else {
+        format!("Run: chmod 600 {file}")
+    };
     let found = Found::by(&cluster);
     let words = "everybody on this machine may read";
     found

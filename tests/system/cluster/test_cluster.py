@@ -1081,7 +1081,8 @@ class ConfigCheckScenarios(Scenario):
         self.ceph.create_key(name, keyring, "mon", 'allow command "mon metadata"')
         found = self.found(failed=["ceph cluster"])
         self.expect(found["ceph cluster"], "EACCES")
-        self.assertIn(f"ceph auth caps {name} mon 'allow r' mgr 'allow r'", found["ceph cluster"]["advice"])
+        self.assertIn("ceph auth get-or-create client.petanotify mon", found["ceph cluster"]["advice"])
+        self.assertNotIn("auth caps", found["ceph cluster"]["advice"])
         self.ceph.command("auth", "caps", name, "mon", "allow r")
         self.found()
 

@@ -924,6 +924,25 @@ class Service(OnMachine):
             self.assertEqual(self.machine.run("find", *secrets, "-perm", "-o=r").stdout, "", said)
             self.expect_mail("osd.2")
 
+    def test_borrowed_key(self):
+        """for the admin keyring or another client's, the advice is an own key, and leaves that keyring as it is"""
+        admin = self.ceph.folder / "client.admin.keyring"
+        self.put_keyring(ADMIN_KEYRING, admin)
+        cinder = "/etc/ceph/ceph.client.cinder.keyring"
+        self.machine.write(cinder, admin.read_text().replace("client.admin", "client.cinder"), mode=0o640)
+        self.machine.run("chgrp", "petanotify", cinder)
+        look = f"ls -l {ADMIN_KEYRING} {cinder}; cat {ADMIN_KEYRING} {cinder}"
+        before = self.machine.shell(look).stdout
+        for keyring in (ADMIN_KEYRING, cinder):
+            self.machine.run("rm", "--force", OWN_KEYRING)
+            self.configure(self.settings(ceph={"keyring": keyring}))
+            advice = self.failures()["ceph cluster"]
+            self.assertNotRegex(advice, "chgrp|usermod|auth caps")
+            self.machine.shell(re.search(r"\(umask .*?\)", advice)[0])
+            self.configure(self.settings(ceph={"name": "client.petanotify"}))
+            self.assertEqual(self.start(), "")
+        self.assertEqual(self.machine.shell(look).stdout, before)
+
     def test_replaced_key(self):
         """after the key is replaced, the command in the mail lets the next pass check again"""
         self.put_keyring(ADMIN_KEYRING, self.ceph.folder / "client.admin.keyring")
@@ -1149,6 +1168,34 @@ class Service(OnMachine):
         self.assertEqual(self.senders(), ["PetaSAN"])
 
 
+class Tarball(OnMachine):
+    """The tarball, on a machine without the package's user and units."""
+
+    root = "/"
+
+    def test_advice_under_cron(self):
+        """the commands of config check close a secret, and let a real cron send an alert"""
+        machine, ceph = self.machine, cluster().ceph
+        machine.shell("rm -rf /etc/ceph /etc/petanotify /var/lib/petanotify; ! getent group petanotify")
+        (tarball,) = DIST.glob("*.tar.gz")
+        shutil.copy(tarball, machine.path("/root"))
+        (unpack,) = [it for it in shell_blocks("man/install.md") if "tar -xf" in it]
+        machine.shell(f"cd /root && {unpack}")
+        machine.write("/etc/ceph/ceph.conf", re.sub(r"(?m)^keyring = .*\n", "", ceph.conf.read_text()))
+        machine.write(OWN_KEYRING, ceph.readonly_keyring.read_text(), mode=0o600)
+        self.configure(self.settings())
+        machine.run("chmod", "644", PASSWORD)
+        checks = json.loads(machine.shell("petanotify config check --json").stdout)["checks"]
+        advice = {it["section"]: it["advice"] for it in checks if it["outcome"] == "warning"}
+        machine.shell(advice["config"].removeprefix("Run: "))
+        self.assertEqual(machine.run("find", PASSWORD, "-perm", "-o=r").stdout, "")
+        machine.write("/etc/cron.d/petanotify", advice["timer"].splitlines()[-1].strip() + "\n")
+        ceph.kill_osd(2)
+        machine.run("systemctl", "start", "cron")
+        wait_until(lambda: self.mail.read("ops"), "the mail of a run by cron", limit=200)
+        self.assertIn("osd.2", self.subjects()[0])
+
+
 class Proxmox(OnMachine):
     """The service on a machine whose ceph.conf is a link into the mount /etc/pve."""
 
@@ -1322,7 +1369,7 @@ def load_tests(loader, standard, _pattern):
         if name in CLEAN_SUITES:
             classes.append(type(f"OldSystemd_{name}", (OldSystemd,), {"suite": name, "release": release}))
     # Removal comes last, because it may have to wait for the build of the last release.
-    classes += [Service, Proxmox, Removal]
+    classes += [Service, Tarball, Proxmox, Removal]
     for name in CEPH_SUITES:
         # No Postfix or Ansible there.
         there = {"root": make_root(name, "ceph-common"), "test_fallback": None, "test_ansible": None}

@@ -13,6 +13,7 @@ use crate::config::environment::Environment;
 use crate::config::petasan::FOLDER as PETASAN_FOLDER;
 use crate::logging::Log;
 use crate::runtime::as_service::{Privileges, SERVICE_CONFIG, journal_errors};
+use crate::text::shell_quote;
 
 const RIGHTS: Subject = Subject("service", "rights");
 const PASS: Subject = Subject("service", "last pass");
@@ -20,9 +21,6 @@ const TIMER: Subject = Subject("timer", "timer");
 const CRON: Subject = Subject("timer", "cron");
 
 const CRON_FILE: &str = "/etc/cron.d/petanotify";
-
-const CRON_LINE: &str = "If cron runs, write this line into /etc/cron.d/petanotify:\n  \
-                         * * * * * root timeout -k35 270 petanotify check 2>&1|logger -t petanotify";
 
 const WHY: &str = "What systemd says about it:\n  systemctl status petanotify.service";
 
@@ -152,20 +150,34 @@ fn check_crash_reports(shown: &str) -> Option<Diagnostic> {
     is_off.then(|| Subject("petasan", "crashes").warning(message, advice))
 }
 
+/// Names the program by its path, because cron's `PATH` lacks `/usr/local/bin`.
+fn advise_cron() -> String {
+    let program = std::env::current_exe().unwrap_or_else(|_| "petanotify".into());
+    // cron takes % for a line break.
+    let program = shell_quote(&program.to_string_lossy()).replace('%', "\\%");
+    format!(
+        "If cron runs, write this line into {CRON_FILE}:\n  \
+         * * * * * root timeout -k35 270 {program} check 2>&1|logger -t petanotify"
+    )
+}
+
 fn check_timer(shown: Option<&str>, has_cron_file: bool) -> Diagnostic {
     let Some(shown) = shown else {
         return if has_cron_file {
             CRON.ok("systemd does not run here, and cron has its file")
         } else {
             let message = format!("systemd does not run here, and there is no {CRON_FILE}");
-            CRON.warning(message, CRON_LINE)
+            CRON.warning(message, &advise_cron())
         };
     };
     let state = match property(shown, "LoadState") {
         Some("not-found") if has_cron_file => {
             return CRON.ok("petanotify.timer is not installed, and cron has its file");
         }
-        Some("not-found") => "not installed",
+        Some("not-found") => {
+            let message = "petanotify.timer is not installed, so nothing starts a run";
+            return TIMER.warning(message, &advise_cron());
+        }
         _ => property(shown, "ActiveState").unwrap_or("unknown"),
     };
     let is_enabled = property(shown, "UnitFileState") == Some("enabled");
