@@ -96,6 +96,7 @@ pub(crate) enum Action {
     FindGroups,
     CheckNetworkThenManager,
     LowerMinSize(Name),
+    RestoreMinSize(Name),
     MarkOut(Vec<OsdId>),
     MarkDown(Vec<OsdId>),
     ChangeRule(Name),

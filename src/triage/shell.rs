@@ -8,7 +8,7 @@ pub(crate) use self::command::{
     COMMAND_COLUMNS, Command, Line, Needs, Place, PoolSetting, QuotaKind, Word,
 };
 pub(super) use self::daemons::{
-    Instance, Platform, inspect_disks, kernel_logs, mark_down, mark_out,
+    Instance, Platform, inspect_disks, kernel_logs, mark_down, mark_out, start_failed_daemons,
 };
 use crate::facts::Application;
 use crate::monitor::codes::CodeStep;
@@ -57,13 +57,13 @@ pub(super) fn of_code(step: CodeStep, names: &Names) -> Vec<Command> {
         Step::BackfillFull => vec![OsdUsage],
         Step::Capabilities => vec![SetCapabilities],
         Step::CephadmLog => vec![CephadmLog],
-        Step::Certificate => vec![CheckCertificates],
+        Step::Certificate => vec![HealthDetail],
         Step::CheckDisk => vec![DevicesOfOsd(osd)],
         Step::Clocks => vec![TimeStatus],
         Step::Crashes => vec![ArchiveCrashes, NewCrashes],
         Step::CrushRule => vec![CrushTree],
         Step::Damage => vec![HealthDetail],
-        Step::FailedDaemon => vec![ListDaemons, StartDaemon(Word::default())],
+        Step::FailedDaemon => vec![ListDaemons, RestartDaemon(Word::default())],
         Step::FailingDisks => vec![ListDevices],
         Step::FsDegraded | Step::MdsDamage => vec![FileSystemStatus],
         Step::FsReadOnly => vec![Platform::default().metadata_server_log(names)],
@@ -86,7 +86,7 @@ pub(super) fn of_code(step: CodeStep, names: &Names) -> Vec<Command> {
         Step::StartOsds => vec![OsdsDown],
         Step::Unfound => vec![UnfoundObjects(group)],
         Step::Unpause => vec![Unpause],
-        Step::Upgrade => vec![ResumeUpgrade],
+        Step::Upgrade => vec![ResumeUpgrade, StopUpgrade],
         Step::Versions => vec![Versions],
         _ => Vec::new(),
     }

@@ -1,8 +1,9 @@
 //! Finds the commands in a text, so that a mail can set them apart for copying.
 
 /// The programs whose commands mails suggest.
-const PROGRAMS: [&str; 7] = [
+const PROGRAMS: [&str; 8] = [
     "ceph ",
+    "cephadm unit ",
     "consul ",
     "df ",
     "petanotify ",
@@ -21,8 +22,8 @@ const WITHIN_SENTENCES: [&str; 22] = [
     "ceph fs status",
     "ceph health detail",
     "ceph log last cephadm",
-    "ceph orch certmgr cert check",
     "ceph orch ps",
+    "ceph orch upgrade resume",
     "ceph osd blocked-by",
     "ceph osd df tree",
     "ceph osd perf",

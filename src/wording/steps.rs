@@ -83,6 +83,10 @@ pub(crate) fn describe_step(catalog: &Catalog, step: &Step) -> StepText {
         ..0,
         step.lines.iter().flat_map(|it| format_line(catalog, it)),
     );
+    if step.commands().any(Command::restarts_container) {
+        let hint = tr!(catalog, "not-by-orchestrator", orch = "ceph orch");
+        described.commands.push(format!("# {hint}"));
+    }
     if step.commands().any(Command::runs_cephadm) {
         let hint = [tr!(catalog, "without-cephadm"), CEPHADM_SCRIPT.to_owned()];
         described.commands.extend(hint.map(|it| format!("# {it}")));
@@ -179,6 +183,7 @@ pub(crate) fn sentence(catalog: &Catalog, step: &Step) -> String {
         FindGroups => tr!(catalog, "step-find-group", command),
         CheckNetworkThenManager => tr!(catalog, "step-manager-or-network", command),
         LowerMinSize(pool) => tr!(catalog, "step-min-size", pool = quote_word(catalog, pool)),
+        RestoreMinSize(pool) => tr!(catalog, "step-restore-min-size", pool = quote_word(catalog, pool)),
         MarkOut(osds) => tr!(catalog, "step-mark-out", number = osds.len(), ids = ranges(osds)),
         MarkDown(osds) => tr!(catalog, "step-mark-down", ids = ranges(osds)),
         ChangeRule(pool) => tr!(catalog, "step-change-rule", pool = quote_word(catalog, pool)),

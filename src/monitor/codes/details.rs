@@ -99,7 +99,7 @@ pub(crate) fn host_with_noout(line: &str) -> Option<&str> {
     flags.split(',').any(|it| it == "noout").then_some(host)
 }
 
-/// cephadm's kinds of daemons through which no request of a client passes.
+/// cephadm's kinds of daemons through which no request of a storage client passes.
 #[rustfmt::skip]
 const AUXILIARY_DAEMONS: &[&str] = &[
     "crash",
@@ -107,6 +107,7 @@ const AUXILIARY_DAEMONS: &[&str] = &[
     "alertmanager", "grafana", "prometheus", "snmp-gateway",
     "alloy", "loki", "promtail",
     "elasticsearch", "jaeger-agent", "jaeger-collector", "jaeger-query",
+    "mgmt-gateway", "node-proxy", "oauth2-proxy",
 ];
 
 /// A daemon that cephadm reports as failed.

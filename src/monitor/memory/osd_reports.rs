@@ -218,7 +218,7 @@ impl OsdReports {
         }
         let message = format!(
             "ceph osd last-stat-seq: the active manager hears of no OSD: no counter has moved for \
-             {} or more; can the OSDs reach it (ports 6800-7568)? look with: ceph mgr stat",
+             {} or more; can the OSDs reach it (ports 6800-7568)? look with: ceph mgr dump",
             format_duration(MANAGER_DEAF)
         );
         Err(CheckError::new(CheckErrorKind::DeafManager, message))

@@ -89,7 +89,7 @@ pub fn check_plausible(usage: Usage) -> Result<(), CheckError> {
             CheckErrorKind::NoManager,
             format!(
                 "ceph status: {NO_MANAGER} (mgrmap.available is false), so its figures are stale; \
-                 look with: ceph mgr stat"
+                 look with: ceph mgr dump"
             ),
         ),
         (true, 0, 0) => (
@@ -100,7 +100,7 @@ pub fn check_plausible(usage: Usage) -> Result<(), CheckError> {
             CheckErrorKind::DeafManager,
             format!(
                 "{NO_SIZE}: the active manager hears of no OSD, though {up} are up; \
-                 can they reach it (ports 6800-7568)? look with: ceph mgr stat"
+                 can they reach it (ports 6800-7568)? look with: ceph mgr dump"
             ),
         ),
         (true, ..) => return Ok(()),

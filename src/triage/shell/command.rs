@@ -86,14 +86,12 @@ pub(crate) enum Command {
 
     // cephadm.
     ListDaemons,
-    StartDaemon(Word),
-    /// Runs on the host, because `ceph orch daemon restart` refuses during an outage (Ceph 20).
+    /// Runs on the host. `ceph orch daemon start` only prints "Scheduled" while cephadm is paused or
+    /// the service is unmanaged (Ceph 18.2), and `restart` refuses during an outage (Ceph 20).
     RestartDaemon(Word),
-    StartOsdDaemons(OsdList),
     RestartOsdDaemons(OsdList),
-    StartService(Word),
     ResumeUpgrade,
-    CheckCertificates,
+    StopUpgrade,
     CheckHost(Word),
     ExitMaintenanceMode(Word),
     CephadmLog,
@@ -197,13 +195,10 @@ impl Command {
             SetCapabilities             => (Monitors, "ceph auth caps NAME CAPABILITIES".into()),
 
             ListDaemons                 => (Manager,  "ceph orch ps".into()),
-            StartDaemon(name)           => (Manager,  format!("ceph orch daemon start {name}")),
             RestartDaemon(name)         => (Nothing,  format!("cephadm unit restart --name {name}")),
-            StartOsdDaemons(ids)        => (Manager,  format!("for i in {ids}; do ceph orch daemon start osd.$i; done")),
             RestartOsdDaemons(ids)      => (Nothing,  format!("for i in {ids}; do cephadm unit restart -n osd.$i; done")),
-            StartService(name)          => (Manager,  format!("ceph orch start {name}")),
             ResumeUpgrade               => (Manager,  "ceph orch upgrade resume".into()),
-            CheckCertificates           => (Manager,  "ceph orch certmgr cert check".into()),
+            StopUpgrade                 => (Manager,  "ceph orch upgrade stop".into()),
             CheckHost(host)             => (Manager,  format!("ceph cephadm check-host {host}")),
             ExitMaintenanceMode(host)   => (Manager,  format!("ceph orch host maintenance exit {host}")),
             CephadmLog                  => (Monitors, "ceph log last cephadm".into()),
@@ -244,10 +239,14 @@ impl Command {
     }
 
     pub(crate) fn runs_cephadm(&self) -> bool {
-        use Command::{ContainerOsdDisks, DaemonLog, RestartDaemon, RestartOsdDaemons};
+        self.restarts_container()
+            || matches!(self, Command::ContainerOsdDisks | Command::DaemonLog(_))
+    }
+
+    pub(crate) fn restarts_container(&self) -> bool {
         matches!(
             self,
-            ContainerOsdDisks | DaemonLog(_) | RestartDaemon(_) | RestartOsdDaemons(_)
+            Command::RestartDaemon(_) | Command::RestartOsdDaemons(_)
         )
     }
 

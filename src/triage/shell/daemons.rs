@@ -6,8 +6,9 @@ use super::command::{Command, Line, OsdList, Word};
 use crate::facts::{Deployment, OsdId, Stop};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::codes::CodeStep;
-use crate::monitor::codes::details::Names;
+use crate::monitor::codes::details::{FailedDaemon, Names};
 use crate::monitor::problems::entity::Name;
+use crate::text::sanitize_name;
 use crate::triage::reader::Watcher;
 
 /// A step has at most this many commands: one for each of the 20 hosts that a mail lists, and one
@@ -53,9 +54,7 @@ impl Service {
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Platform {
     deployment: Option<Deployment>,
-    lacks_manager: bool,
     is_nautilus: bool,
-    has_host_in_maintenance: bool,
     pub is_petasan: bool,
 }
 
@@ -72,9 +71,7 @@ impl Platform {
         let diagnosis = &cluster.diagnosis;
         Platform {
             deployment: diagnosis.deployment,
-            lacks_manager: cluster.situation().has_no_manager(),
             is_nautilus: diagnosis.is_nautilus,
-            has_host_in_maintenance: cluster.maintenance_mode.hosts().next().is_some(),
             is_petasan: watcher.is_on_petasan,
         }
     }
@@ -120,6 +117,7 @@ impl Platform {
         }
     }
 
+    /// `start` would leave a frozen manager frozen.
     pub(crate) fn start_managers(self, managers: &[Instance<'_>]) -> Vec<Line> {
         self.start_instances(MANAGERS, managers, Command::RestartAllUnits)
     }
@@ -135,7 +133,7 @@ impl Platform {
         let are_few = (1..=MAX_WITHOUT_LOOP).contains(&instances.len());
         match self.deployment {
             Some(Deployment::Systemd) if are_few => start_each_unit(service, instances),
-            Some(Deployment::Cephadm) if are_few => start_containers(service, instances),
+            Some(Deployment::Cephadm) if are_few => start_containers(service, instances, for_all),
             _ => start_all(self.deployment, service, for_all),
         }
     }
@@ -189,19 +187,8 @@ impl Platform {
         }
     }
 
-    pub(crate) fn start_metadata_servers(
-        self,
-        file_systems: &BTreeSet<Name>,
-        servers: &[Instance<'_>],
-    ) -> Vec<Line> {
-        // `ceph orch start` would also start the servers on a host in maintenance mode.
-        if self.deployment != Some(Deployment::Cephadm) || self.has_host_in_maintenance {
-            return self.start_instances(METADATA_SERVERS, servers, Command::StartAllUnits);
-        }
-        file_systems
-            .iter()
-            .map(|it| Command::StartService(Word::new(format!("mds.{it}"))).into())
-            .collect()
+    pub(crate) fn start_metadata_servers(self, servers: &[Instance<'_>]) -> Vec<Line> {
+        self.start_instances(METADATA_SERVERS, servers, Command::StartAllUnits)
     }
 
     pub(crate) fn restart_metadata_server(self, name: &str, host: Option<&Name>) -> Option<Line> {
@@ -223,8 +210,8 @@ impl Platform {
         })
     }
 
-    /// Follows the commands of [`Platform::start_osds`]. `ceph orch` runs on a host with the admin
-    /// key, which need not be the host of the OSD.
+    /// Follows the commands of [`Platform::start_osds`]. With cephadm, each of those names its
+    /// host, so this one does too.
     pub(crate) fn log_after_start(self, osd: OsdId, host: &Name) -> Option<Line> {
         let log = self.osd_log(osd)?;
         Some(if log.runs_cephadm() {
@@ -269,16 +256,7 @@ impl Platform {
                 .collect()
         };
         if_they_fit(match (self.deployment?, machines) {
-            (Deployment::Cephadm, _) if may_hang || self.lacks_manager => {
-                after_reset(OSDS, on_hosts(&restart_daemons))
-            }
-            (Deployment::Cephadm, _) if all.len() <= MAX_WITHOUT_LOOP => all
-                .iter()
-                .map(|osd| Command::StartDaemon(Word::new(osd)).into())
-                .collect(),
-            (Deployment::Cephadm, _) => in_lines(&all, |ids| {
-                Command::StartOsdDaemons(OsdList(ids.to_vec())).into()
-            }),
+            (Deployment::Cephadm, _) => after_reset(OSDS, on_hosts(&restart_daemons)),
             (Deployment::Systemd, [_]) => {
                 let reset =
                     Some(Command::ResetUnit(Word::osd_units(&all)).into()).filter(Line::fits);
@@ -304,6 +282,21 @@ impl Platform {
         };
         Some(command.on(host))
     }
+}
+
+/// Starts the daemons that cephadm reports as failed.
+pub(crate) fn start_failed_daemons(daemons: &[FailedDaemon<'_>]) -> Vec<Line> {
+    let start = |daemon: &FailedDaemon<'_>| {
+        let (name, host) = (
+            sanitize_name(daemon.name),
+            sanitize_name(daemon.host).into(),
+        );
+        [
+            Command::ResetUnit(Word::new(format!("ceph-*@{name}.service"))).on(&host),
+            Command::RestartDaemon(Word::new(name)).on(&host),
+        ]
+    };
+    daemons.iter().flat_map(start).collect()
 }
 
 /// Names the disks of a few OSDs, and shows what the kernels of their hosts say.
@@ -376,9 +369,13 @@ fn start_each_unit(service: Service, instances: &[Instance<'_>]) -> Vec<Line> {
         .collect()
 }
 
-fn start_containers(service: Service, instances: &[Instance<'_>]) -> Vec<Line> {
+fn start_containers(
+    service: Service,
+    instances: &[Instance<'_>],
+    start_units: fn(Word) -> Command,
+) -> Vec<Line> {
     let hosts: BTreeSet<Name> = instances.iter().map(|it| it.host.into()).collect();
-    let start = |host| Command::StartAllUnits(service.all_containers()).on(host);
+    let start = |host| start_units(service.all_containers()).on(host);
     let mut lines = after_reset(service, hosts.iter().map(start).collect());
     lines.push(Line {
         command: Command::UnitLog(service.all_containers()),
@@ -387,19 +384,18 @@ fn start_containers(service: Service, instances: &[Instance<'_>]) -> Vec<Line> {
     lines
 }
 
-/// Starts all daemons of a `service` on one machine, and shows their log. `start_units` is for
-/// Ceph's packages.
+/// Starts all daemons of a `service` on one machine, and shows their log.
 fn start_all(
     deployment: Option<Deployment>,
     service: Service,
     start_units: fn(Word) -> Command,
 ) -> Vec<Line> {
-    let (units, start): (_, fn(Word) -> Command) = match deployment {
-        Some(Deployment::Systemd) => (service.all_units(), start_units),
-        Some(Deployment::Cephadm) => (service.all_containers(), Command::StartAllUnits),
+    let units = match deployment {
+        Some(Deployment::Systemd) => service.all_units(),
+        Some(Deployment::Cephadm) => service.all_containers(),
         None => return Vec::new(),
     };
-    [Command::ResetUnit, start, Command::UnitLog]
+    [Command::ResetUnit, start_units, Command::UnitLog]
         .map(|command| command(units.clone()).into())
         .into()
 }
@@ -440,7 +436,7 @@ mod tests {
     fn started(lines: &[Line]) -> Vec<i64> {
         let commands: Vec<String> = lines.iter().map(|it| it.command.to_string()).collect();
         let script = format!(
-            "systemctl() {{ echo \"$@\"; }}; ceph() {{ echo \"$@\"; }}\n{}",
+            "systemctl() {{ echo \"$@\"; }}; cephadm() {{ echo \"$@\"; }}\n{}",
             commands.join("\n")
         );
         let output = process::Command::new("bash")

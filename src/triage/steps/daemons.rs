@@ -89,10 +89,7 @@ pub(super) fn start_metadata_servers(
     } else {
         Action::StartMetadataServers(names).into()
     };
-    step.running(platform.start_metadata_servers(
-        &file_systems_of(cluster, finding),
-        &metadata_servers(cluster, finding),
-    ))
+    step.running(platform.start_metadata_servers(&metadata_servers(cluster, finding)))
 }
 
 pub(super) fn add_steps_for_degraded_file_system(
@@ -114,10 +111,7 @@ pub(super) fn start_metadata_servers_if_none(
     finding: &Finding,
     steps: &mut StepList,
 ) {
-    let lines = platform.start_metadata_servers(
-        &file_systems_of(cluster, finding),
-        &metadata_servers(cluster, finding),
-    );
+    let lines = platform.start_metadata_servers(&metadata_servers(cluster, finding));
     // The step of a worse health check may already start the metadata servers.
     if !steps.already_runs(&lines) {
         steps.push(

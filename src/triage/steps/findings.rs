@@ -11,11 +11,10 @@ use crate::monitor::codes::details::Names;
 use crate::monitor::codes::{self, CodeStep, leading_number, subjects};
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::finding::Finding;
-use crate::text::sanitize_name;
 use crate::triage::action::{Action, Consent, FaultyDisks, Step};
 use crate::triage::groups::CauseGroup;
 use crate::triage::services::hosts_to_power_on;
-use crate::triage::shell::{Command, PoolSetting, Word};
+use crate::triage::shell::{self, Command, PoolSetting, Word};
 use crate::triage::suspects::of_symptoms;
 use crate::triage::suspects::{
     Suspect, are_all_osds_up, of_damage, of_slow_requests, of_stranded_data, osds_with_read_errors,
@@ -49,10 +48,7 @@ pub(super) fn add_steps(
     failed.retain(|it| !context.cluster.maintenance_mode.covers(it.host));
     match (fault.entity, prescribed) {
         _ if !failed.is_empty() => {
-            // Ceph 20 refuses `restart` for a gateway that has failed.
-            let starts = failed
-                .iter()
-                .map(|it| Command::StartDaemon(Word::new(sanitize_name(it.name))));
+            let starts = shell::start_failed_daemons(&failed);
             steps.push(Action::StartFailedDaemons(failed.len()).running(starts));
         }
         (Entity::Gateways(kind), _) => daemons::add_steps_for_gateways(context, *kind, steps),
@@ -169,7 +165,7 @@ fn add_refined(context: Context<'_>, step: CodeStep, finding: &Finding, steps: &
         }
         CodeStep::Repair => add_steps_for_damage(context, finding, steps),
         CodeStep::MissingOsds if are_all_osds_up(cluster) => {
-            steps.extend(for_blocked_groups(context, finding))
+            add_steps_for_blocked_groups(context, finding, steps)
         }
         _ => steps.extend(plain()),
     }
@@ -240,24 +236,27 @@ fn add_steps_for_damage(context: Context<'_>, finding: &Finding, steps: &mut Ste
     );
 }
 
-/// Returns the steps for placement groups that are blocked although all OSDs are up.
-fn for_blocked_groups(context: Context<'_>, finding: &Finding) -> Vec<Step> {
+/// Adds the steps for placement groups that are blocked although all OSDs are up.
+fn add_steps_for_blocked_groups(context: Context<'_>, finding: &Finding, steps: &mut StepList) {
     let cluster = context.cluster;
     if let Some(suspect) = of_stranded_data(cluster) {
-        vec![suspects::step(context, &suspect)]
+        steps.push(suspects::step(context, &suspect));
     } else if cluster.assessment().consequences.is_data_stranded() {
-        as_prescribed(context, CodeStep::QueryGroups, finding)
+        steps.extend(as_prescribed(context, CodeStep::QueryGroups, finding));
     } else if let Some(margin) = pool_below_min_size(cluster) {
-        let command = Command::SetPool(
-            (&margin.pool).into(),
-            PoolSetting::MinSize,
-            Word::new(margin.left),
-        );
-        vec![Action::LowerMinSize(margin.pool.clone()).running([command])]
+        let set = |it| {
+            [Command::SetPool(
+                (&margin.pool).into(),
+                PoolSetting::MinSize,
+                Word::new(it),
+            )]
+        };
+        steps.push(Action::LowerMinSize(margin.pool.clone()).running(set(margin.left)));
+        steps.defer([Action::RestoreMinSize(margin.pool.clone()).running(set(margin.min_size))]);
     } else if let Some(suspect) = of_symptoms(cluster) {
-        vec![suspects::step(context, &suspect)]
+        steps.push(suspects::step(context, &suspect));
     } else {
-        vec![Action::CheckNetworkThenManager.quoting(Command::BlockingOsds)]
+        steps.push(Action::CheckNetworkThenManager.quoting(Command::BlockingOsds));
     }
 }
 

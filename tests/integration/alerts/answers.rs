@@ -288,7 +288,7 @@ fn failed_daemon_is_named_and_no_dead_osd_hides_it() {
     cluster.ceph.details("CEPHADM_FAILED_DAEMON", &[osd, nfs]);
     let said = [
         "a daemon has failed: nfs.a.0.node2.xyz",
-        "ceph orch daemon start nfs.a.0.node2.xyz",
+        "cephadm unit restart --name nfs.a.0.node2.xyz",
     ];
     assert_says(
         &cluster.only_mail_within(17),

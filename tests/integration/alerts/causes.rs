@@ -439,7 +439,11 @@ fn command_is_given_only_where_it_is_certain() {
     let cephadm = json!({"available": true, "modules": ["cephadm"]});
     for (image, manager, step) in [
         ("", None, "on node1: systemctl start ceph-osd@0"),
-        ("ceph:v18", Some(cephadm), "ceph orch daemon start osd.0"),
+        (
+            "ceph:v18",
+            Some(cephadm),
+            "cephadm unit restart --name osd.0",
+        ),
         // Rook, for example.
         ("ceph:v18", None, "Start osd.0. If that fails"),
     ] {

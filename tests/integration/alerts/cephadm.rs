@@ -259,7 +259,7 @@ fn lost_quorum_beside_a_maintenance_starts_its_monitor_before_the_exit() {
         let mail = site.play(3, |it| it.has_quorum = false);
         let (first, later) = steps(&mail).split_once("When the monitors answer").unwrap();
         let said = ["(node1, node2)", "working on node3", "--name mon.node3"];
-        assert_says(first, &said, &["ceph orch"]);
+        assert_says(first, &said, &[EXIT]);
         assert_says(later, &[EXIT], &[]);
     }
 }
@@ -298,6 +298,12 @@ fn stopped_managers_and_monitors_get_commands_that_need_no_ceph() {
     let without_monitors = orchestrated().play(3, |it| it.has_quorum = false);
     for (mail, kind) in [(without_manager, "mgr"), (without_monitors, "mon")] {
         let [reset, start] = start_all(kind);
+        // A manager may be frozen.
+        let start = if kind == "mgr" {
+            start.replace("start", "restart")
+        } else {
+            start
+        };
         assert_says(steps(&mail), &[&reset, &start], &["ceph orch"]);
     }
 }
@@ -361,7 +367,12 @@ fn fail(world: &mut World, daemons: &[&str]) {
 fn failed_daemon_can_wait_only_if_it_is_known_to_serve_no_client() {
     let exporters: Vec<String> = (0..12).map(|it| format!("node-exporter.n{it}")).collect();
     let mut many: Vec<&str> = exporters.iter().map(String::as_str).collect();
-    for daemons in [&["crash.node2"][..], &["grafana.a", "loki.a"], &many] {
+    for daemons in [
+        &["crash.node2"][..],
+        &["grafana.a", "loki.a"],
+        &["mgmt-gateway.a", "node-proxy.a", "oauth2-proxy.a"],
+        &many,
+    ] {
         let mail = orchestrated().play(20, |it| fail(it, daemons));
         let said = ["a daemon has failed", "can read and write everything"];
         assert_says(&mail, &said, &["Today", "unless they depend"]);
@@ -388,7 +399,7 @@ fn daemon_with_clients_is_mailed_if_it_joins_or_replaces_one_without() {
         site.play(20, |it| fail(it, &["crash.node2"]));
         assert_eq!(wait(&site, 300), "");
         let mail = site.play(11, |it| fail(it, daemons));
-        assert_says(&mail, &["Today", "daemon start nfs.a"], &[]);
+        assert_says(&mail, &["Today", "unit restart --name nfs.a # node2"], &[]);
     }
 }
 

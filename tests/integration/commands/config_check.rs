@@ -374,7 +374,7 @@ fn unresponsive_ceph_is_one_line_with_a_hint() {
         "cluster",
         "warning",
         "no manager is active",
-        &["Look with: ceph mgr stat"],
+        &["Look with: ceph mgr dump"],
     );
 
     cluster.ceph.uninstall();

@@ -185,8 +185,10 @@ class Scenarios(unittest.TestCase):
         self.expect_working("rados")
 
     def test_killed_osd(self):
-        """the advised commands start an OSD that systemd has given up, on the host without `cephadm`"""
+        """the advised commands start an OSD that systemd has given up, without `cephadm` and while it is paused"""
         self.begin()
+        self.addCleanup(self.cluster.ceph, "orch resume")
+        self.cluster.ceph("orch pause")
         host = self.hosts["n3"]
         (unit,) = host.units("osd")
 
@@ -210,9 +212,11 @@ class Scenarios(unittest.TestCase):
         self.cluster.wait_until_healthy(limit=WORKS_WITHIN_S)
 
     def test_no_manager(self):
-        """the advised commands start a manager, without the orchestrator"""
+        """the advised commands start a manager without the orchestrator, even one that is frozen"""
         self.begin(blind_after="30s")
-        self.stop_daemons("mgr", MANAGER_HOSTS)
+        for name in MANAGER_HOSTS:
+            self.addCleanup(self.hosts[name].shell, "pkill -CONT -x ceph-mgr", check=False)
+            self.hosts[name].shell("pkill -STOP -x ceph-mgr")
         self.follow(self.wait_for_mail("no active manager"))
         self.cluster.wait_for_orchestrator()
         self.expect_working("rados")
