@@ -297,7 +297,7 @@ pub struct SilenceAdd {
     #[arg(long = "check", value_name = "CHECK", value_parser = one_of(CheckName::ALL, CheckName::as_str))]
     pub checks: Vec<CheckName>,
     /// Silence this node and all that runs on it; can be repeated
-    #[arg(long = "node", value_name = "NODE", value_parser = parse_node_name, value_hint = ValueHint::Hostname)]
+    #[arg(long = "node", alias = "host", value_name = "NODE", value_parser = parse_node_name, value_hint = ValueHint::Hostname)]
     pub nodes: Vec<String>,
     /// Silence these OSDs: 4, osd.4 or 4-9
     #[arg(long = "osd", value_name = "ID", num_args = 1.., value_delimiter = ',', value_hint = ValueHint::Other)]
@@ -329,7 +329,7 @@ pub struct SilenceEnd {
     #[arg(value_name = "ID", value_hint = ValueHint::Other)]
     pub ids: Vec<u32>,
     /// End the silences of this node; can be repeated
-    #[arg(long = "node", value_name = "NODE", value_parser = parse_node_name, value_hint = ValueHint::Hostname)]
+    #[arg(long = "node", alias = "host", value_name = "NODE", value_parser = parse_node_name, value_hint = ValueHint::Hostname)]
     pub nodes: Vec<String>,
     /// End all silences, also those that are planned
     #[arg(long)]

@@ -120,7 +120,7 @@ impl RawSettings {
             && find_key(&file).is_some()
         {
             let message = format!(
-                "whoever reads this file reads it; write it into a file with the group petanotify and mode 640, and name that in {file}"
+                "everybody who can read this file can read the secret; write it into a file of its own, and name that in {file}"
             );
             self.error(name, &origin, &message);
             return self.set_secret(&KeyName::unchecked(file), secret, origin);
@@ -152,7 +152,12 @@ impl RawSettings {
             None => key.kind.read(given),
         };
         let mut value = read.unwrap_or_else(|(what, rest)| {
-            let message = format!("{what}; write {}", key.kind.describe_allowed());
+            // "A list of texts" would lead from `true` to `["true"]`.
+            let allowed = match key.example.filter(|_| key.name.ends_with(".command")) {
+                Some(example) => format!("a program and its arguments, such as {example}"),
+                None => key.kind.describe_allowed(),
+            };
+            let message = format!("{what}; write {allowed}");
             self.report_mistake(key, name, &origin, &message);
             rest
         });

@@ -316,10 +316,9 @@ impl Diagnosis {
         let lines = self.details.values().flatten();
         let clients = lines.filter_map(|line| {
             let (_, rest) = line.split_once("Client ")?;
-            Some(
-                rest.split_once(" failing to respond to capability release")?
-                    .0,
-            )
+            let (client, _) = rest.split_once(" failing to respond to capability release")?;
+            // Ceph writes "HOST:USER", and the user may be empty.
+            Some(client.trim_end_matches(':'))
         });
         clients.collect()
     }

@@ -281,7 +281,7 @@ fn silence_of_a_maintenance_can_be_ended() {
     let site = orchestrated();
     site.play(2, enter);
     site.cluster
-        .run(&["silence", "end", "--node", "node3"])
+        .run(&["silence", "end", "--host", "node3"])
         .exits(0);
     assert_says(&site.play(1, |_| {}), &[EXIT], &[]);
     let listed = site.cluster.run(&["silence", "list", "--json"]).json();

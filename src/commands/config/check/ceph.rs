@@ -104,7 +104,10 @@ fn check_smart(session: &Session, limit: Duration, log: &Log) -> Option<Diagnost
             count(asked.known.len(), "disk"),
             asked.failing.len()
         ))),
-        Ok(_) => Some(DISKS.warning("none of the disks says how it is (SMART)", SMARTCTL)),
+        Ok(_) => Some(DISKS.warning(
+            "none of the disks that were asked has reported its health (SMART)",
+            SMARTCTL,
+        )),
     }
 }
 
