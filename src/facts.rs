@@ -124,12 +124,12 @@ pub struct ClusterStatus {
     /// The id that the cluster got when it was installed.
     pub fsid: Option<String>,
     pub usage: Usage,
-    pub maintenance: Maintenance,
+    pub maintenance: ClusterFlags,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Maintenance {
+pub struct ClusterFlags {
     pub flags: BTreeSet<Flag>,
     /// Number of OSDs, hosts and device classes that have flags of their own, for example `noout`
     /// for a single host (`health.checks.OSD_FLAGS`). `ceph status` tells only this number, not
@@ -144,7 +144,7 @@ pub struct Maintenance {
     pub is_upgrading: bool,
 }
 
-impl Maintenance {
+impl ClusterFlags {
     pub(crate) fn flags_blocking_recovery(&self) -> impl Iterator<Item = Flag> {
         let flags = [Flag::Noout, Flag::Nobackfill, Flag::Norecover];
         flags.into_iter().filter(|flag| self.flags.contains(flag))

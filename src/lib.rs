@@ -47,7 +47,7 @@
 //! | send reason | Why a mail is due. It decides the deadline. |
 //! | relief | The mail "no longer urgent". |
 //! | answered | Ceph, Consul or a server has replied. Never said of people. |
-//! | `Answers` | What a mail has stated under "Urgent", "Clients" and "Data". |
+//! | `Claims` | What a mail has stated under "Urgent", "Clients" and "Data". |
 //! | acknowledged | Covered by `petanotify ack`. |
 //! | attended | Acknowledged, silenced or muted, so that it wakes nobody. |
 //! | told | Reported to this recipient by their last mail. |
@@ -84,7 +84,8 @@
 //! the reason. `status`, `check --dry-run` and the log show this reason.
 //!
 //! [`notify::news`] finds each difference between the recipient's last mail and this pass, and the
-//! table in [`notify::deadlines`] gives it a deadline. [`monitor::timing`] has all durations.
+//! table in [`notify::deadlines`] gives it a deadline. [`monitor::timing`] has the durations of
+//! these rules. Time limits and retention periods are beside the code that uses them.
 //!
 //! # How to add something
 //! * **A warning from Ceph**: Add a row to the table in [`monitor::codes`], its texts, and if no

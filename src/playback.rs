@@ -104,14 +104,7 @@ impl<'a> PlayedPass<'a> {
             notify: self.notify,
             nodes_prefix: "PetaSAN/Nodes/",
         };
-        state.cluster.observe_maintenance_mode(&observed, self.now);
-        state.begin_planned_silences(
-            &[],
-            self.notify.maintenance_mode,
-            || TimeZone::UTC,
-            self.now,
-        );
-        state.evaluate(observed, rules, self.now);
+        state.evaluate(observed, rules, &[], || TimeZone::UTC, self.now);
         self.plan(state);
     }
 

@@ -16,6 +16,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt;
 
 use jiff::Timestamp;
+use jiff::tz::TimeZone;
 use lettre::Address;
 use serde::{Deserialize, Serialize};
 
@@ -25,7 +26,7 @@ use self::clock::ClockGap;
 use self::identity::Identity;
 use self::obstacle::Obstacles;
 use self::replica::{Leader, Replica};
-use crate::config::Destination;
+use crate::config::{Destination, MaintenanceWindow};
 use crate::history::History;
 use crate::history::event::MailOutcome;
 use crate::mail::{MailSource, Notification};
@@ -199,15 +200,20 @@ impl State {
         self.serial = next.max(u64::try_from(time).unwrap_or(0));
     }
 
-    /// Updates the problems with the answers of this pass.
+    /// Begins the planned silences, and updates the problems with the answers of this pass.
+    /// `usual_zone` is asked only if there are `windows`.
     pub(crate) fn evaluate(
         &mut self,
         observed: Observations,
         rules: EvaluationRules<'_>,
+        windows: &[MaintenanceWindow],
+        usual_zone: impl Fn() -> TimeZone,
         now: Timestamp,
     ) {
+        self.cluster.observe_maintenance_mode(&observed, now);
+        self.begin_planned_silences(windows, rules.notify.maintenance_mode, usual_zone, now);
         // A harm that begins in this pass must not count as reported. But only a state of release
-        // 1.4, which records `Answers`, shows the whole assessment of its last pass.
+        // 1.4, which records `Claims`, shows the whole assessment of its last pass.
         self.notified
             .adopt_harms(self.cluster.assessment(), |it| it.answers.is_some());
         let space = observed.space.iter().flatten();

@@ -18,7 +18,7 @@ pub(crate) fn report(context: &Context, options: cli::Report) -> Result<Completi
             .error(format!("no check has been saved yet in {file}"));
         return Ok(Completion::Incomplete);
     }
-    // Only the headers, which are not printed, have a sender.
+    // A mail needs a sender, but only its body is printed, so any address will do.
     let nobody = Address::new_dangerous("petanotify", "localhost");
     let mut sender = mail_sender(context, nobody.into());
     sender.html = options.html;

@@ -33,7 +33,7 @@ use super::problems::silence::{Holder, OsdRange, Silence, serialize_unplanned};
 use super::problems::usage::UsageReading;
 use super::{Category, Topic};
 use crate::config::CheckName;
-use crate::facts::{GatewayKind, Maintenance, OsdId, Presence};
+use crate::facts::{ClusterFlags, GatewayKind, OsdId, Presence};
 use crate::monitor::memory::osd_reports::OsdReports;
 use crate::monitor::memory::unplaced::UnplacedPools;
 use crate::monitor::problems::usage::OsdUsage;
@@ -204,7 +204,7 @@ pub struct Cluster {
     #[serde(skip_serializing_if = "is_default")]
     pub iscsi: iscsi::IscsiState,
     #[serde(skip_serializing_if = "is_default")]
-    pub maintenance: Maintenance,
+    pub maintenance: ClusterFlags,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub noout_since: Option<Timestamp>,
     /// Since when some OSDs, hosts or device classes have had flags of their own.

@@ -22,7 +22,7 @@ use super::{Category, Topic, age};
 use crate::config::{CheckName, Hosts};
 use crate::facts::Stop;
 use crate::facts::{
-    self, CheckError, Disks, Evidence, FailedReplication, Flag, Health, Maintenance, Membership,
+    self, CheckError, ClusterFlags, Disks, Evidence, FailedReplication, Flag, Health, Membership,
     OsdId, OsdTree, SpaceUsage, Usage,
 };
 use crate::monitor::diagnosis::symptoms::{self, Sign};
@@ -56,7 +56,7 @@ pub struct Observations {
     pub osd_reports: Option<OsdReports>,
     /// Ceph's maintenance flags and muted health checks. `None` if Ceph was not asked for its
     /// status or did not return it.
-    pub maintenance: Option<Maintenance>,
+    pub maintenance: Option<ClusterFlags>,
     pub health: Option<Result<Health, CheckError>>,
     /// The further questions that this pass has asked Ceph, and their answers.
     pub inquiry: Inquiry,
@@ -143,7 +143,7 @@ impl Cluster {
         let does_harm_last = self.does_harm_last();
         // With the flag `nodown`, Ceph reports dead OSDs as up. Single OSDs or hosts may have flags
         // that the status does not name, so assume that these include `nodown`.
-        let Maintenance { flags, flagged, .. } = &self.maintenance;
+        let ClusterFlags { flags, flagged, .. } = &self.maintenance;
         let has_nodown = flags.contains(&Flag::Nodown) || *flagged > 0;
         let osd_liveness = match &observed.osds {
             Some(Ok(tree)) => Some(OsdLiveness::new(tree, &rules.checks.hosts, has_nodown)),
@@ -329,7 +329,7 @@ impl Cluster {
 
     /// Records the flags from Ceph's status. If Ceph was asked but did not return its status, keeps
     /// the last known flags, but holds no OSD back for an upgrade: harm would go unseen.
-    fn update_maintenance(&mut self, seen: Option<Maintenance>, is_asked: bool, now: Timestamp) {
+    fn update_maintenance(&mut self, seen: Option<ClusterFlags>, is_asked: bool, now: Timestamp) {
         if seen.is_none() && is_asked {
             self.maintenance.is_upgrading = false;
             return;

@@ -1,4 +1,4 @@
-//! Every duration of monitoring and of alerts, each with its reason. One that depends on another
+//! The durations of the rules for problems and alerts, each with its reason. One that depends on another
 //! is derived from it. Only the delays of single health codes are in the table of
 //! [`codes`](super::codes). A test compares the documentation with this module.
 

@@ -10,7 +10,7 @@ use super::deadlines::SendReason;
 use super::decide::{Decision, DecisionInput, Wait, WaitReason};
 use super::diff::{ProblemDiff, Subscription};
 use super::log::{
-    Alarm, Answers, DroppedMail, LastNotified, NotificationLog, SentMail, recipient_key,
+    Alarm, Claims, DroppedMail, LastNotified, NotificationLog, SentMail, recipient_key,
 };
 use super::news::Comparison;
 use super::on_call::{Call, Duty, is_awake, update_clock, update_clock_for_today};
@@ -528,7 +528,7 @@ impl Planner<'_> {
                     // problems are over, the dropped mail was the all-clear, so set `None`.
                     severity: last_notified.severity.min(topic_state.severity()),
                     // The dropped mail may be the one that corrects them.
-                    answers: Some(Answers::default()),
+                    answers: Some(Claims::default()),
                     ..last_notified
                 }
             }

@@ -5,7 +5,7 @@ use jiff::Timestamp;
 use super::deadlines::SendReason;
 use super::diff::ProblemDiff;
 use super::extent::Extent;
-use super::log::{Answers, LastNotified, NotificationLog, SentMail, recipient_key};
+use super::log::{Claims, LastNotified, NotificationLog, SentMail, recipient_key};
 use super::news::Comparison;
 use super::on_call::Call;
 use super::pages;
@@ -118,7 +118,7 @@ fn answers_of(
     log: &NotificationLog,
     mail: &QueuedMail,
     before: &LastNotified,
-) -> Answers {
+) -> Claims {
     let assessment = cluster.assessment();
     let to = mail.address().map(recipient_key).unwrap_or_default();
     // If the reason has a thread of its own, one mail there is enough to take "now" back.
@@ -134,7 +134,7 @@ fn answers_of(
     let is_unrelieved = before.was_urgent()
         && !assessment.wakes()
         && (!before.is_alarm_over(assessment) || assessment.is_attended(mail.topic()));
-    Answers {
+    Claims {
         is_urgent: wakes || is_unrelieved,
         is_calm: !(assessment.wakes() || (is_takeover && is_unrelieved)),
         promises_repair: assessment.promises_repair(),

@@ -17,8 +17,9 @@ use crate::runtime::locked_state::LockedState;
 use crate::state::State;
 use crate::transport::Message;
 
-/// Returns the recipients who are people. Whoever wants only critical alerts is a pager, even behind
-/// a mail address, and so is a second person. A standby has no readers while its primary is up.
+/// Returns the recipients of mails that are no alerts, such as the weekly report. Those with
+/// `severity = "critical"` or `after` are left out, because any mail may ring their phone. A standby
+/// sends no such mails while its primary is up.
 pub(super) fn readers<'a>(
     context: &Context,
     state: &State,

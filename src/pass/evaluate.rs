@@ -64,15 +64,6 @@ pub(crate) fn evaluate(
     // An administrator may have added a silence while Ceph and Consul were answering. Apply it
     // before deciding about mails.
     context.store.replay_saved_changes(state);
-    state
-        .cluster
-        .observe_maintenance_mode(&seen.observed, context.now);
-    state.begin_planned_silences(
-        &settings.maintenance,
-        settings.notify.maintenance_mode,
-        || context.zone.clone(),
-        context.now,
-    );
     let mark = routing.transports.fingerprint();
     if state.transports.replace(mark) != Some(mark) {
         state.queue.reset_pauses();
@@ -92,7 +83,8 @@ pub(crate) fn evaluate(
     state.resolve_working_contacts(context.now);
     catch_up_history(context, state);
     let disks = observed.disks.clone();
-    state.evaluate(observed, rules, context.now);
+    let zone = || context.zone.clone();
+    state.evaluate(observed, rules, &settings.maintenance, zone, context.now);
     if let Some(disks) = &disks {
         state.history.damage.observe(disks, state.cluster.revision);
     }

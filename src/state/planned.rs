@@ -18,7 +18,7 @@ use crate::text::short_hash;
 impl State {
     /// Begins what is planned for `now`. `usual_zone` is asked only if there are `windows`.
     /// A host in cephadm's maintenance mode is silenced for `mode_limit`.
-    pub fn begin_planned_silences(
+    pub(super) fn begin_planned_silences(
         &mut self,
         windows: &[MaintenanceWindow],
         mode_limit: Option<Duration>,

@@ -1,7 +1,8 @@
 //! The client for a mail server: sends one mail at a time and returns the result.
 //!
 //! A [`Session`] keeps a connection open and sends SMTP commands over it (RFC 5321). Each command
-//! has a time limit.
+//! has a time limit. lettre's own transport is not enough: it has no deadline for a whole answer,
+//! no login by OAUTHBEARER, and takes no custom verifier for certificates.
 //!
 //! A server may refuse something that it offers, such as a login mechanism. `Negotiation` keeps
 //! track of what is left to try. `failure` interprets errors and adds advice.

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::groups::CauseGroup;
+use super::maintenance_mode::may_start_daemons_on;
 use super::outline::Outline;
 use super::suspects::may_have_lost_network;
 use crate::facts::Closure;
@@ -25,7 +26,7 @@ pub(super) struct StartHosts {
 impl StartHosts {
     /// Leaves out the hosts in maintenance mode.
     pub(super) fn among(cluster: &Cluster, mut hosts: BTreeSet<Name>) -> Self {
-        hosts.retain(|it| !cluster.maintenance_mode.covers(&it.0));
+        hosts.retain(|it| may_start_daemons_on(cluster, &it.0));
         let (off, running): (Vec<_>, Vec<_>) = hosts
             .into_iter()
             .partition(|it| cluster.situation().machine(it).seems_switched_off());
@@ -64,7 +65,7 @@ impl<'a> MissingGateways<'a> {
         let (off, startable): (Vec<_>, _) = situation
             .missing_gateways(kind)
             .into_iter()
-            .filter(|it| host_of(it).is_none_or(|host| !cluster.maintenance_mode.covers(&host.0)))
+            .filter(|it| host_of(it).is_none_or(|host| may_start_daemons_on(cluster, &host.0)))
             .partition(|gateway| {
                 host_of(gateway).is_some_and(|host| situation.machine(&host).seems_switched_off())
             });

@@ -69,7 +69,7 @@ impl<'a> RiskGroup<'a> {
         matches!(self.first.danger, Danger::Damaged { .. })
     }
 
-    /// An outage puts all pools at risk that have copies there, each in another degree.
+    /// Returns whether these pools are at risk only because a current outage has taken copies away.
     fn is_of_missing_copies(&self) -> bool {
         self.first.trigger.is_passing && matches!(self.first.danger, Danger::Pool { .. })
     }

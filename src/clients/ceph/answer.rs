@@ -18,9 +18,8 @@ use super::budget::Budget;
 use super::fsmap::{active_servers, add_laggy_servers, add_stopped_file_systems};
 use super::question::beginning;
 use crate::facts::{
-    ClusterStatus, DiskLocation, Domain, DownOsd, Gateway, GatewayKind, GatewayZone, Health,
-    HealthCheck, HealthSeverity, Host, Maintenance, OsdId, OsdTree, PoolSpace, Quota, SpaceUsage,
-    Usage,
+    ClusterFlags, ClusterStatus, DiskLocation, Domain, DownOsd, Gateway, GatewayKind, GatewayZone,
+    Health, HealthCheck, HealthSeverity, Host, OsdId, OsdTree, PoolSpace, Quota, SpaceUsage, Usage,
 };
 use crate::monitor::codes::{self, Source};
 use crate::text;
@@ -464,7 +463,7 @@ fn gateway_zone(metadata: &Value) -> Option<GatewayZone> {
 
 /// Extracts the flags that are set during maintenance, such as `noout`, the muted health checks,
 /// and whether cephadm upgrades the cluster. A read-only key may not run `orch upgrade status`.
-fn extract_maintenance(health: HealthSection, progress_events: &Value) -> Maintenance {
+fn extract_maintenance(health: HealthSection, progress_events: &Value) -> ClusterFlags {
     let events = progress_events.as_object().into_iter().flatten();
     let mut messages = events.filter_map(|(_, it)| it["message"].as_str());
     let first_word = |code: &str| {
@@ -477,7 +476,7 @@ fn extract_maintenance(health: HealthSection, progress_events: &Value) -> Mainte
     // out.
     let flags = flags.split(',').map(Value::from);
     let mutes = health.mutes.iter().take(MAX_MUTES);
-    Maintenance {
+    ClusterFlags {
         flags: flags
             .filter_map(|flag| serde_json::from_value(flag).ok())
             .collect(),

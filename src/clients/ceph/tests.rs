@@ -15,7 +15,7 @@ use super::*;
 use crate::clients::short_timeout::with_short_timeout;
 use crate::config::{self, Via};
 use crate::facts::{
-    Domain, DownOsd, Flag, HealthCheck, HealthSeverity, Host, Maintenance, OsdId, OsdTree, Usage,
+    ClusterFlags, Domain, DownOsd, Flag, HealthCheck, HealthSeverity, Host, OsdId, OsdTree, Usage,
 };
 use crate::logging::{Log, Priority};
 use crate::monitor::memory::smart::SmartCursor;
@@ -924,7 +924,7 @@ fn space_and_health_are_asked_with_one_call() {
 #[test]
 fn maintenance_flags_and_mutes_are_read() {
     use Flag::{Nodown, Noin, Noout, Norebalance, Noup, Pauserd, Pausewr};
-    let maintenance = |flags: &[Flag], flagged, mutes: &[&str]| Maintenance {
+    let maintenance = |flags: &[Flag], flagged, mutes: &[&str]| ClusterFlags {
         flags: flags.iter().copied().collect(),
         flagged,
         is_upgrading: false,

@@ -14,9 +14,9 @@ use crate::config::{
     CheckName, Checks, HealthRules, HealthScope, Hold, Language, Notify, Recipient,
 };
 use crate::facts::{
-    Absence, Bucket, CheckError, Choice, Crash, CrushMap, Disk, DiskRole, Disks, Domain, DownOsd,
-    Evidence, FailedReplication, Flag, Health, HealthCheck, HealthSeverity, Host, Iscsi,
-    LoggedStop, Maintenance, MappedOsd, Membership, OsdId, OsdMap, OsdTree, PlacementGroup, Pool,
+    Absence, Bucket, CheckError, Choice, ClusterFlags, Crash, CrushMap, Disk, DiskRole, Disks,
+    Domain, DownOsd, Evidence, FailedReplication, Flag, Health, HealthCheck, HealthSeverity, Host,
+    Iscsi, LoggedStop, MappedOsd, Membership, OsdId, OsdMap, OsdTree, PlacementGroup, Pool,
     Presence, Selection, SpaceUsage, Stop, Usage,
 };
 use crate::i18n::Catalog;
@@ -58,7 +58,7 @@ pub(crate) struct Play {
     pub(crate) evidence: Evidence,
     /// The pool `vms`. Its placement groups are known only if it has a `min_size`.
     pub(crate) pool: Pool,
-    pub(crate) maintenance: Maintenance,
+    pub(crate) maintenance: ClusterFlags,
     /// Set if Consul has no leader. Consul's servers are on the first three nodes.
     pub(crate) is_leaderless: bool,
     /// Checks that cannot run, each with the reason.
@@ -139,7 +139,7 @@ impl Play {
                 size: 3,
                 ..Pool::default()
             },
-            maintenance: Maintenance::default(),
+            maintenance: ClusterFlags::default(),
             is_leaderless: false,
             unseen: BTreeMap::new(),
             has_just_started: false,

@@ -8,9 +8,9 @@ use crate::config::CheckName::{self, Capacity, Health, Osds};
 use crate::config::Checks;
 use crate::facts::HealthSeverity::{Error, Warning};
 use crate::facts::{
-    Absence, Application, Disk, DiskLocation, DiskRole, Disks, Domain, FailedReplication, Flag,
-    Gateway, GatewayKind, HealthCheck, IscsiDisk, IscsiPath, Maintenance, NO_MANAGER, OsdId,
-    PoolSpace, Presence, Quota, Stop,
+    Absence, Application, ClusterFlags, Disk, DiskLocation, DiskRole, Disks, Domain,
+    FailedReplication, Flag, Gateway, GatewayKind, HealthCheck, IscsiDisk, IscsiPath, NO_MANAGER,
+    OsdId, PoolSpace, Presence, Quota, Stop,
 };
 use crate::monitor::Category;
 use crate::monitor::harm::Urgency;
@@ -705,7 +705,7 @@ fn at_work() -> Play {
         .silence("capacity", "2026-12-01T08:00:00Z", Some(why))
         .down("osd.30 osd.33");
     play.with(|play| {
-        play.maintenance = Maintenance {
+        play.maintenance = ClusterFlags {
             flags: [Flag::Noout, Flag::Nodown, Flag::Norebalance].into(),
             flagged: 3,
             is_upgrading: false,

@@ -250,7 +250,7 @@ fn services_out_of_reach(cluster: &Cluster, access: ClientAccess) -> Vec<Clients
     let file_system = found
         .file_system()
         .filter(|_| !may_be_takeover && !is_all_said);
-    // That may be another file system.
+    // One file system may be read-only while another has a worse fault, so both are stated.
     let read_only = Some(Restriction::FileSystemReadOnly)
         .filter(|it| found.has(*it) && file_system.is_some_and(|worst| worst != *it));
     let lost = cluster

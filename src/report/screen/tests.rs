@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 use super::*;
 use crate::config::{CheckName, Language};
 use crate::facts::HealthSeverity::Error;
-use crate::facts::{Absence, Flag, Maintenance, Presence, Usage};
+use crate::facts::{Absence, ClusterFlags, Flag, Presence, Usage};
 use crate::mail::tests::assert_golden;
 use crate::mail::tests::play::{Play, at, sender};
 use crate::monitor::Category;
@@ -124,7 +124,7 @@ fn at_work() -> Play {
         .acknowledged(Category::Nodes, None)
         .acknowledged(Category::Osds, Some("disks ordered, they come on Thursday"));
     known.with(|play| {
-        play.state.cluster.maintenance = Maintenance {
+        play.state.cluster.maintenance = ClusterFlags {
             flags: [Flag::Noout, Flag::Norebalance].into(),
             flagged: 2,
             is_upgrading: false,

@@ -10,6 +10,7 @@ use crate::monitor::codes::{CodeStep, details};
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::finding::Finding;
 use crate::triage::action::{Action, Step};
+use crate::triage::maintenance_mode::may_start_daemons_on;
 use crate::triage::services::closed_file_systems;
 use crate::triage::services::{MissingGateways, StartHosts, file_systems_of};
 use crate::triage::shell::Command;
@@ -44,7 +45,7 @@ pub(super) fn keep_monitors_up(cluster: &Cluster) -> Action {
 
 pub(super) fn start_manager(context: Context<'_>) -> Step {
     let topology = &context.cluster.topology;
-    let is_usable = |host: &Name| !context.cluster.maintenance_mode.covers(&host.0);
+    let is_usable = |host: &Name| may_start_daemons_on(context.cluster, &host.0);
     let known = || {
         topology
             .daemons_of("mgr")

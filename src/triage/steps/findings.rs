@@ -13,6 +13,7 @@ use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::finding::Finding;
 use crate::triage::action::{Action, Consent, FaultyDisks, Step};
 use crate::triage::groups::CauseGroup;
+use crate::triage::maintenance_mode::may_start_daemons_on;
 use crate::triage::services::hosts_to_power_on;
 use crate::triage::shell::{self, Command, PoolSetting, Word};
 use crate::triage::suspects::of_symptoms;
@@ -45,7 +46,7 @@ pub(super) fn add_steps(
         }));
     }
     let mut failed = finding.failed_daemons();
-    failed.retain(|it| !context.cluster.maintenance_mode.covers(it.host));
+    failed.retain(|it| may_start_daemons_on(context.cluster, it.host));
     match (fault.entity, prescribed) {
         _ if !failed.is_empty() => {
             let starts = shell::start_failed_daemons(&failed);

@@ -241,7 +241,8 @@ fn power_on_hosts<'a>(context: Context<'a>, lost: Vec<OsdHost<'a>>) -> Vec<Start
             latest.last_failure(),
             Action::PowerOn(names, consent).into(),
         ));
-        // A silent machine must come back first. With one OSD, either may be at fault.
+        // If several OSDs of a host have fallen silent, the machine is at fault, and starting them
+        // cannot help. If the host has only one, that OSD may merely hang.
         let startable = hosts.iter().flat_map(|host| {
             host.osds.iter().filter(|(_, osd)| {
                 host.osds.len() == 1 || osd.cause.effective_stop() != Some(Stop::Silent)

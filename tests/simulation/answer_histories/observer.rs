@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use petanotify::facts::{
-    self, Absence, Bucket, CheckError, CheckErrorKind, Choice, CrushMap, DownOsd, Evidence, Flag,
-    Health, HealthCheck, HealthSeverity, Host, Iscsi, Maintenance, MappedOsd, Membership,
+    self, Absence, Bucket, CheckError, CheckErrorKind, Choice, ClusterFlags, CrushMap, DownOsd,
+    Evidence, Flag, Health, HealthCheck, HealthSeverity, Host, Iscsi, MappedOsd, Membership,
     NO_MONITOR, OsdId, OsdMap, OsdTree, PlacementGroup, Presence, Selection, SpaceUsage, Usage,
 };
 use petanotify::monitor::diagnosis::questions::{FirstAnswers, Inquiry};
@@ -113,10 +113,10 @@ impl Observer {
         Observations {
             capacity: Some(Ok(usage)),
             space: Some(Ok(space)),
-            maintenance: Some(Maintenance {
+            maintenance: Some(ClusterFlags {
                 flags: world.flags.clone(),
                 mutes: mutes(world),
-                ..Maintenance::default()
+                ..ClusterFlags::default()
             }),
             inquiry,
             evidence,
