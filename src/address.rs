@@ -1,10 +1,80 @@
-//! Converts international domain names to ASCII, which all mail servers accept.
+//! Parses mail addresses, and converts international domain names to ASCII, which all mail servers
+//! accept.
 
 use std::borrow::Cow;
 
 use idna::AsciiDenyList;
 use idna::uts46::{DnsLength, Hyphens, Uts46};
 use lettre::Address;
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use crate::text::is_safe_to_print;
+
+/// The marks that an address may contain without quotes (RFC 5322, section 3.2.3).
+pub(crate) const ATOM_MARKS: &str = "!#$%&'*+-/=?^_`{|}~";
+
+/// Returns `None` if this is no mail address. Unlike lettre, accepts [`ATOM_MARKS`] inside the
+/// domain, as RFC 5322 does: internal hosts often have names such as `ceph_node1`.
+pub(crate) fn from_parts(user: &str, domain: &str) -> Option<Address> {
+    let host_name = domain.replace(|c| ATOM_MARKS.contains(c), "-");
+    Address::new(user, host_name).ok()?;
+    Some(Address::new_dangerous(user, domain))
+}
+
+/// An address in JSON that petanotify has written. It is not checked again, because the release
+/// that wrote it may have accepted more than this one.
+pub(crate) struct StoredAddress(pub(crate) Address);
+
+impl StoredAddress {
+    pub(crate) fn parse(text: &str) -> Option<StoredAddress> {
+        let (user, domain) = text.rsplit_once('@')?;
+        let is_sound = !user.is_empty() && !domain.is_empty() && text.chars().all(is_safe_to_print);
+        is_sound.then(|| StoredAddress(Address::new_dangerous(user, domain)))
+    }
+}
+
+impl Serialize for StoredAddress {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(&self.0)
+    }
+}
+
+impl<'de> Deserialize<'de> for StoredAddress {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        StoredAddress::parse(&String::deserialize(deserializer)?)
+            .ok_or_else(|| D::Error::custom("no mail address"))
+    }
+}
+
+/// For `#[serde(with)]` on a field of the type [`Address`].
+pub(crate) mod stored {
+    use super::{Address, Deserialize, Deserializer, Serializer, StoredAddress};
+
+    pub(crate) fn serialize<S: Serializer>(address: &Address, to: S) -> Result<S::Ok, S::Error> {
+        to.collect_str(address)
+    }
+
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Address, D::Error> {
+        StoredAddress::deserialize(from).map(|it| it.0)
+    }
+}
+
+/// For `#[serde(with)]` on a list of addresses.
+pub(crate) mod stored_list {
+    use super::{Address, Deserialize, Deserializer, Serializer, StoredAddress};
+
+    pub(crate) fn serialize<S: Serializer>(list: &[Address], to: S) -> Result<S::Ok, S::Error> {
+        to.collect_seq(list.iter().map(Address::to_string))
+    }
+
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(
+        from: D,
+    ) -> Result<Vec<Address>, D::Error> {
+        let list = Vec::<StoredAddress>::deserialize(from)?;
+        Ok(list.into_iter().map(|it| it.0).collect())
+    }
+}
 
 /// Converts the domain of an address to ASCII. Returns `None` if the domain has no ASCII form.
 ///
@@ -34,6 +104,17 @@ mod tests {
     #![allow(clippy::unwrap_used)]
 
     use super::*;
+
+    #[test]
+    fn domain_may_contain_an_underscore_but_nothing_that_ends_an_address() {
+        for domain in ["ceph_node1", "mail.my_site.example", "[192.0.2.1]"] {
+            let address = from_parts("ops", domain).unwrap();
+            assert_eq!(address.to_string(), format!("ops@{domain}"));
+        }
+        for domain in ["", "a_b>c", "a_b c", "a_b\r\nDATA", "a_b..c"] {
+            assert_eq!(from_parts("ops", domain), None, "{domain}");
+        }
+    }
 
     #[test]
     fn international_names_become_ascii() {

@@ -11,4 +11,3 @@ pub(crate) mod process;
 pub(crate) mod proxy;
 #[cfg(test)]
 pub(crate) mod short_timeout;
-mod wire;

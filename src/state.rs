@@ -26,6 +26,7 @@ use self::clock::ClockGap;
 use self::identity::Identity;
 use self::obstacle::Obstacles;
 use self::replica::{Leader, Replica};
+use crate::address::StoredAddress;
 use crate::config::{Destination, MaintenanceWindow};
 use crate::history::History;
 use crate::history::event::MailOutcome;
@@ -170,9 +171,7 @@ impl State {
                 topic_state.and_then(|topic_state| topic_state.incident.as_ref())
                 && last_notified.has_open_alert()
                 && is_default(&last_notified.open_alerts)
-                && to
-                    .parse::<Address>()
-                    .is_ok_and(|to| Destination::from(to).is_webhook())
+                && StoredAddress::parse(to).is_some_and(|to| Destination::from(to).is_webhook())
             {
                 last_notified.open_alerts = OpenAlerts::inherited(last_notified, topic, incident);
             }

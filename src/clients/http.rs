@@ -6,6 +6,8 @@
 use std::io::{self, Read as _};
 use std::time::{Duration, Instant};
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use percent_encoding::percent_decode_str;
 use ureq::http::header::{AUTHORIZATION, LOCATION};
 use ureq::http::request::Builder;
@@ -18,10 +20,15 @@ use crate::clients::certificates::{
     self, TRUST_ADVICE, TlsFault, classify_tls_error, crypto_provider,
 };
 use crate::clients::proxy::{self, NamedProxy};
-use crate::clients::wire::{ANSWER_BYTES, USER_AGENT, basic_credentials};
 use crate::config::{SECRET_SHOWN, Secret};
 use crate::error::ClientError;
 use crate::text::{one_line, truncate};
+
+/// The maximum length of an answer, in bytes. The rest is ignored. The longest useful answers are
+/// access tokens, with about 10 KB if a user belongs to many groups.
+const ANSWER_BYTES: u64 = 64 * 1024;
+
+const USER_AGENT: &str = concat!("petanotify/", env!("CARGO_PKG_VERSION"));
 
 const QUOTED_CHARS: usize = 200;
 
@@ -126,7 +133,8 @@ fn add_login_of_url(request: &mut Request<&str>) {
     };
     let (user, password) = login.split_once(':').unwrap_or((login, ""));
     let [user, password] = [user, password].map(|it| percent_decode_str(it).decode_utf8_lossy());
-    if let Ok(value) = basic_credentials(&user, &password).parse() {
+    let encoded = STANDARD.encode(format!("{user}:{password}"));
+    if let Ok(value) = format!("Basic {encoded}").parse() {
         request.headers_mut().entry(AUTHORIZATION).or_insert(value);
     }
 }
@@ -138,20 +146,21 @@ fn send_through_proxy(
 ) -> Result<Response<String>, HttpError> {
     let unreachable =
         |words: &str| HttpError::new(HttpErrorKind::Unreachable, &format!("{named}{words}"));
-    let proxy = named
-        .parse()
-        .map_err(|_| unreachable(" has no valid address"))?;
+    let invalid = |_| unreachable(" has no valid address");
+    let proxy = named.parse().map_err(invalid)?;
+    let tunnel = proxy::with_tunnel(&proxy).map_err(invalid)?;
+    // Squid by default allows tunnels only to port 443, so first let the proxy forward plain HTTP.
     let is_plain =
         request.uri().scheme_str() == Some("http") && proxy.protocol() == ProxyProtocol::Http;
     let begun = Instant::now();
-    let forwarded = is_plain.then(|| proxy::forward(&proxy, request, time));
+    let forwarded = is_plain.then(|| send_with_ureq(Some(proxy), request, time));
     let answer = match forwarded {
-        Some(Err(error)) => Err(HttpError::from_ureq(&error, time)),
+        Some(Err(failure)) => Err(failure),
         // A proxy that knows only tunnels answers 405 or 501.
         Some(Ok(page)) if !matches!(page.status().as_u16(), 405 | 501) => Ok(page),
         first => {
             let left = time.saturating_sub(begun.elapsed());
-            match (send_with_ureq(Some(proxy), request, left), first) {
+            match (send_with_ureq(Some(tunnel), request, left), first) {
                 // The proxy allows no tunnel, so the first answer was that of the service.
                 (Err(failure), Some(Ok(page))) if failure.fault.is_unsent() => Ok(page),
                 (second, _) => second,

@@ -1,14 +1,10 @@
 //! Reads the proxy from the environment variables that curl uses as well.
 
-mod forward;
-
 use std::net::IpAddr;
 use std::{env, fmt};
 
 use ureq::http::Uri;
 use ureq::{Error, Proxy};
-
-pub(crate) use self::forward::forward;
 
 const LOOPBACK: &str = "localhost,127.0.0.0/8,::1";
 
@@ -39,6 +35,20 @@ impl fmt::Display for NamedProxy {
             self.variable
         )
     }
+}
+
+/// Returns the same proxy, but asks it for a tunnel (CONNECT) also for `http:` URLs.
+pub(crate) fn with_tunnel(proxy: &Proxy) -> Result<Proxy, Error> {
+    let mut same = Proxy::builder(proxy.protocol())
+        .host(proxy.host())
+        .port(proxy.port());
+    if let Some(user) = proxy.username() {
+        same = same.username(user);
+    }
+    if let Some(password) = proxy.password() {
+        same = same.password(password);
+    }
+    same.force_tunnel(true).build()
 }
 
 /// Returns the proxy for a URL, if the environment names one. `https_proxy` applies to `https:`

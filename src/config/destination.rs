@@ -6,6 +6,7 @@ use lettre::Address;
 use serde::{Deserialize, Serialize};
 
 use super::webhook::WebhookId;
+use crate::address::StoredAddress;
 
 /// Where a message goes.
 ///
@@ -13,7 +14,7 @@ use super::webhook::WebhookId;
 /// the form of a [`WebhookId`] is therefore read back as a webhook, and only the configuration can
 /// correct that.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(from = "Address", into = "Address")]
+#[serde(from = "StoredAddress", into = "StoredAddress")]
 pub enum Destination {
     Mail(Address),
     Webhook(WebhookId),
@@ -43,9 +44,15 @@ impl From<Address> for Destination {
     }
 }
 
-impl From<Destination> for Address {
+impl From<StoredAddress> for Destination {
+    fn from(stored: StoredAddress) -> Self {
+        Destination::from(stored.0)
+    }
+}
+
+impl From<Destination> for StoredAddress {
     fn from(destination: Destination) -> Self {
-        destination.address().clone()
+        StoredAddress(destination.address().clone())
     }
 }
 

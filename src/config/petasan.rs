@@ -30,7 +30,7 @@ pub struct Import {
     pub smtp: Result<ImportedSmtp, String>,
     /// The mail addresses of the users who want notifications, without duplicates. Addresses that
     /// differ only in upper and lower case count as the same.
-    #[serde(rename = "followers")]
+    #[serde(rename = "followers", with = "crate::address::stored_list")]
     pub subscribed_users: Vec<Address>,
 }
 
@@ -44,6 +44,7 @@ pub struct ImportedSmtp {
     pub security: Security,
     /// PetaSAN's setting `email_notify_smtp_email`. PetaSAN uses it as the sender and as the login
     /// name.
+    #[serde(with = "crate::address::stored")]
     pub from: Address,
     /// PetaSAN's setting `email_notify_smtp_password`. `None` if PetaSAN does not log in. It
     /// logs in even if the password is empty.
@@ -294,7 +295,7 @@ fn add_server(raw: &mut RawSettings, smtp: &ImportedSmtp) {
         || raw.is_configured(key!("smtp.ca_file"));
     let may_log_in = !is_login_declined(raw, smtp) && !would_expose_password(raw, smtp);
     let password = smtp.password.as_ref().filter(|_| may_log_in);
-    let username = password.map(|_| &smtp.from);
+    let username = password.map(|_| smtp.from.to_string());
     // A login without TLS was chosen either in PetaSAN for this server, or in the configuration.
     let is_plain_allowed = smtp.security == Security::None && may_log_in;
     let mut set = |key, value| raw.set(key, value, Origin::Petasan);
@@ -307,7 +308,7 @@ fn add_server(raw: &mut RawSettings, smtp: &ImportedSmtp) {
     }
     set(key!("smtp.port"), json!(smtp.port));
     set(key!("smtp.security"), json!(smtp.security));
-    set(key!("smtp.from"), json!(smtp.from));
+    set(key!("smtp.from"), json!(smtp.from.to_string()));
     set(key!("smtp.username"), json!(username));
     set(key!("smtp.allow_plain_login"), json!(is_plain_allowed));
     if let Some(password) = password {

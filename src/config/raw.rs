@@ -388,7 +388,7 @@ impl RawSettings {
         let section = self.begin_repeated("recipient", 0);
         self.set(
             &key!("recipient.address").of(&section),
-            json!([address]),
+            json!([address.to_string()]),
             origin,
         );
     }

@@ -6,7 +6,6 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use jiff::tz::TimeZone;
-use lettre::Address;
 use serde_json::json;
 
 use super::hours::Hours;
@@ -17,6 +16,7 @@ use super::{
     Ceph, Checks, Consul, Heartbeat, KeyName, Labels, Mail, MaintenanceWindow, Metrics, Notify,
     Origin, Recipient, Settings, duration, key, lint, secret, webhook, zone,
 };
+use crate::address::StoredAddress;
 
 pub(super) fn build_settings(mut raw: RawSettings) -> Settings {
     strip_host_schemes(&mut raw);
@@ -183,7 +183,7 @@ fn build_recipients(raw: &mut RawSettings) -> Vec<Recipient> {
     let mut recipients: Vec<Recipient> = Vec::new();
     let mut places: HashMap<String, usize> = HashMap::new();
     for (section, line) in raw.repeated("recipient") {
-        let addresses: Vec<Address> = raw.value(&key!("recipient.address").of(&section));
+        let addresses: Vec<StoredAddress> = raw.value(&key!("recipient.address").of(&section));
         let chat = webhook::read_webhook(raw, &section);
         let names = [
             key!("recipient.address").of(&section),
@@ -226,7 +226,7 @@ fn build_recipients(raw: &mut RawSettings) -> Vec<Recipient> {
             name: raw.text(&key!("recipient.name").of(&section)),
             after: read_length(raw, &key!("recipient.after").of(&section)),
         };
-        let mails = addresses.into_iter().map(|to| recipient(to, None));
+        let mails = addresses.into_iter().map(|to| recipient(to.0, None));
         let chat = chat.map(|chat| recipient(chat.id().address().clone(), Some(chat)));
         let listed: Vec<Recipient> = mails.chain(chat).collect();
         if listed.iter().any(|to| to.is_pager() && to.repeat.is_some()) {

@@ -16,6 +16,7 @@ use ureq::http::Uri;
 use super::hours::{Hours, ParseError};
 use super::weekly_time::WeeklyTime;
 use super::{duration, zone};
+use crate::address::{self, ATOM_MARKS};
 use crate::text::{WHY_CHARS, is_safe_to_print, one_line, quote, truncate};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -461,22 +462,19 @@ pub(super) fn normalize_address(text: &str) -> Result<String, String> {
     parse_recipient(text).map(|address| address.to_string())
 }
 
-/// The dot, and the marks that an address may contain without quotes (RFC 5322, section 3.2.3).
-const ATOM_MARKS: &str = ".!#$%&'*+-/=?^_`{|}~";
-
 pub(super) fn parse_address(text: &str) -> Result<Address, String> {
     let bare = text.trim().trim_start_matches("mailto:");
-    let mut address = bare.parse::<Address>().ok();
+    let (user, domain) = bare.rsplit_once('@').unwrap_or_default();
+    let mut address = address::from_parts(user, domain);
     // Some providers have assigned addresses such as taro..yamada@example.org. RFC 5321 allows them
     // only in quotes, so add the quotes.
     if address.is_none()
-        && let Some((user, domain)) = bare.rsplit_once('@')
         && !user.is_empty()
         && user
             .chars()
-            .all(|c| c.is_alphanumeric() || ATOM_MARKS.contains(c))
+            .all(|c| c.is_alphanumeric() || c == '.' || ATOM_MARKS.contains(c))
     {
-        address = format!("\"{user}\"@{domain}").parse().ok();
+        address = address::from_parts(&format!("\"{user}\""), domain);
     }
     // Refuse control characters, because they could not be logged. RFC 5322 allows a tab in a
     // quoted address, but nobody uses that.

@@ -6,6 +6,7 @@ use ureq::http::{Method, Uri};
 use super::raw::RawSettings;
 use super::request_parts::{has_secret, secrets_in_body};
 use super::{KeyName, Secret, key};
+use crate::address;
 use crate::text::fnv1a;
 use crate::webhook::custom::{
     CUSTOM, Template, has_known_placeholder, placeholders, unknown_placeholder,
@@ -61,9 +62,9 @@ impl Webhook {
         let user = format!("{}-{hash:08x}", service.name());
         let uri = url.0.parse::<Uri>().unwrap_or_default();
         let host = uri.host().unwrap_or_default().to_lowercase();
-        let address = Address::new(&user, host);
+        let address = address::from_parts(&user, &host);
         // Some host names are not valid in a mail address. Use a placeholder instead.
-        WebhookId(address.unwrap_or_else(|_| Address::new_dangerous(&user, "webhook.invalid")))
+        WebhookId(address.unwrap_or_else(|| Address::new_dangerous(&user, "webhook.invalid")))
     }
 
     pub(crate) fn secrets(&self) -> Vec<String> {
@@ -270,5 +271,23 @@ fn report_mistakes(
             let message = "whoever reads this file reads the secret; write it into key_file, and {{key}} here";
             raw.warn(setting, message);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The state knows a webhook only by its name, so a new name would repeat the open alerts.
+    #[test]
+    fn name_keeps_a_host_with_an_underscore() {
+        let webhook = Webhook {
+            url: Secret::new("http://chat_server:8065/hooks/x"),
+            service: Service::SLACK,
+            certainty: Certainty::Known,
+            key: None,
+            template: Template::default(),
+        };
+        assert_eq!(webhook.id().address().domain(), "chat_server");
     }
 }

@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use lettre::Address;
 use lettre::address::Envelope;
 use lettre::message::header::{ContentType, HeaderName, HeaderValue};
-use lettre::message::{self, Mailbox, Message, MessageBuilder, MultiPart, SinglePart};
+use lettre::message::{self, Mailbox, Mailboxes, Message, MessageBuilder, MultiPart, SinglePart};
 
 use crate::address;
 use crate::text::fnv1a;
@@ -65,7 +65,9 @@ impl Headers<'_> {
         let date = self.date.max(Timestamp::UNIX_EPOCH);
         let message = Message::builder()
             .envelope(envelope)
-            .from(Mailbox::new(self.from.name.clone(), from))
+            // lettre parses this header again, and would refuse a domain with an underscore. The
+            // sender replaces the placeholder below.
+            .from(Address::new_dangerous("petanotify", "localhost").into())
             .to(Mailbox::new(None, to))
             .subject(self.subject)
             .date(SystemTime::from(date))
@@ -113,7 +115,9 @@ impl Headers<'_> {
                     .singlepart(part(ContentType::TEXT_HTML, html)),
             ),
         };
-        let mail = mail.with_context(|| format!("cannot compose the mail to {}", self.to))?;
+        let mut mail = mail.with_context(|| format!("cannot compose the mail to {}", self.to))?;
+        let sender = Mailboxes::from(Mailbox::new(self.from.name.clone(), from));
+        mail.headers_mut().set(message::header::From::from(sender));
         Ok(mail.formatted())
     }
 

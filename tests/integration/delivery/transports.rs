@@ -408,6 +408,26 @@ fn fallback_takes_a_mail_once_it_has_waited_long_enough() {
 }
 
 #[test]
+fn underscore_in_a_domain_is_queued_and_sent() {
+    let mut cluster = osd_down();
+    cluster.recipients(&["ops@my_site.example"]);
+    cluster.set("smtp.from", "\"Storage <storage@ceph_node1>\"");
+    cluster.relay.fault(Stage::Greeting, Fault::Drop);
+    cluster.check().exits(1);
+    assert_eq!(cluster.queue().len(), 1);
+    let other = Relay::start();
+    cluster.set("smtp.port", &other.port().to_string());
+    cluster.check().exits(0);
+    let mails = other.mails();
+    assert_eq!(mails.len(), 1);
+    let mail = &mails[0];
+    assert_eq!(mail.from, "storage@ceph_node1");
+    assert_eq!(mail.to, ["ops@my_site.example"]);
+    assert_eq!(mail.header("From").unwrap(), "Storage <storage@ceph_node1>");
+    assert_eq!(mail.header("To").unwrap(), "ops@my_site.example");
+}
+
+#[test]
 fn header_and_envelope_agree_in_every_transport() {
     let mut cluster = osd_down();
     cluster.recipients(&["ops@münchen.example"]);
