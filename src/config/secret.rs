@@ -229,17 +229,19 @@ fn find_last_good_copy(
     environment: &Environment,
 ) -> Option<(PathBuf, Origin)> {
     let error = proxmox::copy_error();
+    let stored = (PathBuf::from(proxmox::CEPH_CONF_COPY), Origin::Default);
     let copy = if environment.path(CREDENTIALS).is_some() {
         find_credential(environment, "ceph.conf")
     } else if environment.is_root && error.is_some() {
-        let stored = PathBuf::from(proxmox::CEPH_CONF_COPY);
-        stored.exists().then_some((stored, Origin::Default))
+        stored.0.exists().then(|| stored.clone())
     } else {
         return None;
     };
-    let warning = error.map(|it| proxmox::warn_of_old_copy(&it, copy.is_some()));
-    raw.warnings.extend(warning);
-    copy
+    let Some(error) = error else { return copy };
+    raw.warnings
+        .push(proxmox::warn_of_old_copy(&error, copy.is_some()));
+    // A missing copy fails at once. The original may hang, which looks like a lost quorum.
+    copy.or(Some(stored))
 }
 
 /// Reads a secret from the file that the setting `key` names. If there is no such setting, or this
