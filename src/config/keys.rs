@@ -280,7 +280,7 @@ pub const KEYS: &[Key] = keys! {
         "The name for the login. The login also needs a password or [smtp.oauth2]. With \"\", the \
         server in host gets no login.";
     "smtp.password_file" e.g. "/etc/petanotify/smtp-password", File,
-        "A file (group petanotify, mode 640) with the password. By default, the service reads it from /etc/petanotify/smtp-password.";
+        "A file with the password. By default, the service reads it from /etc/petanotify/smtp-password.";
     "smtp.allow_plain_login" = false, Flag,
         "Whether the password may be sent without TLS.";
     "smtp.share_petasan_password" e.g. true, Flag,
@@ -308,10 +308,10 @@ pub const KEYS: &[Key] = keys! {
     "smtp.oauth2.client_id" e.g. "00000000-0000-0000-0000-000000000000", Text,
         "The client id of the application that you registered with Microsoft or Google.";
     "smtp.oauth2.client_secret_file" e.g. "/etc/petanotify/smtp-oauth2-secret", File,
-        "A file (group petanotify, mode 640) with the secret of the application. By default, the service reads it from \
+        "A file with the secret of the application. By default, the service reads it from \
         /etc/petanotify/smtp-oauth2-secret.";
     "smtp.oauth2.refresh_token_file" e.g. "/etc/petanotify/smtp-oauth2-refresh-token", File,
-        "A file (group petanotify, mode 640) with a refresh token. You need it only if petanotify logs in with the rights of a user, not with \
+        "A file with a refresh token. You need it only if petanotify logs in with the rights of a user, not with \
         rights of its own. By default, the service reads it from /etc/petanotify/smtp-oauth2-refresh-token.";
     "smtp.oauth2.scope" e.g. "https://outlook.office365.com/.default", Text,
         "The scope of the token.";
@@ -334,14 +334,14 @@ pub const KEYS: &[Key] = keys! {
         "The URL of a chat, a phone or a pager. Anybody who knows it can send messages there, so webhook_file is safer. For each \
         service, see mail-and-chat.md in the guide.";
     "recipient.webhook_file" e.g. "/etc/petanotify/webhook-url", File,
-        "A file (group petanotify, mode 640) with the URL. systemd passes every file /etc/petanotify/webhook-* to the service. After you \
+        "A file with the URL. systemd passes every file /etc/petanotify/webhook-* to the service. After you \
         have added one, run systemctl daemon-reload.";
     "recipient.format" e.g. "slack", Word(&FORMATS),
         "The format of the messages. By default, it is \"custom\" if body is set or the URL has a placeholder. Otherwise, \
         petanotify chooses it by the URL, and an unknown URL gets \"slack\". If you set \"slack\", only the host of another \
         service, such as discord.com, overrides it.";
     "recipient.key_file" e.g. "/etc/petanotify/webhook-key", File,
-        "A file (group petanotify, mode 640) with the token, the routing key or the secret for signatures, if the service needs one.";
+        "A file with the token, the routing key or the secret for signatures, if the service needs one.";
     "recipient.headers" e.g. ["Authorization: Token {{key}}"], List(&Parsed(parse_header, "a header such as \"X-Team: storage\"")),
         "Further headers for the webhook. They may contain placeholders.";
     "recipient.body" e.g. "title={{subject}}&message={{text}}", Template,
@@ -397,7 +397,7 @@ pub const KEYS: &[Key] = keys! {
             server, such as \"https://hc-ping.com/0000-0000\""),
         "petanotify requests this URL after each successful run. Anybody who knows it can hide a failure, so url_file is safer.";
     "heartbeat.url_file" e.g. "heartbeat-url", File,
-        "A file (group petanotify, mode 640) with the URL. By default, the service reads it from /etc/petanotify/heartbeat-url.";
+        "A file with the URL. By default, the service reads it from /etc/petanotify/heartbeat-url.";
     "heartbeat.fail" = false, Flag,
         "Whether a failed run is reported to the service. Uptime Kuma, Cronitor and Dead Man's Snitch get the failure in the query of \
         the URL. All other services get it at /fail.";

@@ -119,6 +119,9 @@ fn manual_list() -> String {
             let step = sentence(&catalog, &step.into()).replace(". ", ".\n");
             writeln!(text, "{}: {title}.\n{step}", describe_mail(row)).unwrap();
         }
+        if row.codes.contains(&CEPHADM_FAILED_DAEMON) {
+            text.push_str("It can wait if no failed daemon serves clients.\n");
+        }
         if !row.explains.is_empty() {
             let start = if text.is_empty() { "" } else { ".br\n" };
             let concerns = describe_concerns(row);

@@ -52,7 +52,8 @@ class Watcher:
     def configure(self, **notify):
         """Writes the guide's settings, and these settings of the section [notify]."""
         lines = [f"{name} = {json.dumps(value)}\n" for name, value in notify.items()]
-        self.host.path(CONFIG).write_text(self.config + "".join(["[notify]\n", *lines] if lines else []))
+        section = "\n[notify]\n"
+        self.host.path(CONFIG).write_text(self.config.replace(section, "".join([section, *lines])))
 
     def stop(self):
         self.host.shell("systemctl stop petanotify.timer petanotify.service")
