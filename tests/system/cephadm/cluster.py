@@ -270,7 +270,9 @@ class Cluster:
             # With a fixed time, the image has the same digest on all hosts.
             host.shell(f"podman build --quiet --timestamp {tag} --tag {image} /root/newer")
             # There is no registry to pull it from.
-            host.shell("""sed -i '2i [[ $1 != pull ]] || exec /usr/bin/podman image exists "$2"' /usr/local/bin/podman""")
+            host.shell(
+                """sed -i '2i [[ $1 != pull ]] || exec /usr/bin/podman image exists "$2"' /usr/local/bin/podman"""
+            )
 
         in_parallel(build, self.hosts.values())
         return image
