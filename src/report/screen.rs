@@ -19,7 +19,8 @@ use crate::monitor::codes::RECENT_CRASH;
 use crate::monitor::harm::Urgency;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::incident::TopicState;
-use crate::monitor::problems::problem::Problem;
+use crate::monitor::problems::problem::{Problem, Suppression};
+use crate::monitor::timing::UPGRADE_GRACE;
 use crate::monitor::{Category, Topic, age};
 use crate::notify::diff::ProblemRef;
 use crate::state::{LastPass, State};
@@ -143,6 +144,7 @@ pub fn render_status(
     for text in describe_maintenance(catalog, &state.cluster, &view.zone) {
         screen.write_line("in Ceph", Style::yellow, &text);
     }
+    screen.write_upgrade();
     screen.write_risks();
     screen.write_lines(
         "settings",
@@ -216,6 +218,19 @@ impl<'a> Screen<'a> {
         if texts.len() > MAX_LISTED {
             let more = texts.len() - MAX_LISTED;
             self.write_line("", unstyled, &format!("and {more} more: {command}"));
+        }
+    }
+
+    fn write_upgrade(&mut self) {
+        let cluster = &self.state.cluster;
+        let waits = |(entity, problem): ProblemRef<'_>| {
+            problem.suppressed == Some(Suppression::Early)
+                && cluster.awaits_restart(entity, problem, self.last.started)
+        };
+        if cluster.active(Category::Osds).any(waits) {
+            let grace = format_duration(UPGRADE_GRACE);
+            let text = format!("an upgrade has begun, so an OSD is reported after {grace}");
+            self.write_line("in Ceph", Style::yellow, &text);
         }
     }
 

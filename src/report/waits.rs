@@ -8,7 +8,7 @@ use lettre::Address;
 use crate::config::Settings;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::problem::RelapseRisk;
-use crate::monitor::timing::{LONG_REST, UPGRADE_GRACE};
+use crate::monitor::timing::LONG_REST;
 use crate::monitor::{Topic, age};
 use crate::notify::deadlines::{News, SendReason};
 use crate::notify::decide::{Wait, WaitReason};
@@ -74,12 +74,6 @@ fn describe_wait(wait: &Wait, topic: Topic, now: Timestamp, zone: &TimeZone) -> 
             "{}: began {} ago, too recently for a mail",
             name(entity),
             length(*since)
-        ),
-        WaitReason::Upgrade(entity, since) => format!(
-            "{}: down for {}; while Ceph is upgraded, a mail waits for {}",
-            name(entity),
-            length(*since),
-            format_duration(UPGRADE_GRACE)
         ),
         WaitReason::Recovering(entity, since) => {
             format!(

@@ -189,7 +189,6 @@ fn in_short(wait: &WaitReason) -> &'static str {
         WaitReason::NotCritical(_) | WaitReason::OtherCheck(_) => "not subscribed",
         WaitReason::Standby => "standby",
         WaitReason::NoRecovery => "no recovery",
-        WaitReason::Upgrade(..) => "upgrade",
     }
 }
 

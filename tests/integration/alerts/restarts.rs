@@ -55,7 +55,7 @@ fn osd_that_stays_down_in_an_upgrade_is_mailed_after_ten_minutes() {
     let status = site.cluster.run(&["status"]).stdout;
     assert_says(
         &status,
-        &["osd.4: down for 9 min; while Ceph is upgraded"],
+        &["an upgrade has begun, so an OSD is reported after 10 min"],
         &[],
     );
     assert_says(&site.play(1, |_| {}), &["1 OSD down", "osd.4"], &[]);

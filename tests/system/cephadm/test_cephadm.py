@@ -275,8 +275,9 @@ class Scenarios(unittest.TestCase):
         def is_over():
             if any(not it["up"] and it["osd"] not in held for it in self.cluster.json("osd dump")["osds"]):
                 in_parallel(lambda it: it.host.shell("systemctl start petanotify.service"), watchers)
-                waiting = re.findall(r"osd\.(\d): down for [^;]*; while Ceph is upgraded", self.primary.ask("status"))
-                held.update(map(int, waiting))
+                status = self.primary.ask("status")
+                if "an upgrade has begun" in status:
+                    held.update(map(int, re.findall(r"osd\.(\d) \(not reported yet\)", status)))
             return not self.cluster.json("orch upgrade status")["in_progress"]
 
         wait_until(is_over, "the end of the upgrade", limit=UPGRADE_WITHIN_S)
