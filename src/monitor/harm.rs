@@ -128,6 +128,12 @@ impl HarmKind {
         [self].into_iter().chain(implied.iter().copied())
     }
 
+    /// Returns whether `kinds` has this kind, and no greater one that only implies it.
+    pub(crate) fn is_stated_in(self, kinds: &HarmKinds) -> bool {
+        let implies = |kind: &HarmKind| *kind != self && kind.with_implied().any(|it| it == self);
+        kinds.contains(&self) && !kinds.iter().any(implies)
+    }
+
     pub(crate) fn stops_clients(self) -> bool {
         use HarmKind::*;
         !matches!(

@@ -113,7 +113,7 @@ impl Comparison<'_> {
         let told = self.told.harms.as_ref();
         let spell = self.cluster.spells.harm(HarmKind::NotRestored);
         self.topic == Topic::Outage
-            && told.is_some_and(|it| it.contains(&HarmKind::NotRestored))
+            && told.is_some_and(|it| HarmKind::NotRestored.is_stated_in(it))
             && spell.is_none_or(|it| it.ended.is_some_and(|end| age(end, self.now) >= REST))
     }
 }
