@@ -334,11 +334,17 @@ impl Cluster {
             self.maintenance.is_upgrading = false;
             return;
         }
+        let had_own_flags = self.maintenance.flagged > 0;
         self.maintenance = seen.unwrap_or_default();
         let noout = self.maintenance.flags.contains(&Flag::Noout);
         self.noout_since = noout.then(|| self.noout_since.unwrap_or(now));
-        let has_own_flags = self.maintenance.flagged > 0;
-        self.flagged_since = has_own_flags.then(|| self.flagged_since.unwrap_or(now));
+        // Release 1.8 records no time, so flags that it has seen count as old.
+        let since = if had_own_flags {
+            self.flagged_since
+        } else {
+            Some(now)
+        };
+        self.flagged_since = since.filter(|_| self.maintenance.flagged > 0);
     }
 }
 

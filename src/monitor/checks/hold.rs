@@ -121,6 +121,7 @@ impl Evaluation<'_> {
         let machine = host.map(|host| cluster.topology.machine_of(host));
         let is_announced_restart = cluster.awaits_restart(entity, problem, now)
             || (self.is_noout_recent(cluster.flagged_since) && self.has_own_noout(id, problem));
+        // Under the cluster's flag, the check `health` reports the harm, and the OSDs stay held.
         self.is_noout_recent(cluster.noout_since)
             || (is_announced_restart && !self.does_harm_last)
             || machine.is_some_and(|machine| {
