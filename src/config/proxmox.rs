@@ -4,7 +4,7 @@
 use std::fs;
 use std::path::{Component, Path, PathBuf};
 
-use super::secret::CEPH_CONF;
+use super::secret::{CEPH_CONF, USE_OWN_KEY, has_name_of_borrowed_keyring};
 use crate::text::{one_line, shell_quote};
 
 const MOUNT: &str = "/etc/pve";
@@ -83,9 +83,18 @@ pub(super) fn advise_copy(file: &Path) -> Option<String> {
         && file
             .parent()
             .is_some_and(|it| target_in_mount(it).is_none());
+    // The key of another user, such as the administrator, is not for our group.
+    let is_borrowed = has_name_of_borrowed_keyring(file);
     Some(if is_own_link {
         let [target, link] = [&target, file].map(|it| shell_quote(&it.to_string_lossy()));
-        format!("replace the link with a copy: install -m 640 -g petanotify {target} {link}")
+        let access = if is_borrowed {
+            "-m 600"
+        } else {
+            "-m 640 -g petanotify"
+        };
+        format!("replace the link with a copy: install {access} {target} {link}")
+    } else if is_borrowed {
+        USE_OWN_KEY.to_owned()
     } else {
         format!("use a copy outside {MOUNT}, with the group petanotify and mode 640")
     })
@@ -98,6 +107,16 @@ mod tests {
     use std::os::unix::fs::symlink;
 
     use super::*;
+
+    #[test]
+    fn admin_keyring_is_not_handed_to_our_group() {
+        let folder = tempfile::tempdir().unwrap();
+        let original = Path::new("/etc/pve/priv/ceph.client.admin.keyring");
+        let link = folder.path().join("ceph.client.admin.keyring");
+        symlink(original, &link).unwrap();
+        assert!(advise_copy(&link).unwrap().contains("install -m 600 "));
+        assert_eq!(advise_copy(original).unwrap(), USE_OWN_KEY);
+    }
 
     #[test]
     fn links_are_followed_up_to_the_mount_and_no_further() {

@@ -19,7 +19,8 @@ use crate::safe_fs;
 pub(crate) const CEPH_NAME: &str = "client.petanotify";
 pub(crate) const OWN_KEYRING: &str = "/etc/ceph/ceph.client.petanotify.keyring";
 /// The advice for a borrowed key. New rights for its user, or for its file, could stop other clients.
-pub(crate) const USE_OWN_KEY: &str = "give petanotify a key of its own, remove ceph.keyring, and set ceph.name to client.petanotify: \
+pub(crate) const USE_OWN_KEY: &str = "give petanotify a key of its own, remove the setting ceph.keyring, and set ceph.name to client.petanotify. \
+    For this machine's cluster, run \
     `(umask 077 && ceph auth get-or-create client.petanotify mon 'allow r' mgr 'allow r' -o /etc/ceph/ceph.client.petanotify.keyring)`";
 /// The Ceph user that the `ceph` command uses by default.
 const CEPH_ADMIN: &str = "client.admin";
@@ -149,11 +150,15 @@ fn configured_users(raw: &RawSettings) -> Option<Vec<String>> {
 /// Returns whether the file is a keyring that other clients of Ceph may need. If it cannot be read,
 /// its name decides.
 pub(super) fn is_borrowed_keyring(file: &Path) -> bool {
-    let name = file.file_name().unwrap_or_default().to_string_lossy();
     match users_in_keyring(file) {
         Some(users) => (users.iter()).any(|it| it.starts_with("client.") && it != CEPH_NAME),
-        None => name.contains("client.") && name.ends_with(".keyring") && !name.contains(CEPH_NAME),
+        None => has_name_of_borrowed_keyring(file),
     }
+}
+
+pub(super) fn has_name_of_borrowed_keyring(file: &Path) -> bool {
+    let name = file.file_name().unwrap_or_default().to_string_lossy();
+    name.contains("client.") && name.ends_with(".keyring") && !name.contains(CEPH_NAME)
 }
 
 fn users_in_keyring(file: &Path) -> Option<Vec<String>> {
@@ -222,8 +227,8 @@ fn find_ceph_conf(raw: &mut RawSettings, environment: &Environment) {
     }
 }
 
-/// The service always uses the copy. Root uses it only while the mount has failed, because root may
-/// depend on the keyring in `/etc/pve/priv`, which only the original names.
+/// The service always uses the copy. Root uses it only if its last renewal has failed, because root
+/// may depend on the keyring in `/etc/pve/priv`, which only the original names.
 fn find_last_good_copy(
     raw: &mut RawSettings,
     environment: &Environment,

@@ -1275,12 +1275,12 @@ class Proxmox(OnMachine):
     def test_other_conf(self):
         """the unit stays as it is if ceph.conf is no link into /etc/pve, or a drop-in names another"""
         self.assertIn("zz-ceph-conf-copy.conf", self.show(SERVICE, "DropInPaths"))
-        self.machine.shell("install -m 600 /etc/pve/ceph.conf /etc/petanotify/other.conf")
-        self.drop_in("LoadCredential=ceph.conf:/etc/petanotify/other.conf\n")
+        self.machine.shell("install -m 600 /etc/pve/ceph.conf /etc/ceph/ceph.conf.other")
+        self.drop_in("LoadCredential=ceph.conf:/etc/ceph/ceph.conf.other\n")
         self.assertNotIn("zz-ceph-conf-copy.conf", self.show(SERVICE, "DropInPaths"))
         self.assertEqual(self.start(), "")
         self.machine.shell(f"rm -r /etc/systemd/system/{SERVICE}.d")
-        self.machine.shell("ln -sf /etc/petanotify/other.conf /etc/ceph/ceph.conf; systemctl daemon-reload")
+        self.machine.shell("ln -sf /etc/ceph/ceph.conf.other /etc/ceph/ceph.conf; systemctl daemon-reload")
         self.assertEqual(self.show(SERVICE, "DropInPaths"), "")
         self.assertEqual(self.start(), "")
 
