@@ -125,6 +125,23 @@ fn relief_names_no_takeover_of_the_other_topic() {
 }
 
 #[test]
+fn end_of_a_block_is_no_end_of_a_standstill() {
+    let rings = |wake: &str| {
+        let mut site = Site::new();
+        site.cluster.recipients(&[]);
+        site.cluster
+            .recipient_with("ops@example.org", &format!("wake = \"{wake}\""));
+        site.play(1, |it| it.cluster.stop_osd(OsdId(7), FailureCause::Silence));
+        let mails: String = (0..5)
+            .map(|_| site.play(3, block) + &site.play(6, unblock))
+            .collect();
+        assert_says(&mails, &["URGENT"], &["no longer stuck"]);
+        mails.matches("URGENT").count()
+    };
+    assert_eq!(rings("today"), rings("now"));
+}
+
+#[test]
 fn harm_of_one_pass_lifts_no_planned_silence_afterwards() {
     let cluster = lab_for_story();
     assert!(cluster.pass(0).is_empty());
