@@ -23,10 +23,7 @@ use crate::text::count;
 /// Since 0.23.48, rustls recommends aws-lc-rs instead of ring, because ring has no post-quantum key
 /// exchange. But aws-lc-rs takes a minute of processor time more to build, and makes the program
 /// 0.7 MB larger and the first handshake of each pass tens of milliseconds slower.
-#[allow(
-    deprecated,
-    reason = "only newer releases of rustls than the locked one warn"
-)]
+#[allow(deprecated)]
 pub(crate) fn crypto_provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }

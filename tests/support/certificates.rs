@@ -6,6 +6,7 @@ use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
     KeyUsagePurpose, date_time_ymd,
 };
+use rustls::crypto::CryptoProvider;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::server::WebPkiClientVerifier;
 use rustls::{RootCertStore, ServerConfig};
@@ -127,7 +128,7 @@ impl Identity {
 
     /// The same for a server that accepts only clients with a certificate of `authority`.
     pub(crate) fn server_for_clients_of(&self, authority: &Authority) -> Arc<ServerConfig> {
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = crypto_provider();
         let verifier =
             WebPkiClientVerifier::builder_with_provider(Arc::new(authority.roots()), provider)
                 .build()
@@ -155,8 +156,16 @@ fn leaf(names: &[&str]) -> CertificateParams {
     params
 }
 
+#[allow(
+    deprecated,
+    reason = "see crypto_provider in src/clients/certificates.rs"
+)]
+fn crypto_provider() -> Arc<CryptoProvider> {
+    Arc::new(rustls::crypto::ring::default_provider())
+}
+
 fn builder() -> rustls::ConfigBuilder<ServerConfig, rustls::WantsVerifier> {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = crypto_provider();
     ServerConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .unwrap()

@@ -132,7 +132,7 @@ impl Evaluation<'_> {
 
     fn is_noout_recent(&self, since: Option<Timestamp>) -> bool {
         let hold = since.zip(self.rules.checks.hold_while_noout);
-        hold.is_some_and(|(since, longest)| age(since, self.now) < longest)
+        hold.is_some_and(|(begin, longest)| age(begin, self.now) < longest)
     }
 
     /// The flag that cephadm sets for its maintenance mode does not count, because

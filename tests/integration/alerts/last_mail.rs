@@ -167,14 +167,14 @@ fn only_mail_about_an_outage_says_when_clients_were_blocked() {
         site.cluster
             .relay
             .refuse("desk@example.org", "451 4.3.0 later");
-        let clock = |site: &Site| {
+        let clock = || {
             (site.cluster.now() + SignedDuration::from_mins(1))
                 .strftime("%H:%M UTC")
                 .to_string()
         };
-        let from = clock(&site);
+        let from = clock();
         site.play(5, block);
-        let to = clock(&site);
+        let to = clock();
         let of_ops = site.play(8, |it| {
             unblock(it);
             if is_one_left {
