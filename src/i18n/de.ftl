@@ -1122,7 +1122,7 @@ step-recovery-settings = Nach einer Einstellung suchen, die die Wiederherstellun
 step-never-started = Die neuen OSDs fertig einrichten. Stammen sie von einem Fehlversuch, nur die IDs entfernen, die nie gestartet sind: Sie enthalten keine Daten.
 step-backfill-full = Auf den vollsten OSDs Platz schaffen: Daten löschen oder OSDs hinzufügen. Das zeigt, wie voll jedes ist: { $command }
 step-stretch = Strom und Netzwerk des anderen Standorts prüfen. Am verbliebenen Standort nichts neu starten.
-step-start-mds = Die Metadatenserver (ceph-mds) des Dateisystems starten. Fällt einer wieder aus, nennt sein Log den Grund.
+step-start-mds = Die Metadatenserver (ceph-mds) des Dateisystems auf ihren Hosts starten. Fällt einer wieder aus, nennt sein Log den Grund.
 step-open-file-system = Nachfragen, ob jemand das Dateisystem { $name } repariert oder aktualisiert. Wenn nicht: { $command }
 step-start-known-mds = { $number ->
     [one] Den Metadatenserver auf { $hosts } starten. Fällt er

@@ -1046,7 +1046,7 @@ step-recovery-settings = 查找限制恢复速度的设置，例如 osd_mclock_p
 step-never-started = 完成新 OSD 的部署。如果它们是失败的尝试留下的，请只删除从未启动的 ID：它们不含数据。
 step-backfill-full = 为最满的 OSD 腾出空间：删除数据或添加 OSD。此命令会显示各 OSD 的用量：{ $command }
 step-stretch = 检查另一站点的电源和网络。不要在剩余站点重启任何设备。
-step-start-mds = 启动该文件系统的元数据服务器（ceph-mds）。如果再次停止，其日志会说明原因。
+step-start-mds = 在各自的主机上启动该文件系统的元数据服务器（ceph-mds）。如果再次停止，其日志会说明原因。
 step-open-file-system = 确认是否有人正在修复或升级文件系统 { $name }。如果没有：{ $command }
 step-start-known-mds = 在 { $hosts } 上启动元数据服务器。如果{ $number ->
     [1] 它

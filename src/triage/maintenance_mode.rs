@@ -10,11 +10,6 @@ use crate::monitor::cluster::Cluster;
 use crate::monitor::codes::CodeStep;
 use crate::monitor::problems::entity::{Entity, Name};
 
-/// Takes the name of a node, a CRUSH host or a monitor.
-pub(super) fn may_start_daemons_on(cluster: &Cluster, host: &str) -> bool {
-    !cluster.maintenance_mode.covers(host)
-}
-
 /// The hosts in maintenance mode on which a fault has daemons that are down.
 pub(super) struct AffectedHosts<'a> {
     pub hosts: BTreeSet<&'a Name>,

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use super::groups::CauseGroup;
-use super::maintenance_mode::may_start_daemons_on;
 use super::outline::Outline;
 use super::suspects::may_have_lost_network;
 use crate::facts::Closure;
@@ -15,6 +14,11 @@ use crate::monitor::effect::Restriction;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::finding::Finding;
 use crate::text::is_same_machine;
+
+/// Takes the name of a node, a CRUSH host or a monitor.
+pub(super) fn may_start_daemons_on(cluster: &Cluster, host: &str) -> bool {
+    !cluster.maintenance_mode.covers(host)
+}
 
 /// The hosts on which to start a service. One that runs is quicker than one that must boot.
 pub(super) struct StartHosts {

@@ -197,7 +197,11 @@ fn second_laggy_file_system_is_news_but_cephs_own_check_for_the_first_is_not() {
     let text = mail(&both.pass("02:20").pass("02:21"));
     assert_in_order(
         &text,
-        &["ceph orch start mds.home", "ceph orch start mds.projects"],
+        &[
+            "home, projects are offline",
+            "ceph orch ps",
+            "systemctl start --all 'ceph-*@mds.*'",
+        ],
     );
 
     let failed = told()

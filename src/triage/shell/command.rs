@@ -343,11 +343,20 @@ impl Word {
 
     /// Returns the systemd units of these OSDs, for bash to expand: `ceph-osd@{3,4}`.
     pub(super) fn osd_units(osds: &[OsdId]) -> Word {
-        let numbers: Vec<String> = osds.iter().map(|it| it.0.to_string()).collect();
-        Word(match &numbers[..] {
-            [number] => format!("ceph-osd@{number}"),
-            _ => format!("ceph-osd@{{{}}}", numbers.join(",")),
-        })
+        Word(format!("ceph-osd@{}", in_braces(osds)))
+    }
+
+    /// The same for cephadm, as patterns for any cluster id. systemd adds no suffix to a pattern.
+    pub(super) fn osd_containers(osds: &[OsdId]) -> Word {
+        Word(format!("'ceph-*@osd.'{}.service", in_braces(osds)))
+    }
+}
+
+fn in_braces(osds: &[OsdId]) -> String {
+    let numbers: Vec<String> = osds.iter().map(|it| it.0.to_string()).collect();
+    match &numbers[..] {
+        [number] => number.clone(),
+        _ => format!("{{{}}}", numbers.join(",")),
     }
 }
 

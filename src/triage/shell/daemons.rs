@@ -188,7 +188,10 @@ impl Platform {
     }
 
     pub(crate) fn start_metadata_servers(self, servers: &[Instance<'_>]) -> Vec<Line> {
-        self.start_instances(METADATA_SERVERS, servers, Command::StartAllUnits)
+        let find_hosts = self.deployment == Some(Deployment::Cephadm) && servers.is_empty();
+        let starts = self.start_instances(METADATA_SERVERS, servers, Command::StartAllUnits);
+        let list = find_hosts.then(|| Command::ListDaemons.into());
+        list.into_iter().chain(starts).collect()
     }
 
     pub(crate) fn restart_metadata_server(self, name: &str, host: Option<&Name>) -> Option<Line> {
@@ -256,7 +259,14 @@ impl Platform {
                 .collect()
         };
         if_they_fit(match (self.deployment?, machines) {
-            (Deployment::Cephadm, _) => after_reset(OSDS, on_hosts(&restart_daemons)),
+            (Deployment::Cephadm, _) if may_hang || all.len() <= MAX_WITHOUT_LOOP => {
+                after_reset(OSDS, on_hosts(&restart_daemons))
+            }
+            // More OSDs fit into a line this way.
+            (Deployment::Cephadm, _) => after_reset(
+                OSDS,
+                on_hosts(&|ids| Command::StartAllUnits(Word::osd_containers(ids))),
+            ),
             (Deployment::Systemd, [_]) => {
                 let reset =
                     Some(Command::ResetUnit(Word::osd_units(&all)).into()).filter(Line::fits);
@@ -447,6 +457,7 @@ mod tests {
         let starts = printed.lines().filter(|it| !it.starts_with("reset-failed"));
         let names = starts.flat_map(str::split_whitespace);
         names
+            .map(|it| it.trim_end_matches(".service"))
             .filter_map(|it| it.rsplit_once(['@', '.'])?.1.parse().ok())
             .collect()
     }

@@ -13,8 +13,8 @@ use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::finding::Finding;
 use crate::triage::action::{Action, Consent, FaultyDisks, Step};
 use crate::triage::groups::CauseGroup;
-use crate::triage::maintenance_mode::may_start_daemons_on;
 use crate::triage::services::hosts_to_power_on;
+use crate::triage::services::may_start_daemons_on;
 use crate::triage::shell::{self, Command, PoolSetting, Word};
 use crate::triage::suspects::of_symptoms;
 use crate::triage::suspects::{
