@@ -288,7 +288,7 @@ cluster] / name = "lab" => line 1: this is taken for the heading of a section; w
 [smtp] / user = "storage" => line 2, smtp.user: unknown key, taken for smtp.username
 [[recipient]] / adress = "a@example.org" => line 2, recipient[0].adress: unknown key, taken for recipient[0].address
 [[recipient]] / email = "a@example.org" => line 2, recipient[0].email: unknown key, taken for recipient[0].address
-[smtp] / password = "topsecret" => line 2, smtp.password: whoever reads this file reads it; write it into a file with the group petanotify and mode 640, and name that in smtp.password_file
+[smtp] / password = "topsecret" => line 2, smtp.password: everybody who can read this file can read the secret; write it into a file of its own, and name that in smtp.password_file
 "#;
 
 const LIKELY_MISTAKES: &str = r#"

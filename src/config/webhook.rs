@@ -268,7 +268,7 @@ fn report_mistakes(
         (&body, fields.next().is_some()),
     ] {
         if is_exposed {
-            let message = "whoever reads this file reads the secret; write it into key_file, and {{key}} here";
+            let message = "everybody who can read this file can read the secret; write it into key_file, and {{key}} here";
             raw.warn(setting, message);
         }
     }

@@ -221,7 +221,7 @@ fn doubtful_config_causes_a_warning() {
     let cases = [case(
         "a password file that everybody may read",
         0,
-        &["warning", "password", "chmod 640"],
+        &["warning", "password", "chmod 6"],
         |cluster| {
             cluster.relay.require_login("storage", PASSWORD);
             cluster.set("smtp.username", "\"storage\"");

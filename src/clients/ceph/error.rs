@@ -263,6 +263,8 @@ fn advice_for_stderr(settings: &config::Ceph, code: Option<i32>, stderr: &str) -
             );
             let remedy = match &settings.key_renewal {
                 Some(renewal) => advice_for_new_key(renewal),
+                // Its keyring may have other keys too, which a new file would lack.
+                None if name == CEPH_NAME => print,
                 None => format!("{print}. Or {USE_OWN_KEY}"),
             };
             format!(

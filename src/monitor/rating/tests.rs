@@ -619,7 +619,11 @@ fn reboot_under_a_silence_is_ok_and_names_the_node_first() {
     assert_eq!(night.then(|it| it.down("node2")).minutes(5), [""; 0]);
     let (level, line) = night.verdict();
     assert_eq!(level, Level::Ok, "{line}");
-    assert_says(&line, &["prod: silenced: node down: node2; Data: "], &[]);
+    assert_says(
+        &line,
+        &["prod: silenced: node down: node2; 33 % of the copies are missing"],
+        &[],
+    );
     night.then(|it| it.down("osd.0")).minutes(1);
     assert_eq!(night.verdict().0, Level::Critical);
 }

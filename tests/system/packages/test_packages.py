@@ -1189,7 +1189,7 @@ class Tarball(OnMachine):
         advice = {it["section"]: it["advice"] for it in checks if it["outcome"] == "warning"}
         machine.shell(advice["config"].removeprefix("Run: "))
         self.assertEqual(machine.run("find", PASSWORD, "-perm", "-o=r").stdout, "")
-        machine.write("/etc/cron.d/petanotify", advice["timer"].splitlines()[-1].strip() + "\n")
+        machine.write("/etc/cron.d/petanotify", "".join(f"{it.strip()}\n" for it in advice["timer"].splitlines()[1:]))
         ceph.kill_osd(2)
         machine.run("systemctl", "start", "cron")
         wait_until(lambda: self.mail.read("ops"), "the mail of a run by cron", limit=200)

@@ -13,7 +13,6 @@ use crate::config::environment::Environment;
 use crate::config::petasan::FOLDER as PETASAN_FOLDER;
 use crate::logging::Log;
 use crate::runtime::as_service::{Privileges, SERVICE_CONFIG, journal_errors};
-use crate::text::shell_quote;
 
 const RIGHTS: Subject = Subject("service", "rights");
 const PASS: Subject = Subject("service", "last pass");
@@ -150,14 +149,15 @@ fn check_crash_reports(shown: &str) -> Option<Diagnostic> {
     is_off.then(|| Subject("petasan", "crashes").warning(message, advice))
 }
 
-/// Names the program by its path, because cron's `PATH` lacks `/usr/local/bin`.
+/// cron's own `PATH` lacks `/usr/local/bin`, where the tarball puts the program.
 fn advise_cron() -> String {
-    let program = std::env::current_exe().unwrap_or_else(|_| "petanotify".into());
-    // cron takes % for a line break.
-    let program = shell_quote(&program.to_string_lossy()).replace('%', "\\%");
+    let program = std::env::current_exe().unwrap_or_default();
+    let folder = program.parent().unwrap_or(Path::new("/usr/local/bin"));
     format!(
-        "If cron runs, write this line into {CRON_FILE}:\n  \
-         * * * * * root timeout -k35 270 {program} check 2>&1|logger -t petanotify"
+        "If cron runs, write these lines into {CRON_FILE}:\n  \
+         PATH={}:/usr/sbin:/usr/bin:/sbin:/bin\n  \
+         * * * * * root timeout -k35 270 petanotify check 2>&1|logger -t petanotify",
+        folder.display()
     )
 }
 
