@@ -151,7 +151,7 @@ impl<'a> Notification<'a> {
     }
 
     /// Returns the worst harm to clients that has come and gone while this mail waited for a server,
-    /// with its beginning and its end.
+    /// with the beginning and the end of its problems. These may have begun as warnings, or paused.
     fn missed_harm(&self) -> Option<(Harm, Timestamp, Timestamp)> {
         let last_mail = self.last_notified.mails.last();
         let missed = self.topic_state.problems.values().filter_map(|it| {

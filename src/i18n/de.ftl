@@ -790,7 +790,7 @@ ceph-moves-data = Ceph verschiebt die Daten von { $number ->
 } (Backfill oder Recovery); das kann Clients bremsen.
 more-lines = und { $number } weitere: petanotify status --json
 more-details = und { $number } weitere: ceph health detail
-missed-harm = Zwischen { $from } und { $to } waren Clients blockiert: { $harm ->
+missed-harm = Zwischen { $from } und { $to } waren Clients ganz oder zeitweise blockiert: { $harm ->
     [Waiting] Sie warteten minutenlang auf Antwort
     [ReadOnly] Sie konnten nicht schreiben
    *[Unreachable] Sie erreichten die Daten ganz oder teilweise nicht

@@ -715,7 +715,7 @@ slowest-line = { $number ->
 ceph-moves-data = Ceph 正在迁移 { $number } 个放置组的数据（backfill 或 recovery），这可能拖慢客户端。
 more-lines = 另有 { $number } 个：petanotify status --json
 more-details = 另有 { $number } 条：ceph health detail
-missed-harm = 客户端在 { $from } 至 { $to } 期间曾被阻塞：{ $harm ->
+missed-harm = 客户端在 { $from } 至 { $to } 期间的全部或部分时间曾被阻塞：{ $harm ->
     [Waiting] 请求等待了数分钟
     [ReadOnly] 无法写入
    *[Unreachable] 无法访问部分或全部数据

@@ -183,8 +183,12 @@ fn only_mail_about_an_outage_says_when_clients_were_blocked() {
         });
         assert_says(&of_ops, &["again"], &["were blocked"]);
         site.cluster.relay.heal();
-        let said = format!("Clients were blocked between {from} and {to}: they could not reach");
-        assert_says(&site.play(15, |_| {}), &[&said], &[]);
+        let said = format!("Clients were blocked between {from} and {to}, ");
+        assert_says(
+            &site.play(15, |_| {}),
+            &[&said, "they could not reach"],
+            &[],
+        );
     }
 }
 

@@ -222,7 +222,7 @@ impl TimeJudge<'_> {
         Ok(())
     }
 
-    /// A harm to clients must have begun at the first of the two times, and one ended at the second.
+    /// Clients must have been harmed between the two times.
     fn judge_missed_harm(&self, line: &str) -> Result<(), Fault> {
         let said = self.times_in(line);
         let harms = [
@@ -231,9 +231,9 @@ impl TimeJudge<'_> {
             Thing::Writes,
             Thing::FileSystem,
         ];
-        let spells = || harms.iter().flat_map(|it| self.ledger.spells(*it));
-        let is_true = spells().any(|it| it.first_wrong == said[0])
-            && spells().any(|it| it.first_well == Some(said[1]));
+        let mut spells = harms.iter().flat_map(|it| self.ledger.spells(*it));
+        let is_true = spells
+            .any(|it| it.first_wrong < said[1] && it.first_well.is_none_or(|end| end > said[0]));
         ensure(is_true, "clients were blocked at another time", line)
     }
 
