@@ -19,7 +19,6 @@ pub(super) const IN_HISTORIES: KnownFaults = &[
     // The all-clear to a recipient of critical alerts repeats "Solved" of the mail before it.
     (9, END_AGAIN, 1),
     (189, END_AGAIN, 3),
-    // The same, and its subject says "all OSDs are up again" while another OSD is down.
     (419, END_AGAIN, 1),
     (437, END_AGAIN, 1),
     (467, END_AGAIN, 1),
