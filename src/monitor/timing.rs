@@ -1,5 +1,5 @@
-//! The durations of the rules for problems and alerts, each with its reason. One that depends on another
-//! is derived from it. Only the delays of single health codes are in the table of
+//! The durations of the rules for problems and alerts, each with its reason. One that depends on
+//! another is derived from it. Only the delays of single health codes are in the table of
 //! [`codes`](super::codes). A test compares the documentation with this module.
 
 use std::time::Duration;
@@ -219,7 +219,7 @@ pub(crate) const RETURNING_FOR: Duration = minutes(45);
 /// returns every night is read at all.
 pub(crate) const WARNING_PAUSE: Duration = days(7);
 
-/// A repetition is reported all the same once it has stayed this long, which is longer than a night.
+/// A repetition is still reported once it has stayed this long, which is longer than a night.
 pub(crate) const REPETITION_HOLD: Duration = hours(12);
 
 // When it is over.

@@ -26,6 +26,9 @@ use crate::monitor::{Category, age};
 /// some of them for seconds.
 const BLOCKING_PASSES: u32 = 2;
 
+/// Passes do not begin on the second, and a moment too few would cost a whole interval.
+const PASS_JITTER: Duration = Duration::from_secs(30);
+
 static DEFAULT_HEALTH_PASSES: LazyLock<u32> = LazyLock::new(|| HealthRules::default().hold.passes);
 static DEFAULT_BLIND_AFTER: LazyLock<Duration> = LazyLock::new(|| Notify::default().blind_after);
 
@@ -57,7 +60,7 @@ impl Evaluation<'_> {
         }
         let warnings = &self.cluster.warnings_announced;
         if self.rules.notify.flapping
-            && age(problem.last_onset(), self.now) < REPETITION_HOLD
+            && age(problem.last_onset(), self.now) + PASS_JITTER < REPETITION_HOLD
             && scope::is_repetition(warnings, entity, problem)
         {
             return Some(Suppression::Early);
