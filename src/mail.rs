@@ -150,8 +150,9 @@ impl<'a> Notification<'a> {
         self.queued.kind == MailKind::Cleared && !self.last_notified.has_open_alert()
     }
 
-    /// Returns the worst harm to clients that has come and gone while this mail waited for a server,
-    /// with the beginning and the end of its problems. These may have begun as warnings, or paused.
+    /// Returns the worst harm to clients that has come and gone while this mail waited for a
+    /// server, with the beginning and the end of its problems. These may have begun as warnings, or
+    /// paused.
     fn missed_harm(&self) -> Option<(Harm, Timestamp, Timestamp)> {
         let last_mail = self.last_notified.mails.last();
         let missed = self.topic_state.problems.values().filter_map(|it| {

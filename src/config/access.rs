@@ -59,7 +59,8 @@ pub(crate) fn warn_if_world_readable(file: &Path) -> Option<String> {
     })
 }
 
-/// Only the packages create the group. Without them, petanotify runs as root or as the file's owner.
+/// Only the packages create the group. Without them, petanotify runs as root or as the file's
+/// owner.
 fn has_service_group() -> bool {
     let is_listed = |groups: String| groups.lines().any(|it| it.starts_with("petanotify:"));
     // The group may also come from a directory service.

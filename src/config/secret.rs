@@ -18,7 +18,8 @@ use crate::safe_fs;
 /// service.
 pub(crate) const CEPH_NAME: &str = "client.petanotify";
 pub(crate) const OWN_KEYRING: &str = "/etc/ceph/ceph.client.petanotify.keyring";
-/// The advice for a borrowed key. New rights for its user, or for its file, could stop other clients.
+/// The advice for a borrowed key. New rights for its user, or for its file, could stop other
+/// clients.
 pub(crate) const USE_OWN_KEY: &str = "give petanotify a key of its own, remove the setting ceph.keyring, and set ceph.name to client.petanotify. \
     For this machine's cluster, run \
     `(umask 077 && ceph auth get-or-create client.petanotify mon 'allow r' mgr 'allow r' -o /etc/ceph/ceph.client.petanotify.keyring)`";

@@ -131,8 +131,8 @@ impl Spells {
 }
 
 impl Cluster {
-    /// Counts a pause that this pass has waited out, unless all that has just restarted is silenced,
-    /// or is being upgraded.
+    /// Counts a pause that this pass has waited out, unless all that has just restarted is
+    /// silenced, or is being upgraded.
     pub(super) fn count_pauses(&mut self, has_waited_out: bool, hosts: &Hosts, now: Timestamp) {
         self.spells.pauses.retain(|it| age(*it, now) < PAUSE_WINDOW);
         if has_waited_out && !self.is_restart_planned(hosts, now) {

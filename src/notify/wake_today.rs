@@ -107,8 +107,8 @@ impl Comparison<'_> {
             && (resolved.any(|it| was_woken_by(self.told, *it)) || self.is_repair_unstuck())
     }
 
-    /// Returns whether the last mail said that Ceph does not restore copies, and that is over. Beside
-    /// a dead OSD, no problem ends then.
+    /// Returns whether the last mail said that Ceph does not restore copies, and that is over.
+    /// Beside a dead OSD, no problem ends then.
     pub(crate) fn is_repair_unstuck(self) -> bool {
         let told = self.told.harms.as_ref();
         let spell = self.cluster.spells.harm(HarmKind::NotRestored);

@@ -18,8 +18,8 @@ use crate::state::State;
 use crate::transport::Message;
 
 /// Returns the recipients of mails that are no alerts, such as the weekly report. Those with
-/// `severity = "critical"` or `after` are left out, because any mail may ring their phone. A standby
-/// sends no such mails while its primary is up.
+/// `severity = "critical"` or `after` are left out, because any mail may ring their phone. A
+/// standby sends no such mails while its primary is up.
 pub(super) fn readers<'a>(
     context: &Context,
     state: &State,

@@ -1,6 +1,6 @@
 //! Finds the faults that cephadm's maintenance mode explains. Only `ceph orch host maintenance exit`
-//! may start the daemons of such a host, because somebody may be working on it. Without a quorum that
-//! command hangs, so the host's monitor then gets the step of a silenced one.
+//! may start the daemons of such a host, because somebody may be working on it. Without a quorum
+//! that command hangs, so the host's monitor then gets the step of a silenced one.
 
 use std::collections::BTreeSet;
 

@@ -111,8 +111,8 @@ impl Evaluation<'_> {
     }
 
     /// Returns whether it is too early to report an OSD, because it will probably return by itself.
-    /// That is so during maintenance or an upgrade, shortly after its node failed, and while the OSD
-    /// is starting.
+    /// That is so during maintenance or an upgrade, shortly after its node failed, and while the
+    /// OSD is starting.
     fn may_return_by_itself(&self, entity: &Entity, problem: &Problem) -> bool {
         let Some(id) = entity.osd() else {
             return false;

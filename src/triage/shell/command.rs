@@ -86,8 +86,8 @@ pub(crate) enum Command {
 
     // cephadm.
     ListDaemons,
-    /// Runs on the host. `ceph orch daemon start` only prints "Scheduled" while cephadm is paused or
-    /// the service is unmanaged (Ceph 18.2), and `restart` refuses during an outage (Ceph 20).
+    /// Runs on the host. `ceph orch daemon start` only prints "Scheduled" while cephadm is paused
+    /// or the service is unmanaged (Ceph 18.2), and `restart` refuses during an outage (Ceph 20).
     RestartDaemon(Word),
     RestartOsdDaemons(OsdList),
     ResumeUpgrade,
