@@ -17,17 +17,14 @@ use crate::monitor::problems::problem::{
     MaintenanceStage, Problem, ProblemDetail, Suppression, scope,
 };
 use crate::monitor::timing::{
-    FENCING_OFF_HOLD, FEW_PATHS_HOLD, LEADER_ELECTION_HOLD, MANAGER_DEAF, REBOOT, REPETITION_HOLD,
-    STARTUP_GRACE, UNREACHABLE_RECIPIENT_HOLD, UPGRADE_GRACE,
+    FENCING_OFF_HOLD, FEW_PATHS_HOLD, LEADER_ELECTION_HOLD, MANAGER_DEAF, PASS_JITTER, REBOOT,
+    REPETITION_HOLD, STARTUP_GRACE, UNREACHABLE_RECIPIENT_HOLD, UPGRADE_GRACE,
 };
 use crate::monitor::{Category, age};
 
 /// What blocks clients is reported by the second pass that sees it. After most failures, Ceph blocks
 /// some of them for seconds.
 const BLOCKING_PASSES: u32 = 2;
-
-/// Passes do not begin on the second, and a moment too few would cost a whole interval.
-const PASS_JITTER: Duration = Duration::from_secs(30);
 
 static DEFAULT_HEALTH_PASSES: LazyLock<u32> = LazyLock::new(|| HealthRules::default().hold.passes);
 static DEFAULT_BLIND_AFTER: LazyLock<Duration> = LazyLock::new(|| Notify::default().blind_after);
