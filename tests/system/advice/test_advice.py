@@ -108,11 +108,17 @@ class Advice(Reader):
         self.expect_recovery(r"ceph osd out \d+")
 
     def test_min_size(self):
-        """a lower min_size unblocks a pool that has too few hosts"""
+        """a lower min_size unblocks a pool that has too few hosts, and the later step restores it"""
         self.set_pool("size", 4)
         self.set_pool("min_size", 4)
         self.wait_for_code("PG_AVAILABILITY")
-        self.expect_cure(r"ceph osd pool set vms min_size \d")
+        self.expect_cure(r"with less safety: (ceph osd pool set vms min_size \d)")
+        # This rule needs only different OSDs, so the fourth copy finds a place.
+        self.set_pool("crush_rule", "replicated_rule")
+        self.ceph.wait_until_clean()
+        self.shell(*self.advised(r"set its min_size back: (ceph osd pool set vms min_size \d)"))
+        self.assertEqual(self.ceph.json("osd", "pool", "get", "vms", "min_size")["min_size"], 4)
+        self.expect_working()
 
     def test_noout(self):
         """lifting noout starts the recovery"""

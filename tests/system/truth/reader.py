@@ -8,6 +8,9 @@ from tests.system.truth.claims import WRONG, Verdict, osd_ids, true_if
 # Bash expands the braces and loops of the commands. These functions only print what would run.
 STAND_INS = 'systemctl() { echo systemctl "$@"; }; ceph() { echo ceph "$@"; }'
 
+# A step with its commands. The reader does not wait for the recovery, so the time for it has not come.
+AFTER_RECOVERY = r"(?m)^ +\d+\. When all placement groups .*\n(?: {5}.*\n)*"
+
 # What a command does to the cluster, as the event of a story.
 COMMANDS = {
     r"ceph osd unpause": "unset pause",
@@ -20,6 +23,7 @@ COMMANDS = {
 def events_of(mail):
     """Returns the events that the steps of a Mail cause, in their order."""
     steps = re.search(r"(?m)^First:\n((?: +.*\n)+)", mail.text)[1]
+    steps = re.sub(AFTER_RECOVERY, "", steps)
     commands = re.findall(r"(?m)^ +((?:systemctl|ceph osd|for) .*)", steps)
     script = "\n".join([STAND_INS, *commands])
     printed = subprocess.run(["bash", "-c", script], capture_output=True, text=True, check=True).stdout
