@@ -41,7 +41,9 @@ pub(super) struct Evaluation<'a> {
     pub(super) previous_pass: Option<Timestamp>,
     /// The machines on which OSDs are up; `None` if Ceph did not answer.
     pub(super) osd_liveness: Option<OsdLiveness>,
-    /// See [`Cluster::does_harm_last`].
+    /// By the figures of this pass. That ends the holds for restarts that Ceph announces.
+    pub(super) is_outage_urgent: bool,
+    /// Set if the outage was urgent in the previous pass too. That lifts planned silences.
     pub(super) does_harm_last: bool,
     /// Problems of [`Category::Other`] that this pass has found so far, such as checks that cannot
     /// run.

@@ -140,7 +140,8 @@ impl Cluster {
         let ignores = |code: &str| rules.checks.ignores(code);
         self.read_figures(observed.health.as_ref(), osds, ignores, now);
         self.record_silenced_monitors(health.is_some(), &rules.checks.hosts);
-        let does_harm_last = self.does_harm_last();
+        let is_outage_urgent = Assessment::of(self).wakes_for(Topic::Outage);
+        let does_harm_last = is_outage_urgent && self.assessment.wakes_for(Topic::Outage);
         // With the flag `nodown`, Ceph reports dead OSDs as up. Single OSDs or hosts may have flags
         // that the status does not name, so assume that these include `nodown`.
         let ClusterFlags { flags, flagged, .. } = &self.maintenance;
@@ -157,6 +158,7 @@ impl Cluster {
             now,
             previous_pass,
             osd_liveness,
+            is_outage_urgent,
             does_harm_last,
             other_problems: BTreeMap::new(),
             early_nodes: BTreeSet::new(),
@@ -309,12 +311,6 @@ impl Cluster {
             .filter(|(_, it)| is_complete || Some(it.last_onset()) < since)
             .filter_map(|(entity, _)| entity.osd())
             .collect()
-    }
-
-    /// Returns whether the outage has been urgent in the previous pass, and still is by the figures
-    /// of this one. Planned work then no longer keeps nodes and OSDs out of mails.
-    fn does_harm_last(&self) -> bool {
-        self.assessment.wakes_for(Topic::Outage) && Assessment::of(self).wakes_for(Topic::Outage)
     }
 
     fn record_pass_time(&mut self, has_just_started: bool, now: Timestamp) {

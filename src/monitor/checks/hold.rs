@@ -123,7 +123,7 @@ impl Evaluation<'_> {
             || (self.is_noout_recent(cluster.flagged_since) && self.has_own_noout(id, problem));
         // Under the cluster's flag, the check `health` reports the harm, and the OSDs stay held.
         self.is_noout_recent(cluster.noout_since)
-            || (is_announced_restart && !self.does_harm_last)
+            || (is_announced_restart && !self.is_outage_urgent)
             || machine.is_some_and(|machine| {
                 self.early_nodes.contains(&machine) || self.is_in_grace(&machine, problem)
             })

@@ -147,13 +147,23 @@ fn flag_of_maintenance_mode_leaves_the_time_to_its_own_setting() {
 }
 
 #[test]
-fn blocked_clients_end_both_holds_for_a_reader_of_only_osds() {
+fn blocked_clients_end_both_holds_at_once_for_a_reader_of_only_osds() {
     for mut site in [Site::with_edit(upgrade), flagged()] {
         site.cluster.recipients(&[]);
         site.cluster.recipient_for("ops@example.org", "[\"osds\"]");
-        let mails = site.play(3, stop(&[0, 1, 2, 3]));
+        let mails = site.play(1, stop(&[0, 1, 2, 3]));
         assert_says(&mails, &["URGENT: 4 OSDs down"], &[]);
+        assert_eq!(site.play(3, |_| {}), "");
     }
+}
+
+#[test]
+fn block_beside_a_reported_osd_rings_once_in_an_upgrade() {
+    let site = Site::with_edit(upgrade);
+    assert_says(&site.play(11, stop(&[0])), &["1 OSD down"], &[]);
+    let mails = site.play(1, stop(&[1, 2, 3]));
+    assert_says(&mails, &["URGENT: 4 OSDs down"], &[]);
+    assert_eq!(site.play(3, |_| {}), "");
 }
 
 #[test]
