@@ -20,8 +20,8 @@ pub(crate) const CEPH_NAME: &str = "client.petanotify";
 pub(crate) const OWN_KEYRING: &str = "/etc/ceph/ceph.client.petanotify.keyring";
 /// The advice for a borrowed key. New rights for its user, or for its file, could stop other
 /// clients.
-pub(crate) const USE_OWN_KEY: &str = "give petanotify a key of its own, remove the setting ceph.keyring, and set ceph.name to client.petanotify. \
-    For this machine's cluster, run \
+pub(crate) const USE_OWN_KEY: &str = "give petanotify a key of its own, and set ceph.name to client.petanotify. \
+    For this machine's cluster, remove the setting ceph.keyring, and run \
     `(umask 077 && ceph auth get-or-create client.petanotify mon 'allow r' mgr 'allow r' -o /etc/ceph/ceph.client.petanotify.keyring)`";
 /// The Ceph user that the `ceph` command uses by default.
 const CEPH_ADMIN: &str = "client.admin";
@@ -215,11 +215,12 @@ fn find_ceph_conf(raw: &mut RawSettings, environment: &Environment) {
     }
     let original = Path::new(CEPH_CONF);
     let chosen: Option<PathBuf> = raw.value(key!("ceph.conf"));
+    let in_effect = chosen.clone().or_else(|| environment.path("CEPH_CONF"));
     let copy = match proxmox::target_in_mount(original) {
-        Some(target) if chosen.iter().all(|it| it == original || *it == target) => {
+        Some(target) if in_effect.iter().all(|it| it == original || *it == target) => {
             find_last_good_copy(raw, environment)
         }
-        None if chosen.is_none() => access::explain_unreadable(original, environment)
+        _ if chosen.is_none() => access::explain_unreadable(original, environment)
             .and_then(|_| find_credential(environment, "ceph.conf")),
         _ => None,
     };

@@ -660,7 +660,7 @@ fn failure_is_reported_in_the_words_of_the_cli_and_what_to_do() {
             "ceph status: exit 13: [errno 13] RADOS permission denied; \
              may this user read the keyring of client.admin, and does it hold the key that Ceph knows? \
              `ceph auth get client.admin` prints the current key. Or give petanotify a key of its own, \
-             remove the setting ceph.keyring, and set ceph.name to client.petanotify. For this machine's cluster, run \
+             and set ceph.name to client.petanotify. For this machine's cluster, remove the setting ceph.keyring, and run \
              `(umask 077 && ceph auth get-or-create client.petanotify mon 'allow r' mgr 'allow r' \
              -o /etc/ceph/ceph.client.petanotify.keyring)`",
         ),

@@ -1251,6 +1251,22 @@ class Proxmox(OnMachine):
         self.configure(self.settings(ceph={"keyring": "/etc/ceph/key", "conf": "/etc/ceph/ceph.conf"}))
         self.expect_first_alert()
 
+    def test_keyring_in_mount(self):
+        """a service in the group www-data still finds the keyring in /etc/pve that ceph.conf names for it"""
+        shared = "/etc/pve/petanotify.keyring"
+        self.machine.shell(f"install -m 640 -g www-data {OWN_KEYRING} {shared} && rm {OWN_KEYRING}")
+        self.machine.shell(rf"printf '[client.petanotify]\n\tkeyring = {shared}\n' >>/etc/pve/ceph.conf")
+        self.machine.shell("usermod -aG www-data petanotify")
+        self.configure(self.settings(ceph={"name": "client.petanotify"}))
+        self.assertEqual(self.start(), "")
+
+    def test_conf_in_environment(self):
+        """the copy does not replace the file that CEPH_CONF names, if the service can read the original"""
+        self.machine.shell("install -m 644 /etc/pve/ceph.conf /etc/ceph/other.conf")
+        self.machine.shell("echo '[global]' >/etc/pve/ceph.conf; usermod -aG www-data petanotify")
+        self.drop_in("Environment=CEPH_CONF=/etc/ceph/other.conf\n")
+        self.assertEqual(self.start(), "")
+
     def test_stored_copy(self):
         """only root can read the copy, it follows a change but no empty file, and a purge removes it"""
         self.assertEqual(self.start(), "")
