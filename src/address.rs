@@ -15,11 +15,16 @@ use crate::text::is_safe_to_print;
 pub(crate) const ATOM_MARKS: &str = "!#$%&'*+-/=?^_`{|}~";
 
 /// Returns `None` if this is no mail address. Unlike lettre, accepts [`ATOM_MARKS`] inside the
-/// domain, as RFC 5322 does: internal hosts often have names such as `ceph_node1`.
+/// domain, and a host name between brackets, as RFC 5322 does: internal hosts often have names such
+/// as `ceph_node1`.
 pub(crate) fn from_parts(user: &str, domain: &str) -> Option<Address> {
-    let host_name = domain.replace(|c| ATOM_MARKS.contains(c), "-");
-    Address::new(user, host_name).ok()?;
-    Some(Address::new_dangerous(user, domain))
+    let is_valid = |it: &str| {
+        let host_name = it.replace(|c| ATOM_MARKS.contains(c), "-");
+        Address::new(user, host_name).is_ok()
+    };
+    let in_brackets = domain.strip_prefix('[').and_then(|it| it.strip_suffix(']'));
+    (is_valid(domain) || in_brackets.is_some_and(is_valid))
+        .then(|| Address::new_dangerous(user, domain))
 }
 
 /// An address in JSON that petanotify has written. It is not checked again, because the release
@@ -107,11 +112,18 @@ mod tests {
 
     #[test]
     fn domain_may_contain_an_underscore_but_nothing_that_ends_an_address() {
-        for domain in ["ceph_node1", "mail.my_site.example", "[192.0.2.1]"] {
+        for domain in [
+            "ceph_node1",
+            "mail.my_site.example",
+            "[192.0.2.1]",
+            "[192.000.002.001]",
+            "[IPv6:2001:db8::1]",
+            "[mailhost]",
+        ] {
             let address = from_parts("ops", domain).unwrap();
             assert_eq!(address.to_string(), format!("ops@{domain}"));
         }
-        for domain in ["", "a_b>c", "a_b c", "a_b\r\nDATA", "a_b..c"] {
+        for domain in ["", "a_b>c", "a_b c", "a_b\r\nDATA", "a_b..c", "[]", "[a>b]"] {
             assert_eq!(from_parts("ops", domain), None, "{domain}");
         }
     }
