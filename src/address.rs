@@ -15,16 +15,17 @@ use crate::text::is_safe_to_print;
 pub(crate) const ATOM_MARKS: &str = "!#$%&'*+-/=?^_`{|}~";
 
 /// Returns `None` if this is no mail address. Unlike lettre, accepts [`ATOM_MARKS`] inside the
-/// domain, and a host name between brackets, as RFC 5322 does: internal hosts often have names such
-/// as `ceph_node1`.
+/// domain, and more than an IP address between brackets, as RFC 5322 does: internal hosts often
+/// have names such as `ceph_node1`.
 pub(crate) fn from_parts(user: &str, domain: &str) -> Option<Address> {
-    let is_valid = |it: &str| {
-        let host_name = it.replace(|c| ATOM_MARKS.contains(c), "-");
-        Address::new(user, host_name).is_ok()
-    };
     let in_brackets = domain.strip_prefix('[').and_then(|it| it.strip_suffix(']'));
-    (is_valid(domain) || in_brackets.is_some_and(is_valid))
-        .then(|| Address::new_dangerous(user, domain))
+    // lettre judges a host name in which those characters are replaced.
+    let host_name = match in_brackets.filter(|it| it.is_ascii()) {
+        Some(literal) => literal.replace(|c| ATOM_MARKS.contains(c) || ".:".contains(c), "x"),
+        None => domain.replace(|c| ATOM_MARKS.contains(c), "-"),
+    };
+    Address::new(user, host_name).ok()?;
+    Some(Address::new_dangerous(user, domain))
 }
 
 /// An address in JSON that petanotify has written. It is not checked again, because the release
@@ -119,11 +120,22 @@ mod tests {
             "[192.000.002.001]",
             "[IPv6:2001:db8::1]",
             "[mailhost]",
+            "[fe80::1%25eth0]",
         ] {
             let address = from_parts("ops", domain).unwrap();
             assert_eq!(address.to_string(), format!("ops@{domain}"));
         }
-        for domain in ["", "a_b>c", "a_b c", "a_b\r\nDATA", "a_b..c", "[]", "[a>b]"] {
+        for domain in [
+            "",
+            "a_b>c",
+            "a_b c",
+            "a_b\r\nDATA",
+            "a_b..c",
+            "[]",
+            "[a>b]",
+            "[[192.0.2.1]]",
+            "[münchen]",
+        ] {
             assert_eq!(from_parts("ops", domain), None, "{domain}");
         }
     }
