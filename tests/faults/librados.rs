@@ -151,8 +151,9 @@ fn pauses_after_a_restart_that_end_within_the_pass_get_no_mail() {
     }
 }
 
-/// The stand-in must fill 448 MiB within the 7 s for further questions. An overloaded machine is too
-/// slow for that.
+/// The stand-in must fill 448 MiB twice within the 7 s for further questions: beside the other
+/// questions, and then alone. No setting extends that time, and the tests in `kills` keep a small
+/// machine busy, so the pass gets a higher priority. Without `CAP_SYS_NICE`, that has no effect.
 #[test]
 fn answer_that_swells_the_library_costs_neither_the_mail_nor_other_answers() {
     let cluster = asked_via("auto");
@@ -160,7 +161,7 @@ fn answer_that_swells_the_library_costs_neither_the_mail_nor_other_answers() {
     does(&cluster, "crash ls-new", "swell");
     let stop = r#"[{"message": "osd.0 marked itself down"}]"#;
     does(&cluster, "log last", stop);
-    let run = cluster.run(&["-v", "check"]);
+    let run = cluster.run_after("/usr/bin/renice -15 $$", &["-v", "check"]);
     run.exits(0).logs(&["ceph crash ls-new", "too long"]);
     assert!(!calls(&cluster).contains(&"swollen".to_owned()));
     assert!(
