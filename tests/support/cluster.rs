@@ -497,6 +497,10 @@ impl Cluster {
         if let Some(in_process) = &self.in_process {
             return in_process.advance(time);
         }
+        // A story may wait before its first command. Later, a missing state must fail the test.
+        if self.history.lock().unwrap().is_empty() && !self.state_file().exists() {
+            return;
+        }
         self.set_clock_ahead(time);
         let passed = i64::try_from(time.as_millis()).unwrap();
         self.change_state(|value| {
