@@ -497,7 +497,7 @@ impl Cluster {
         if let Some(in_process) = &self.in_process {
             return in_process.advance(time);
         }
-        // A story may wait before its first command. Later, a missing state must fail the test.
+        // A story may wait before its first command. After a `run`, a missing state is an error.
         if self.history.lock().unwrap().is_empty() && !self.state_file().exists() {
             return;
         }
