@@ -126,9 +126,7 @@ impl Story {
         if *unseen {
             self.cluster.ceph.fails(1, "it is broken");
         }
-        if self.cluster.state_file().exists() {
-            self.cluster.advance_time(SignedDuration::from_mins(1));
-        }
+        self.cluster.advance_time(SignedDuration::from_mins(1));
         self.cluster.relay.take_mails();
         let run = self.cluster.check();
         assert!(matches!(run.code, Some(0 | 1)), "{}", run.stderr);
