@@ -13,8 +13,8 @@ from pathlib import Path
 from . import REPOSITORY
 from .processes import PartFailed, run
 
-# Release 1.8. After a release, name its commit here, and empty the table in releases/intended.py.
-LAST_RELEASE = "fd685e8"
+# Release 1.9. After a release, name its commit here, and empty the table in releases/intended.py.
+LAST_RELEASE = "c6a5dbd"
 
 BUILD = Path(os.environ.get("CARGO_TARGET_DIR", REPOSITORY / "target")).resolve()
 BUILD_LIMIT_S = 3600
