@@ -6,6 +6,7 @@ mod damage;
 mod evidence;
 mod gateway;
 pub mod kv;
+mod service;
 mod survey;
 
 pub use self::check_error::{CheckError, CheckErrorKind, NO_KEYS, NO_MANAGER, NO_MONITOR, NO_SIZE};
@@ -16,6 +17,7 @@ pub use self::evidence::{
     LoggedStop, MappedOsd, OsdMap, OsdMetadata, PlacementGroup, Pool, Selection, Stop,
 };
 pub use self::gateway::{Gateway, GatewayKind, GatewayZone};
+pub use self::service::{ServiceStart, StartFailure};
 pub use self::survey::{Closure, Part, Rank, Space, Survey};
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -7,3 +7,5 @@ pub(crate) mod exit;
 pub(crate) mod locked_state;
 pub(crate) mod output;
 pub(crate) mod simulation;
+pub(crate) mod start_failure;
+pub(crate) mod systemctl;

@@ -28,6 +28,7 @@ use self::obstacle::Obstacles;
 use self::replica::{Leader, Replica};
 use crate::address::StoredAddress;
 use crate::config::{Destination, MaintenanceWindow};
+use crate::facts::StartFailure;
 use crate::history::History;
 use crate::history::event::MailOutcome;
 use crate::mail::{MailSource, Notification};
@@ -77,6 +78,9 @@ pub struct State {
     /// What this node found in its last pass as a follower. It is not shared.
     #[serde(skip_serializing_if = "is_default")]
     pub own_obstacles: Obstacles,
+    /// Set while systemd cannot start the service on this node. It is not shared.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rescue: Option<Rescue>,
     pub clock: Option<Clock>,
     #[serde(
         skip_serializing_if = "Option::is_none",
@@ -142,6 +146,13 @@ pub struct LastPass {
     /// may read a password that the service may not.
     #[serde(default, skip_serializing_if = "is_default")]
     pub unsendable: Option<String>,
+}
+
+/// The last rescue run, and its reason.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Rescue {
+    pub at: Timestamp,
+    pub failure: StartFailure,
 }
 
 impl State {
@@ -317,8 +328,11 @@ impl State {
         let revision = self.cluster.revision;
         let topic_states = self.cluster.topics.values_mut();
         for (entity, problem) in topic_states.flat_map(|topic_state| &mut topic_state.problems) {
-            let is_over =
-                |name: &Name| !entity.is_client_secret() && !self.contacts.has_failed(&name.0);
+            let is_over = |name: &Name| {
+                !entity.is_client_secret()
+                    && entity.service_node().is_none()
+                    && !self.contacts.has_failed(&name.0)
+            };
             if problem.is_active() && matches!(entity, Entity::Contact(name) if is_over(name)) {
                 problem.resolve(now, revision);
             }

@@ -17,6 +17,7 @@ pub(crate) mod phrases;
 pub(crate) mod recoveries;
 pub(crate) mod risks;
 pub(crate) mod selector;
+pub(crate) mod service;
 pub mod steps;
 pub(crate) mod subjects;
 pub mod summary;

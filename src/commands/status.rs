@@ -39,7 +39,7 @@ pub(crate) fn status(context: &Context, format: OutputFormat) -> Result<Completi
         zone: context.zone.clone(),
         now: context.now,
         file: context.store.file().to_owned(),
-        is_timer_off: is_late && is_timer_off(&context.log),
+        is_timer_off: is_late && is_timer_off(),
         ignores_flapping: !context.settings.notify.flapping,
         unshared: context.reason_for_not_sharing(&state),
         standby: describe_standby(context, &state),
@@ -143,6 +143,9 @@ fn to_json(context: &Context, state: &State) -> Value {
             "last_error": queue.last_error(),
         },
     });
+    if let Some(rescue) = state.rescue {
+        document["rescue"] = json!(rescue);
+    }
     let names = context.unmatched_names(state);
     if !names.is_empty() {
         document["unmatched_names"] = json!(names);

@@ -235,6 +235,20 @@ iscsi-forgotten-title = PetaSAN hat { $disks } nicht wieder gestartet
 iscsi-leaderless-title = { $disks } gestoppt, weil Consul keinen Leader hat
 iscsi-few-paths-title = { $disks }: zu wenige Pfade, oder alle auf einem Knoten
 fencing-off-title = Fencing ist aus: Zwei Knoten schreiben vielleicht auf eine Disk
+rescue-title = der Dienst petanotify startet auf { $node } nicht
+rescue-over = der Dienst petanotify startet auf { $node } wieder
+rescue-line = Der Dienst petanotify auf { $node } startet { $since } nicht: { $reason }.
+rescue-reason = { $reason }. Prüfungen und Alarme laufen im Notbetrieb mit einer kleineren Sandbox weiter
+start-failure = { $failure ->
+    [Credential] systemd kann ihm ceph.conf, einen Schlüssel oder ein Passwort nicht übergeben
+    [CredentialUnderSelinux] systemd kann ihm ceph.conf, einen Schlüssel oder ein Passwort nicht übergeben, vielleicht wegen eines SELinux-Labels
+    [Sandbox] systemd kann seine Sandbox nicht einrichten, vielleicht weil ein Mount ausgefallen ist oder ein Pfad fehlt
+    [User] systemd kann seinen Benutzer, seine Gruppen oder seinen User-Namespace nicht einrichten
+    [Folder] systemd kann einen seiner Ordner nicht einrichten
+    [Resources] systemd fehlt dafür eine Datei, Speicherplatz oder eine andere Ressource
+    [Timeout] der Start überschreitet das Zeitlimit, vielleicht weil ein Mount hängt
+   *[Other] der Start endet, bevor das Programm läuft
+}
 
 ## Was ein Problem bedeutet, in Betreffzeilen und im Text.
 
@@ -971,6 +985,8 @@ step-quota-reached = Pool { $pool } hat seine Quota erreicht. Sie erhöhen (LIMI
 step-quota = Daten im Pool löschen oder seine Quota erhöhen ({ $command }). { $command2 } zeigt, welcher Pool es ist.
 step-ask-ceph = Prüfen, ob Ceph die Clients bedient: { $command }
 step-health-detail = Nachsehen, was Ceph meldet: { $command }
+step-service-log = Auf { $node } nachlesen, warum systemd den Dienst nicht starten kann: { $command }
+step-restore-labels = Auf { $node } die SELinux-Labels wiederherstellen. Das hilft, bis wieder eine Datei ersetzt wird: { $command }
 step-config-check = Einstellungen und Zugangsdaten von petanotify auf { $node } prüfen: { $command }
 step-missing-osds = Die OSDs starten, auf die die Daten warten: siehe { $command }, dann { $command2 }
 step-repair = Die Platten { $number ->

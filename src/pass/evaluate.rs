@@ -6,8 +6,8 @@ use super::import::CacheUse;
 use super::log_lines::{log_fields, log_findings, log_former_recipients, mail_subject};
 use super::observe::PassInput;
 use super::probe::unreachable_contacts;
-use super::risks;
 use super::routing::Routing;
+use super::{rescue, risks};
 use crate::config::Severity;
 use crate::monitor::Category;
 use crate::monitor::checks::EvaluationRules;
@@ -74,6 +74,7 @@ pub(crate) fn evaluate(
         .for_each(|(to, _)| state.rename_legacy_webhook(to));
     let observed = Observations {
         contacts: unreachable_contacts(context, &state.contacts, &routing),
+        service: rescue::record_start(context, state),
         consul_stall: context
             .agent
             .get()

@@ -8,7 +8,7 @@ use super::evaluate::{catch_up_history, evaluate};
 use super::identify::{identify, identify_as_follower};
 use super::import::CacheUse;
 use super::observe::{Mode, ask_ceph, observe};
-use super::{Show, Summary, obstacles, self_monitoring};
+use super::{Show, Summary, obstacles, rescue, self_monitoring};
 use crate::ha::replica;
 use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
@@ -25,6 +25,7 @@ pub(super) fn follow(
     if !replica::unshared_alerts(&locked.state).is_empty() {
         send_own_all_clears(context, &mut locked, begin)?;
     }
+    rescue::record_start(context, &mut locked.state);
     let saved = obstacles::save_as_follower(context, &mut locked);
     let state = &locked.state;
     self_monitoring::write_verdict(context, state);

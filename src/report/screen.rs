@@ -35,6 +35,7 @@ use crate::triage::groups::{CauseGroup, partition_active};
 use crate::triage::headline::Headline;
 use crate::triage::outline::Outline;
 use crate::triage::reader::Watcher;
+use crate::triage::shell::Command;
 use crate::triage::silences::ProblemLabel;
 use crate::wording::answers::AnswerWriter;
 use crate::wording::down::{Labelled, OsdNotes};
@@ -42,6 +43,7 @@ use crate::wording::lines::LineWriter;
 use crate::wording::maintenance::{describe_maintenance, describe_silence};
 use crate::wording::osd_causes::describe_crash_errors;
 use crate::wording::risks::RiskGroup;
+use crate::wording::service::describe_rescue;
 use crate::wording::steps::{StepText, describe_step};
 use crate::wording::summary::{headline, summarize_problems};
 
@@ -153,6 +155,7 @@ pub fn render_status(
         "petanotify check --dry-run",
     );
     screen.write_last_pass();
+    screen.write_rescue();
     if let Some(text) = &view.standby {
         screen.write_line("sender", unstyled, text);
     } else if let Some(reason) = &view.unshared {
@@ -395,6 +398,9 @@ impl<'a> Screen<'a> {
                 found.push(format!("no alert can leave through {name}"));
             }
         }
+        if !leading.iter().any(|it| it.service_node().is_some()) {
+            found.extend(obstacles::describe_failed_start(self.state, self.catalog));
+        }
         let urgency = cluster.assessment().urgency();
         if urgency == Urgency::Now {
             paint = Style::red;
@@ -617,6 +623,14 @@ impl<'a> Screen<'a> {
         let pass = format!("{when}, took {length}, {ending}");
         // Scripts find the row by this label.
         self.write_line("last check", paint, &pass);
+    }
+
+    fn write_rescue(&mut self) {
+        if let Some(rescue) = self.state.rescue {
+            let reason = describe_rescue(self.catalog, rescue.failure);
+            let text = format!("cannot start: {reason}; see {}", Command::ServiceLog);
+            self.write_line("service", Style::yellow, &text);
+        }
     }
 
     fn write_queue(&mut self) {

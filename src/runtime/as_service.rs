@@ -9,12 +9,14 @@
 //! the files that root writes, because petanotify creates each file as the owner of its folder.
 
 mod run;
+mod streams;
 mod unit;
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use super::systemctl::{is_systemd_running, systemctl};
 use crate::cli::{self, Cli, Config, Queue, Silence};
 use crate::clients::process::{self, RunLimits};
 use crate::config::environment::{Environment, ServiceSecrets};
@@ -56,7 +58,7 @@ impl Privileges {
             Privileges::Service => format!("with the user and the sandbox of {SERVICE}"),
             Privileges::Own(why) => format!("tried as {who}, not as {SERVICE}: {why}"),
             Privileges::Broken(why) => {
-                format!("tried as {who}, for {SERVICE} does not start: {why}")
+                format!("tried as {who}, because {SERVICE} does not start: {why}")
             }
         }
     }
@@ -121,19 +123,13 @@ impl ServiceNeed {
 }
 
 /// Returns whether systemd started this process as the service. Only then is `STATE_DIRECTORY` set.
-fn is_service(environment: &Environment) -> bool {
+pub(crate) fn is_service(environment: &Environment) -> bool {
     environment.text("STATE_DIRECTORY").is_some()
-}
-
-fn is_systemd_running() -> bool {
-    Path::new("/run/systemd/system").is_dir()
 }
 
 /// Returns the release of systemd, from an answer such as `systemd 237`.
 fn systemd_release() -> Option<u32> {
-    let mut command = Command::new("systemctl");
-    let shown = process::run(command.arg("--version"), None, LIMITS, |_| true).ok()?;
-    let text = String::from_utf8_lossy(&shown.stdout);
+    let text = systemctl(&["--version"]).ok()?;
     text.split_whitespace().nth(1)?.parse().ok()
 }
 
@@ -183,11 +179,9 @@ fn variables_of_service() -> Environment {
     if !is_systemd_running() {
         return Environment::default();
     }
-    let mut command = Command::new("systemctl");
     // systemd 229 lacks the option `--value`.
-    command.args(["show", "--property=Environment", SERVICE]);
-    let shown = process::run(&mut command, None, LIMITS, |_| true).map(|shown| shown.stdout);
-    let variables = String::from_utf8_lossy(&shown.unwrap_or_default())
+    let variables = systemctl(&["show", "--property=Environment", SERVICE])
+        .unwrap_or_default()
         .trim_start_matches("Environment=")
         .split_whitespace()
         .filter_map(|assignment| assignment.split_once('='))
@@ -243,13 +237,9 @@ pub(crate) fn choose_runner(cli: &Cli, environment: &Environment) -> Runner {
     if !is_systemd_running() {
         return own("systemd does not run here");
     }
-    let mut command = Command::new("systemctl");
-    let service = match process::run(command.args(["cat", SERVICE]), None, LIMITS, |_| true) {
-        Ok(unit) if unit.has_succeeded() => {
-            ServiceUnit::parse(&String::from_utf8_lossy(&unit.stdout))
-        }
-        Ok(unit) => return own(&one_line(&String::from_utf8_lossy(&unit.stderr))),
-        Err(error) => return own(&format!("cannot run systemctl: {error}")),
+    let service = match systemctl(&["cat", SERVICE]) {
+        Ok(unit) => ServiceUnit::parse(&unit),
+        Err(error) => return own(&error.to_string()),
     };
     if need == ServiceNeed::Secrets && !service.has_secrets_that_root_lacks() {
         return own("root has all of its secrets");

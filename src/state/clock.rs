@@ -124,6 +124,7 @@ impl ClockJump {
             self.shift_change(change);
         }
         self.shift_past(state.last_pass.as_mut().map(|pass| &mut pass.started));
+        self.shift_past(state.rescue.as_mut().map(|rescue| &mut rescue.at));
         self.shift_past(state.members.values_mut());
         self.shift_past(&mut state.replica.last_quorum);
         self.shift_past(&mut state.replica.yielded);

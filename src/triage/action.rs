@@ -28,6 +28,8 @@ pub(crate) enum Action {
     AskCeph,
     ReadHealthDetail,
     CheckConfiguration(Name),
+    ReadServiceLog(Name),
+    RestoreLabels(Name),
 
     // Machines.
     PowerOn(Vec<Name>, Consent),

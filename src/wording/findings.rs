@@ -37,6 +37,9 @@ pub(crate) fn meaning(
     if let Some((osd, _)) = finding.disk_error.as_deref() {
         return Some(tr!(catalog, "disk-error-title", osd = osd.to_string()));
     }
+    if let Some(node) = entity.service_node() {
+        return Some(tr!(catalog, "rescue-title", node = node.to_string()));
+    }
     let row = finding.row(entity);
     let restriction = row.and_then(|row| row.restriction);
     let of_file_system = restriction.filter(|it| Restriction::OF_FILE_SYSTEMS.contains(it));
@@ -122,6 +125,7 @@ pub(super) fn finding_titles(
     let is_enough = finding.row(entity).is_some_and(|row| row.is_title_enough);
     let detailed = match entity {
         _ if entity.is_client_secret() => return vec![summary],
+        _ if entity.service_node().is_some() => return vec![what],
         // Always say who gets no alerts, even in a short subject.
         Entity::Contact(name) => return vec![with(&name.to_string())],
         Entity::Gateways(kind) => vec![with(&list_gateways(

@@ -14,6 +14,7 @@ use super::osd_causes::{
 use super::phrases;
 use super::recoveries::recovery_titles;
 use super::selector::Selector as _;
+use super::service::describe_rescue;
 use super::times::{agree, group_by_time};
 use super::titles::{cause_titles, failed_check_title, iscsi_disk_lists};
 use crate::config::CheckName;
@@ -416,6 +417,16 @@ impl LineWriter<'_> {
         if let Some(disk) = finding.disk.as_ref().filter(|_| !said.is_empty()) {
             let disk = describe_disk(catalog, disk);
             return tr!(catalog, "failing-disk-line", disk, since, place = said);
+        }
+        if let Some((node, failure)) = entity.service_node().zip(finding.start_failure) {
+            let reason = describe_rescue(catalog, failure);
+            return tr!(
+                catalog,
+                "rescue-line",
+                node = node.to_string(),
+                since,
+                reason
+            );
         }
         if entity.is_client_secret() {
             return said + ".";

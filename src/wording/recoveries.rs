@@ -131,6 +131,9 @@ fn good_news_of_finding(
     cluster: &Cluster,
     cause: &CauseGroup<'_>,
 ) -> Vec<String> {
+    if let Some(node) = cause.entity.service_node() {
+        return vec![tr!(catalog, "rescue-over", node = node.to_string())];
+    }
     let (row, ended) = (cause.row(), cause.problem.detail.effect());
     let lasting = || {
         cluster

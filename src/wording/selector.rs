@@ -2,7 +2,7 @@
 //! of enum variants. Administrators' own catalogs use them, so a variant that is renamed must keep
 //! its name with `#[strum(serialize)]`. A test of the catalogs fails otherwise.
 
-use crate::facts::{Application, Closure, DiskRole, HealthSeverity, Stop};
+use crate::facts::{Application, Closure, DiskRole, HealthSeverity, StartFailure, Stop};
 use crate::monitor::diagnosis::symptoms::Sign;
 use crate::monitor::effect::{Effect, Outlook, Restriction};
 use crate::monitor::harm::{Harm, Urgency};
@@ -47,6 +47,7 @@ selectors!(
     Shortfall,
     Sign,
     StartCase,
+    StartFailure,
     Stop,
     Urgency
 );

@@ -134,6 +134,8 @@ pub(crate) fn sentence(catalog: &Catalog, step: &Step) -> String {
         AskCeph => tr!(catalog, "step-ask-ceph", command),
         ReadHealthDetail => tr!(catalog, "step-health-detail", command),
         CheckConfiguration(node) => tr!(catalog, "step-config-check", node = node.to_string(), command),
+        ReadServiceLog(node) => tr!(catalog, "step-service-log", node = node.to_string(), command),
+        RestoreLabels(node) => tr!(catalog, "step-restore-labels", node = node.to_string(), command),
 
         PowerOn(machines, consent) => staggered(power_on(catalog, machines, *consent)),
         CheckFailureDomains(domains) => tr!(catalog, "step-shared", place = list_domains(catalog, domains)),

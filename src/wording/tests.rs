@@ -13,7 +13,7 @@ use strum::{IntoEnumIterator as _, VariantNames as _};
 use super::steps::sentence;
 use crate::config::Language;
 use crate::facts::Closure;
-use crate::facts::{Application, DiskRole, HealthSeverity, Stop};
+use crate::facts::{Application, DiskRole, HealthSeverity, StartFailure, Stop};
 use crate::i18n::tests::source;
 use crate::i18n::{Catalog, builtin_source, find_mistakes, known_variables};
 use crate::monitor::codes::CodeStep;
@@ -92,6 +92,7 @@ fn selectors_are_the_names_that_the_code_passes() {
             &[Effect::VARIANTS, Harm::VARIANTS, HealthSeverity::VARIANTS],
         ),
         ("solved-effect", "effect", &[Effect::VARIANTS, &["Paused"]]),
+        ("start-failure", "failure", &[StartFailure::VARIANTS]),
         ("disk-role", "role", &[DiskRole::VARIANTS]),
         ("osds-stopped", "stop", &[Stop::VARIANTS, &["SilentHost"]]),
         ("mark", "mark", &[ProblemLabel::VARIANTS]),

@@ -20,6 +20,7 @@ mod pass;
 mod planned;
 mod promises;
 mod recipients;
+mod rescue;
 mod restarts;
 mod root_cause;
 mod silences;

@@ -4,5 +4,5 @@ mod clusters;
 mod file;
 mod hostile_files;
 mod selection;
-mod sharing;
+pub(crate) mod sharing;
 mod upgrade;

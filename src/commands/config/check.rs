@@ -96,7 +96,7 @@ pub(crate) fn check(
         // The sandbox of the service has no access to systemd, so skip this test there.
         // `check_as_service` then runs it as root.
         if *privileges != Privileges::Service {
-            asked.push(scope.spawn(|| service::diagnose(privileges, &context.environment, log)));
+            asked.push(scope.spawn(|| service::diagnose(privileges, &context.environment)));
         }
         asked.into_iter().flat_map(join_or_panic).collect()
     });
@@ -149,7 +149,7 @@ pub(crate) fn check_as_service(
     };
     let mut checks = found.checks;
     checks.extend(check_credential_files(service, &checks));
-    checks.extend(service::diagnose(&Privileges::Service, environment, log));
+    checks.extend(service::diagnose(&Privileges::Service, environment));
     Ok(
         match print_diagnostics(log.console(), checks, format, style) {
             // `ended.code` is the exit status of the tests that ran as the service. Return it if it is
@@ -329,6 +329,12 @@ fn check_state(context: &Context) -> Vec<Diagnostic> {
         ),
         None => STATE.ok(message),
     }];
+    found.extend(
+        loaded
+            .state
+            .rescue
+            .map(|it| service::warn_of_rescue(context, it)),
+    );
     let nodes = loaded
         .state
         .cluster

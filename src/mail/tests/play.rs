@@ -557,6 +557,7 @@ impl Play {
             inquiry,
             smart: None,
             contacts: None,
+            service: None,
             capacity: seen(self, CheckName::Capacity, self.usage),
             nodes: seen(self, CheckName::Nodes, members),
             osds: seen(self, CheckName::Osds, tree),

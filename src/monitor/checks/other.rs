@@ -1,5 +1,5 @@
-//! Finds what belongs to no check of its own: PetaSAN's iSCSI disks, checks that cannot run, and
-//! servers or recipients that accept no alerts.
+//! Finds what belongs to no check of its own: PetaSAN's iSCSI disks, checks that cannot run,
+//! servers or recipients that accept no alerts, and a service that systemd cannot start.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,6 +20,7 @@ impl Evaluation<'_> {
         &mut self,
         iscsi: Option<Result<facts::Iscsi, CheckError>>,
         contacts: Option<BTreeMap<Name, String>>,
+        service: Option<facts::ServiceStart>,
     ) {
         let sees_consul = !self
             .other_problems
@@ -38,6 +39,7 @@ impl Evaluation<'_> {
             let detail = ProblemDetail::Health(Finding::error(why, Effect::Contact));
             self.other_problems.insert(Entity::Contact(name), detail);
         }
+        let unwatched_services = self.evaluate_service(service);
         let seen = CategoryObservation {
             problems: std::mem::take(&mut self.other_problems),
             is_unobserved: &|entity| match entity {
@@ -54,7 +56,7 @@ impl Evaluation<'_> {
                 // own.
                 Entity::ConsulAgent(node) => !nodes_up.contains(node),
                 Entity::Check(check) => !checks.contains(check),
-                Entity::Contact(_) => false,
+                Entity::Contact(_) => unwatched_services.contains(entity),
                 Entity::IscsiDisk(_) if stopped.contains(entity) => true,
                 Entity::ConsulLeader
                 | Entity::ConsulWrites
@@ -65,6 +67,29 @@ impl Evaluation<'_> {
             },
         };
         self.update_problems(Category::Other, seen);
+    }
+
+    /// Judges petanotify's service on this node. Returns the failed services that this pass cannot
+    /// see, such as that of a former leader. No mail may say that they start again.
+    fn evaluate_service(&mut self, seen: Option<facts::ServiceStart>) -> BTreeSet<Entity> {
+        let failed = self.cluster.active(Category::Other).map(|(it, _)| it);
+        let mut unwatched: BTreeSet<Entity> = failed
+            .filter(|it| it.service_node().is_some())
+            .cloned()
+            .collect();
+        if let Some(facts::ServiceStart { node, failure }) = seen {
+            let service = Entity::service_on(&node);
+            unwatched.remove(&service);
+            if failure.is_some() {
+                let finding = Finding {
+                    start_failure: failure,
+                    ..Finding::error("systemd cannot start it".to_owned(), Effect::Contact)
+                };
+                self.other_problems
+                    .insert(service, ProblemDetail::Health(finding));
+            }
+        }
+        unwatched
     }
 
     /// Returns the disks that an administrator stopped at least [`REST`] ago. A disk that

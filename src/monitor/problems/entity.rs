@@ -82,8 +82,8 @@ pub enum Entity {
     IscsiPaths,
     /// Fencing is off: PetaSAN does not power off nodes that have lost their paths.
     Fencing,
-    /// A mail server, webhook or recipient accepts no alerts, or the OAuth client secret for a mail
-    /// server expires soon.
+    /// A mail server, webhook or recipient accepts no alerts, the OAuth client secret for a mail
+    /// server expires soon, or systemd cannot start petanotify's service on a node.
     Contact(Name),
 }
 
@@ -247,6 +247,19 @@ impl Entity {
         matches!(self, Entity::Contact(name) if name.0.contains(SECRET))
     }
 
+    /// Returns petanotify's own service on this node.
+    pub(crate) fn service_on(node: &str) -> Entity {
+        Entity::Contact(format!("{SERVICE_ON}{node}").into())
+    }
+
+    /// The inverse of [`Entity::service_on`].
+    pub(crate) fn service_node(&self) -> Option<Name> {
+        match self {
+            Entity::Contact(name) => name.0.strip_prefix(SERVICE_ON).map(Name::from),
+            _ => None,
+        }
+    }
+
     /// Returns the check that finds this problem. Recipients and silences can be limited to some
     /// checks.
     pub(crate) fn check(&self) -> CheckName {
@@ -370,6 +383,8 @@ impl Entity {
     }
 }
 
+const SERVICE_ON: &str = "petanotify.service on ";
+
 const SECRET: &str = ", client secret";
 
 pub(crate) fn client_secret_name(place: &str) -> Name {
@@ -387,7 +402,7 @@ pub(crate) fn last_week_name(secret: &Name) -> Name {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ContactKind {
     Recipient,
-    /// A mail server, a webhook or the fallback command.
+    /// A mail server, a webhook, the fallback command or petanotify's own service.
     Channel,
 }
 

@@ -145,6 +145,11 @@ impl ServiceUnit {
             stderr,
             status,
         } = streams;
+        // `DevicePolicy=closed` allows pseudo-terminals, but no console.
+        let terminals: String = (stdin.iter().chain([stdout, stderr]))
+            .filter(|path| path.starts_with("/dev/"))
+            .map(|path| format!("DeviceAllow={path} rw\n"))
+            .collect();
         let stdin = stdin
             .as_ref()
             .map_or("null".to_owned(), |path| format!("file:{path}"));
@@ -158,6 +163,7 @@ impl ServiceUnit {
              [Service]\n\
              {settings}\
              {variables}\
+             {terminals}\
              Type=oneshot\n\
              Restart=no\n\
              RemainAfterExit=no\n\
@@ -208,7 +214,7 @@ mod tests {
         ];
         let streams = Streams {
             stdin: None,
-            stdout: "/out".to_owned(),
+            stdout: "/dev/tty1".to_owned(),
             stderr: "/err".to_owned(),
             status: "/status".to_owned(),
         };
@@ -220,6 +226,7 @@ mod tests {
         let last = |key: &str| text.lines().rfind(|line| line.starts_with(key));
         assert_eq!(last("User="), Some("User=petanotify"));
         assert_eq!(last("UMask="), Some("UMask=0027"));
+        assert_eq!(last("DeviceAllow="), Some("DeviceAllow=/dev/tty1 rw"));
         assert_eq!(last("Environment="), Some(r#"Environment="SUDO_USER=a$b""#));
         assert!(last("ExecStartPre=").is_some_and(|line| line.ends_with("%N-credentials")));
         assert_eq!(

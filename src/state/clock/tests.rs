@@ -43,7 +43,7 @@ const SHIFTED: &str = "
     Spells.incomplete_since Spells.statements Spells.urgent_ended Spells.urgent_onsets
     PendingReport.last_failure PendingReport.previous Progress.well_since ReportLog.begun
     KnownRisk.ended Look.at RiskLog.failed_look RiskLog.failed_mail HarmSpell.ended HarmSpell.returns HarmSpell.since
-    LastNotified.alerted Problem.recoveries Replica.lost_monitors Spells.pauses
+    LastNotified.alerted Problem.recoveries Replica.lost_monitors Spells.pauses Rescue.at
     Easing.since Entry.outgrown Entry.unseen_since Incident.called Incident.called_today Problem.pressing_since";
 
 /// Types that are converted before they are stored, and so do not derive `Serialize`.
@@ -156,6 +156,7 @@ fn fill(state: &mut State) {
         "damage": {"failed_mail": THEN},
     });
     state.history = from_value(history).unwrap();
+    state.rescue = from_value(json!({"at": THEN, "failure": "timeout"})).unwrap();
     state.last_pass = Some(LastPass {
         started: THEN,
         duration_ms: 1,

@@ -122,6 +122,8 @@ pub(crate) enum Command {
 
     // petanotify.
     CheckConfiguration,
+    ServiceLog,
+    RestoreLabels,
     OkToStop(OsdList),
     AcknowledgeHealth,
     TakeOver(Word),
@@ -226,6 +228,8 @@ impl Command {
             StartIscsi                  => (Nothing,  "systemctl start petasan-iscsi".into()),
 
             CheckConfiguration          => (Nothing,  "petanotify config check".into()),
+            ServiceLog                  => (Nothing,  "journalctl -n 20 -u petanotify".into()),
+            RestoreLabels               => (Nothing,  "restorecon -R /etc/ceph /etc/petanotify".into()),
             OkToStop(osds)              => (Nothing,  format!("petanotify ok-to-stop {osds:#}")),
             AcknowledgeHealth           => (Nothing,  "petanotify ack health".into()),
             TakeOver(incident)          => (Nothing,  format!("petanotify ack {incident} --why 'on my way'")),

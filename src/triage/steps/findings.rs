@@ -4,6 +4,7 @@
 use super::list::{Context, StepList};
 use super::{daemons, repair, suspects};
 use crate::config::CheckName;
+use crate::facts::StartFailure;
 use crate::facts::{Flag, OsdId};
 use crate::monitor::Category;
 use crate::monitor::cluster::Cluster;
@@ -44,6 +45,13 @@ pub(super) fn add_steps(
             host: None,
             may_hold_last_copy: false,
         }));
+    }
+    if let Some(node) = fault.entity.service_node() {
+        steps.push(Action::ReadServiceLog(node.clone()).quoting(Command::ServiceLog));
+        if finding.start_failure == Some(StartFailure::CredentialUnderSelinux) {
+            steps.push(Action::RestoreLabels(node).quoting(Command::RestoreLabels));
+        }
+        return;
     }
     let mut failed = finding.failed_daemons();
     failed.retain(|it| may_start_daemons_on(context.cluster, it.host));

@@ -940,3 +940,13 @@ fn wrong_file_and_missing_standby_are_not_ok() {
     assert_eq!(found.checks[0]["outcome"], "failed");
     found.told("ha", "standby", "note", "nobody hears", &[]);
 }
+
+#[test]
+fn systemctl_that_does_not_answer_is_no_reason_for_cron() {
+    let cluster = cluster();
+    let hanging = "#!/bin/sh\nexec /bin/sleep 60\n";
+    cluster.install(&cluster.ceph.bin().join("systemctl"), hanging);
+    let words = "systemctl show petanotify.timer: no answer within 5 s";
+    let again = ["  systemctl status petanotify.timer"];
+    Found::by(&cluster).told("timer", "timer", "warning", words, &again);
+}

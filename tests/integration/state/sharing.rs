@@ -15,7 +15,7 @@ const DOWN: &str = "[prod] 1 OSD down on node2: osd.1";
 
 /// Returns the nodes of a cluster. Each has its own stand-ins, but the Consul agents share their
 /// servers.
-pub(super) fn nodes<const N: usize>() -> [Cluster; N] {
+pub(crate) fn nodes<const N: usize>() -> [Cluster; N] {
     let first = Consul::start();
     first.five_nodes();
     std::array::from_fn(|place| {

@@ -79,6 +79,7 @@ PROGRAMS = [
     "/usr/share/petanotify/copy-ceph-conf",
     "/usr/share/petanotify/copy-credentials",
     "/usr/share/petanotify/give-back",
+    "/usr/share/petanotify/rescue",
 ]
 FILES = [
     *PAGES,
@@ -101,7 +102,10 @@ FILES = [
     "/usr/share/petanotify/older-than-247.conf",
     "/usr/share/petanotify/petanotify-ceph-conf.service",
     "/usr/share/petanotify/petanotify-prepare.service",
+    "/usr/share/petanotify/petanotify-rescue.service",
+    "/usr/share/petanotify/plain.conf",
     "/usr/share/petanotify/zz-ceph-conf-copy.conf",
+    "/usr/share/petanotify/zz-rescue.conf",
     "/usr/share/zsh/vendor-completions/_petanotify",
 ]
 LICENCE_OF_DEB = "/usr/share/doc/petanotify/copyright"
@@ -1432,7 +1436,7 @@ class Lines(unittest.TestResult):
             print(f"--- the end of the machine's journal\n{said.stdout}", flush=True)
 
 
-def main(names):
+def main(names, module):
     end_orderly_on_signals()
     if not os.environ.get("PETANOTIFY_NETWORK"):
         # The last that needs the network.
@@ -1445,11 +1449,11 @@ def main(names):
     loader = unittest.TestLoader()
     loader.testNamePatterns = [f"*{name}*" for name in names] or None
     result = Lines()
-    loader.loadTestsFromModule(sys.modules[__name__]).run(result)
+    loader.loadTestsFromModule(module).run(result)
     bad = len(result.failures) + len(result.errors)
     print(f"{result.passed} passed, {bad} failed")
     return 1 if bad or not result.passed else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+    sys.exit(main(sys.argv[1:], sys.modules[__name__]))

@@ -2,20 +2,29 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 use std::time::Duration;
 
 use rustix::time::{ClockId, clock_gettime};
 
 use super::diagnostic::{Diagnostic, Subject};
-use crate::clients::process::{self, RunLimits};
+use crate::config::Language;
 use crate::config::environment::Environment;
 use crate::config::petasan::FOLDER as PETASAN_FOLDER;
-use crate::logging::Log;
+use crate::facts::StartFailure;
+use crate::i18n::Catalog;
+use crate::monitor::age;
 use crate::runtime::as_service::{Privileges, SERVICE_CONFIG, journal_errors};
+use crate::runtime::context::Context;
+use crate::runtime::start_failure;
+use crate::runtime::systemctl::{SystemctlError, property, systemctl};
+use crate::state::Rescue;
+use crate::text::format_duration;
+use crate::triage::shell::Command;
+use crate::wording::service::describe_start_failure;
 
 const RIGHTS: Subject = Subject("service", "rights");
 const PASS: Subject = Subject("service", "last pass");
+const RESCUE: Subject = Subject("service", "rescue");
 const TIMER: Subject = Subject("timer", "timer");
 const CRON: Subject = Subject("timer", "cron");
 
@@ -29,65 +38,59 @@ const START: &str = "Start it, now and at each boot:\n  systemctl enable --now p
 
 const RESTART: &str = "Start it again:\n  systemctl restart petanotify.timer";
 
-/// The limits for `systemctl`: 5 s, and 64 KiB of output. `systemctl` usually answers within
-/// milliseconds, but waits for 25 s if D-Bus hangs.
-const LIMITS: RunLimits = RunLimits::quick(64 * 1024);
+const ASK_AGAIN: &str = "Ask systemd again:\n  systemctl status petanotify.timer";
 
 /// Tests the service and its timer. `privileges` are the permissions with which the other tests
 /// run.
 ///
 /// Call this only outside the service, because the sandbox of the service has no access to systemd.
-pub(super) fn diagnose(
-    privileges: &Privileges,
-    environment: &Environment,
-    log: &Log,
-) -> Vec<Diagnostic> {
+pub(super) fn diagnose(privileges: &Privileges, environment: &Environment) -> Vec<Diagnostic> {
     let words = privileges.describe(environment);
     let mut found = vec![match privileges {
         Privileges::Service | Privileges::Own(_) => RIGHTS.ok(words),
         Privileges::Broken(_) => RIGHTS.failed(words, WHY),
     }];
-    if let Some(service) = systemctl_show("petanotify.service", log) {
-        let since = property(&service, "InactiveExitTimestamp");
-        found.extend(check_last_pass(&service, configuration_age(), || {
+    let shown = systemctl(&["show", "petanotify.service"]);
+    if let Ok(service) = &shown {
+        let since = property(service, "InactiveExitTimestamp");
+        found.extend(check_last_pass(service, configuration_age(), || {
             journal_errors("petanotify.service", since)
         }));
+    } else if let Err(SystemctlError::Failed(why)) = shown {
+        found.push(PASS.warning(format!("unknown: {why}"), WHY));
     }
-    let timer = systemctl_show("petanotify.timer", log);
+    let timer = systemctl(&["show", "petanotify.timer"]);
     let has_cron_file = Path::new(CRON_FILE).is_file();
     found.push(check_timer(timer.as_deref(), has_cron_file));
     // Elsewhere, a container may do its work.
     if Path::new(PETASAN_FOLDER).exists() {
-        found.extend(
-            systemctl_show("ceph-crash.service", log).and_then(|it| check_crash_reports(&it)),
-        );
+        let collector = systemctl(&["show", "ceph-crash.service"]).ok();
+        found.extend(collector.and_then(|it| check_crash_reports(&it)));
     }
     found
 }
 
 /// Returns `true` if neither systemd's timer nor a cron file starts the regular checks. Returns
 /// `false` if systemd can't be asked.
-pub(crate) fn is_timer_off(log: &Log) -> bool {
+pub(crate) fn is_timer_off() -> bool {
     let is_off = |shown: String| property(&shown, "ActiveState") != Some("active");
-    systemctl_show("petanotify.timer", log).is_some_and(is_off) && !Path::new(CRON_FILE).is_file()
+    systemctl(&["show", "petanotify.timer"]).is_ok_and(is_off) && !Path::new(CRON_FILE).is_file()
 }
 
-fn systemctl_show(unit: &str, log: &Log) -> Option<String> {
-    let mut command = Command::new("systemctl");
-    command.args(["show", unit]);
-    match process::run(&mut command, None, LIMITS, |_| false) {
-        Ok(run) if run.has_succeeded() => Some(String::from_utf8_lossy(&run.stdout).into_owned()),
-        failed => {
-            log.debug(format_args!("systemctl show: {failed:?}"));
-            None
-        }
+pub(super) fn warn_of_rescue(context: &Context, rescue: Rescue) -> Diagnostic {
+    let message = format!(
+        "the run {} ago had a smaller sandbox, because the service could not start: {}",
+        format_duration(age(rescue.at, context.now)),
+        describe_start_failure(&context.english, rescue.failure)
+    );
+    let mut advice = format!("What systemd says about it:\n  {}", Command::ServiceLog);
+    if rescue.failure == StartFailure::CredentialUnderSelinux {
+        advice += &format!(
+            "\nRestore the SELinux labels:\n  {}",
+            Command::RestoreLabels
+        );
     }
-}
-
-fn property<'a>(shown: &'a str, name: &str) -> Option<&'a str> {
-    let mut lines = shown.lines().filter_map(|line| line.split_once('='));
-    let (_, value) = lines.find(|(named, _)| *named == name)?;
-    (!["", "n/a"].contains(&value)).then_some(value)
+    RESCUE.warning(message, &advice)
 }
 
 /// Returns when the configuration of the service was last changed, on the monotonic clock.
@@ -113,16 +116,21 @@ fn check_last_pass(
     let Some(began) = property(shown, "InactiveExitTimestamp") else {
         return Some(PASS.ok("none that systemd remembers"));
     };
-    let how = match property(shown, "Result").unwrap_or("unknown") {
+    let result = property(shown, "Result").unwrap_or("unknown");
+    let how = match (result, start_failure::of_last_start(shown)) {
         _ if property(shown, "ActiveState") == Some("activating") => {
             return Some(PASS.ok("one is running"));
         }
-        "success" => return Some(PASS.ok(format!("of {began}, complete"))),
-        "exit-code" => {
+        ("success", _) => return Some(PASS.ok(format!("of {began}, complete"))),
+        (_, Some(failure)) => {
+            let reason = describe_start_failure(&Catalog::builtin(Language::English), failure);
+            format!("did not start: {reason}")
+        }
+        ("exit-code", _) => {
             let status = property(shown, "ExecMainStatus").unwrap_or_default();
             format!("exit status {status}")
         }
-        result => result.to_owned(),
+        _ => result.to_owned(),
     };
     let errors = errors().map_or(String::new(), |errors| format!(": {errors}"));
     let message = format!("of {began}, {how}{errors}");
@@ -161,14 +169,19 @@ fn advise_cron() -> String {
     )
 }
 
-fn check_timer(shown: Option<&str>, has_cron_file: bool) -> Diagnostic {
-    let Some(shown) = shown else {
-        return if has_cron_file {
-            CRON.ok("systemd does not run here, and cron has its file")
-        } else {
-            let message = format!("systemd does not run here, and there is no {CRON_FILE}");
-            CRON.warning(message, &advise_cron())
-        };
+fn check_timer(shown: Result<&str, &SystemctlError>, has_cron_file: bool) -> Diagnostic {
+    let shown = match shown {
+        Ok(shown) => shown,
+        Err(SystemctlError::Failed(why)) => {
+            return TIMER.warning(format!("unknown: {why}"), ASK_AGAIN);
+        }
+        Err(absent) if has_cron_file => return CRON.ok(format!("{absent}, and cron has its file")),
+        Err(absent) => {
+            return CRON.warning(
+                format!("{absent}, and there is no {CRON_FILE}"),
+                &advise_cron(),
+            );
+        }
     };
     let state = match property(shown, "LoadState") {
         Some("not-found") if has_cron_file => {
@@ -243,7 +256,8 @@ mod tests {
             (None, true, Ok, "cron has its file"),
             (None, false, Warning, "there is no /etc/cron.d/petanotify"),
         ] {
-            let found = check_timer(shown.as_deref(), has_cron_file);
+            let shown = shown.as_deref().ok_or(&SystemctlError::NoSystemd);
+            let found = check_timer(shown, has_cron_file);
             assert_eq!(found.outcome, outcome, "{found:?}");
             assert!(found.detail.contains(words), "{found:?}");
         }
@@ -282,6 +296,13 @@ mod tests {
                 format!("ActiveState=failed\nResult=timeout\nExecMainStatus=15\n{began}"),
                 Failed,
                 "of Mon 2026-11-23 08:01:07 UTC, timeout: error: no key",
+            ),
+            (
+                format!(
+                    "Result=exit-code\nExecMainStatus=0\nExecMainStartTimestampMonotonic=0\n{began}"
+                ),
+                Failed,
+                "of Mon 2026-11-23 08:01:07 UTC, did not start: the start ends before the program runs: error: no key",
             ),
         ] {
             assert_eq!(told(&state), Some((outcome, words.to_owned())));

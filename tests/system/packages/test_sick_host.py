@@ -1,0 +1,267 @@
+"""The packaged service on a host that is ill itself, and the rescue run that takes its place.
+
+    python3 -m tests.system.packages.test_sick_host [NAME…]
+
+It needs the same as test_packages.py.
+"""
+
+import re
+import sys
+from datetime import UTC, datetime, timedelta
+
+from tests.system.packages import test_packages
+from tests.system.packages.pve_mount import PveMount
+from tests.system.packages.test_packages import (
+    ADMIN_KEYRING,
+    CONFIG,
+    OWN_KEYRING,
+    SERVICE,
+    STATE,
+    OnMachine,
+    cluster,
+    commands_of,
+    deb,
+)
+from tests.system.parts.machines import make_root
+from tests.system.parts.petanotify import to_toml
+from tests.system.parts.processes import wait_until
+
+setUpModule = test_packages.setUpModule
+tearDownModule = test_packages.tearDownModule
+
+RESCUE = "petanotify-rescue.service"
+PLAIN = "petanotify-plain.service"
+TOKEN = "/etc/petanotify/consul-token"
+
+# Records each of its runs, with the secrets that it can read.
+PROBE = """\
+#!/bin/sh
+echo $(id -un) $(grep -E '^(NoNewPrivs|Seccomp):' /proc/self/status) \\
+    $(cat "$CREDENTIALS_DIRECTORY"/* /etc/ceph/* /srv/hidden/* 2>/dev/null | grep -o 'secret-.*') \\
+    >>/var/lib/petanotify/probed
+"""
+
+
+class SickHost(OnMachine):
+    def setUp(self):
+        super().setUp()
+        self.machine.shell("rm -rf /etc/ceph /etc/petanotify /var/lib/petanotify /usr/sbin/policy-rc.d")
+        self.machine.write(f"/etc/systemd/system/{SERVICE}.d/often.conf", "[Unit]\nStartLimitIntervalSec=0\n")
+        self.machine.run("dpkg", "--no-triggers", "--force-depends", "--install", deb())
+        self.configure(self.alone())
+
+    def alone(self, **tables):
+        return self.settings(**{"checks.nodes": {"enabled": False}, "ha": {"mode": "off"}}, **tables)
+
+    def fail_to_start(self):
+        return self.start(result="exit-code")
+
+    def expect_one_alert_from_full_disk(self, fail):
+        self.start()
+        for folder in ("/tmp", "/var/tmp", STATE):
+            # Without a free inode, mkdir fails, as it does on a full ext4.
+            self.machine.shell(
+                f"set -e; mount -t tmpfs none /mnt; cp -a {STATE}/. /mnt; chown --reference={folder} /mnt; "
+                f"chmod --reference={folder} /mnt; mount -o remount,nr_inodes=$(($(stat -fc %c-%d /mnt))) /mnt; "
+                f"mount --bind /mnt {folder}; umount /mnt; ! mkdir {folder}/more"
+            )
+        fail()
+        for _ in range(4):
+            self.assertIn("No space left", self.start(result="exit-code"))
+        (subject,) = self.subjects()
+        self.assertIn("1 OSD down", subject)
+        self.assertEqual(self.machine.journal("rescue"), "")
+
+
+class Debian11(SickHost):
+    @classmethod
+    def setUpClass(cls):
+        cls.root = make_root("bullseye")
+
+    def test_full_disk(self):
+        """systemd 247 gets no rescue unit, and starts the service on a full disk"""
+        self.assertEqual(self.show(RESCUE, "LoadState"), "not-found")
+        self.put_ceph("healthy")
+        self.expect_one_alert_from_full_disk(lambda: self.put_ceph("one-osd-down"))
+
+
+class Debian12(SickHost):
+    root = "/"
+
+    def setUp(self):
+        super().setUp()
+        self.ceph = cluster().ceph
+        self.conf = re.sub(r"(?m)^keyring = .*\n", "", self.ceph.conf.read_text())
+        self.machine.write("/etc/ceph/ceph.conf", self.conf)
+        self.machine.write(OWN_KEYRING, self.ceph.readonly_keyring.read_text(), mode=0o600)
+
+    def break_credential(self):
+        """Makes the first start fail, so that each further one has a rescue run."""
+        self.machine.run("mkdir", TOKEN)
+        self.fail_to_start()
+
+    def probe(self, settings=""):
+        self.machine.write("/usr/local/bin/probe", PROBE, mode=0o755)
+        self.drop_in(f"ExecStart=\nExecStart=/usr/local/bin/probe\n{settings}\n")
+
+    def probed(self):
+        return self.machine.shell(f"cat {STATE}/probed 2>/dev/null; rm -f {STATE}/probed").stdout.splitlines()
+
+    def petanotify(self, *words):
+        return " ".join(self.machine.run("petanotify", *words, check=False, limit=90).stdout.split())
+
+    def backdate(self, field, minutes):
+        state = self.machine.path(f"{STATE}/state.json")
+        then = (datetime.now(UTC) - timedelta(minutes=minutes)).isoformat()
+        state.write_text(re.sub(f'"{field}":"[^"]+"', f'"{field}":"{then}"', state.read_text()))
+
+    def test_healthy(self):
+        """a healthy host has one run for each start, and no line in the journal"""
+        self.probe()
+        for _ in range(3):
+            self.start()
+        self.assertEqual(len(self.probed()), 3)
+        self.assertEqual(self.machine.run("journalctl", "--quiet", "--unit", SERVICE, "--unit", RESCUE).stdout, "")
+
+    def test_full_disk(self):
+        """on a full disk, the normal service sends the alert, and only once"""
+        self.expect_one_alert_from_full_disk(lambda: self.ceph.kill_osd(2))
+
+    def test_hang(self):
+        """while a mount at /home hangs, together with /etc/pve, the alert leaves, and config check answers"""
+        self.machine.path("/etc/ceph/ceph.conf").unlink()
+        pve = PveMount(self.machine, self.conf)
+        self.addCleanup(pve.stop)
+        self.drop_in("TimeoutStartSec=15s\n")
+        self.start()
+        self.machine.run("mount", "--bind", "/etc/pve", "/home")
+        pve.hang()
+        self.start(result="timeout")
+        self.ceph.kill_osd(2)
+        self.expect_mail("osd.2", make_pass=lambda: self.start(result="timeout"))
+        self.assertRegex(self.petanotify("config", "check"), "smaller sandbox.* has not set it up within")
+
+    def test_credential(self):
+        """with an unreadable credential, each of two clusters gets its alert, and not again afterwards"""
+        second = "/etc/petanotify/second.toml"
+        self.machine.write(second, to_toml(self.alone(cluster={"name": "b"}, state={"file": f"{STATE}/b.json"})))
+        commands = [f"ExecStart=-/usr/bin/petanotify check --config {it}\n" for it in (CONFIG, second)]
+        self.drop_in("".join(["ExecStart=\n", *commands]))
+        self.break_credential()
+        self.ceph.kill_osd(2)
+        for _ in range(3):
+            self.fail_to_start()
+        self.machine.run("rmdir", TOKEN)
+        self.start()
+        self.assertEqual(sorted(it.startswith("[b]") for it in self.subjects()), [False, True])
+        self.assertEqual(self.owners(STATE), {"petanotify:petanotify"})
+
+    def test_people_are_told(self):
+        """status and config check show the rescue, a mail follows after 15 minutes, and then an all-clear"""
+        self.break_credential()
+        self.fail_to_start()
+        reason = "systemd cannot pass it ceph.conf, a key or a password"
+        self.assertIn(reason, self.petanotify("status"))
+        self.assertRegex(self.petanotify("status", "--nagios"), r"\ACEPH WARNING .*cannot start")
+        said = self.petanotify("config", "check")
+        self.assertRegex(said, f"smaller sandbox.* did not start: {reason}")
+        self.assertNotIn("exit status 0", said)
+        self.assertEqual(self.subjects(), [])
+        self.backdate("since", 15)
+        self.fail_to_start()
+        text = self.mail.read("ops")[0].get_body(("plain",)).get_content()
+        self.assertIn(reason, " ".join(text.split()))
+        self.assertIn("CREDENTIALS", self.machine.shell(re.search("journalctl .*", text)[0]).stdout)
+        self.expect_mail("service cannot start on", make_pass=self.fail_to_start)
+        self.machine.run("rmdir", TOKEN)
+        self.start()
+        self.backdate("well_since", 4)
+        self.expect_mail("service starts again on")
+
+    def test_secrets(self):
+        """a rescue run has the user and the filters of the service, and no secret that the service lacks"""
+        for path, name in ((ADMIN_KEYRING, "admin"), (OWN_KEYRING, "replaced"), ("/root/key", "own")):
+            self.machine.write(path, f"secret-{name}\n", mode=0o600)
+        self.machine.write("/srv/hidden/file", "secret-hidden\n")
+        for line in commands_of("own-key-only.conf"):
+            self.machine.shell(line)
+        self.probe("InaccessiblePaths=/srv/hidden\n LoadCredential = ceph.client.petanotify.keyring:/root/key")
+        self.start()
+        self.break_credential()
+        self.fail_to_start()
+        self.assertEqual(self.probed(), ["petanotify NoNewPrivs: 1 Seccomp: 2 secret-own"] * 2)
+        self.assertFalse(self.machine.path("/run/petanotify-rescue").exists())
+
+    def test_never_as_root(self):
+        """a service that a drop-in runs as root gets no rescue run"""
+        self.break_credential()
+        for number, setting in enumerate(("User=root", "User=", "User=0", "ExecStart=+probe", "ExecStart=!probe"), 1):
+            self.probe(setting)
+            self.fail_to_start()
+            self.assertEqual(self.probed(), [], setting)
+            self.assertEqual(self.machine.journal("rescue").count("run as root"), number, setting)
+
+    def test_no_other_trigger(self):
+        """neither the way in which the program ends nor an administrator's condition causes a rescue run"""
+        settings = [f"ExecStart=sh -c 'exit {status}'" for status in (1, 78, 203, 226, 243)]
+        settings += ["ExecStart=sh -c 'kill -KILL $$$$'", "ExecStart=sleep 60\nTimeoutStartSec=3s"]
+        for setting in (*settings, "ExecCondition=false", "ExecStartPre=false"):
+            self.probe(setting)
+            for _ in range(2):
+                self.machine.run("systemctl", "start", SERVICE, check=False)
+            self.assertEqual(len(self.probed()), 2 if setting in settings else 0, setting)
+            self.assertEqual(self.machine.journal("rescue"), "", setting)
+
+    def test_masked_or_failing(self):
+        """the service runs while the rescue fails or is masked, and a mask turns the rescue off"""
+        self.machine.write(f"/etc/systemd/system/{RESCUE}.d/test.conf", "[Service]\nExecStartPre=false\n")
+        self.probe()
+        self.start()
+        self.assertEqual(self.show(RESCUE, "Result"), "exit-code")
+        self.machine.shell(f"rm -r /etc/systemd/system/{RESCUE}.d && systemctl mask petanotify-rescue")
+        self.start()
+        self.break_credential()
+        self.fail_to_start()
+        self.assertEqual(len(self.probed()), 2)
+
+    def test_on_failure(self):
+        """an administrator's OnFailure= is started by the failed service, and not by its rescue run"""
+        own = f"[Service]\nType=oneshot\nExecStart=sh -c 'echo %i >>{STATE}/probed'\n"
+        self.machine.write("/etc/systemd/system/own@.service", own)
+        self.drop_in("ExecStart=\nExecStart=false\n[Unit]\nOnFailure=own@%N.service\n")
+        self.break_credential()
+        self.fail_to_start()
+        wait_until(lambda: "own@" not in self.machine.run("systemctl", "list-jobs").stdout, "OnFailure= to end")
+        self.assertEqual(set(self.probed()), {"petanotify"})
+
+    def test_nothing_is_left(self):
+        """an upgrade, a removal and a purge each end a rescue run, and leave none of its files"""
+        self.drop_in("ExecStart=\nExecStart=sleep 200\n")
+        self.machine.run("mkdir", "/srv/folder")
+        self.machine.run("ln", "--symbolic", "/srv/folder", TOKEN)
+        for action in (("--install", deb()), ("--remove", "petanotify"), ("--purge", "petanotify")):
+            self.machine.run("dpkg", "--no-triggers", "--install", deb())
+
+            def is_rescuing():
+                self.machine.run("systemctl", "start", "--no-block", SERVICE)
+                return self.show(PLAIN, "SubState") == "start"
+
+            wait_until(is_rescuing, "a rescue run")
+            self.machine.run("dpkg", "--no-triggers", *action)
+            left = self.machine.shell("ls /run /run/systemd/system; systemctl list-units; ps -e").stdout
+            self.assertNotRegex(left, "petanotify-(plain|rescue)|sleep", action)
+
+    def test_console(self):
+        """config check and test-mail run as the service on a console, in a pseudo-terminal and into a closed pipe"""
+        # A virtual console that nobody uses.
+        self.machine.run("mknod", "/dev/tty42", "c", "4", "42")
+        for line in ("petanotify {} </dev/tty42", "script -qec 'petanotify {}' /dev/null"):
+            self.assertIn("with the user and the sandbox", self.machine.shell(line.format("config check")).stdout)
+            self.assertNotIn("does not start", self.machine.shell(line.format("test-mail")).stdout)
+        self.machine.shell("petanotify test-mail 2>&1 | true", limit=30)
+        self.assertEqual(len(self.subjects()), 3)
+        self.assertNotIn("by-hand", self.machine.run("ls", "/run/systemd").stdout)
+
+
+if __name__ == "__main__":
+    sys.exit(test_packages.main(sys.argv[1:], sys.modules[__name__]))
