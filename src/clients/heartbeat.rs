@@ -10,6 +10,7 @@ use serde_json::Value;
 use ureq::http::{Request, Response, Uri};
 
 use crate::clients::http;
+use crate::clients::resolver::Resolver;
 use crate::config::Secret;
 use crate::error::ClientError;
 
@@ -33,6 +34,7 @@ const SERVICES: [(&str, &str, &str, &str); 3] = [
 /// Some services answer with status 200 even if they refuse a heartbeat, so the text of the answer
 /// is checked as well.
 pub(crate) fn send_heartbeat(
+    resolver: &Resolver,
     url: &Secret,
     is_complete: bool,
     timeout: Duration,
@@ -42,7 +44,7 @@ pub(crate) fn send_heartbeat(
     } else {
         failure_url(url.reveal())
     };
-    let answer = get(&address, timeout)?;
+    let answer = get(resolver, &address, timeout)?;
     let status = answer.status();
     let refusal = refusal_in_body(answer.body());
     if status.is_success() && refusal.is_none() {
@@ -69,11 +71,15 @@ pub(crate) fn send_heartbeat(
 
 /// Checks that the server answers, without sending a heartbeat. For healthchecks.io, also makes
 /// sure that the service knows the URL.
-pub(crate) fn probe(url: &Secret, timeout: Duration) -> Result<(), ClientError> {
+pub(crate) fn probe(
+    resolver: &Resolver,
+    url: &Secret,
+    timeout: Duration,
+) -> Result<(), ClientError> {
     let Some(log) = log_url(url.reveal()) else {
-        return http::check_reachable(url, timeout);
+        return http::check_reachable(resolver, url, timeout);
     };
-    let answer = get(&log, timeout)?;
+    let answer = get(resolver, &log, timeout)?;
     let (status, page) = (answer.status(), answer.body().trim());
     let message = match (status.as_u16(), page) {
         (_, "OK (not found)" | "not found") => "the service knows no such address".to_owned(),
@@ -92,21 +98,29 @@ pub(crate) fn probe(url: &Secret, timeout: Duration) -> Result<(), ClientError> 
     ))
 }
 
-fn get(address: &str, timeout: Duration) -> Result<Response<String>, ClientError> {
+fn get(
+    resolver: &Resolver,
+    address: &str,
+    timeout: Duration,
+) -> Result<Response<String>, ClientError> {
     // healthchecks.io can be configured to accept only POST. Uptime Kuma accepts only GET.
     let request = if is_healthchecks(address) {
         Request::post(address)
     } else {
         Request::get(address)
     };
-    http::send_request(request, "", timeout).map_err(|http::HttpError { fault, error }| {
-        let advice = match fault {
-            http::HttpErrorKind::TimedOut => "if the service is that slow, raise heartbeat.timeout",
-            _ if error.message == http::NO_HTTP => "is this the address of a web server?",
-            _ => return error,
-        };
-        ClientError::new(error.message, advice)
-    })
+    http::send_request(resolver, request, "", timeout).map_err(
+        |http::HttpError { fault, error }| {
+            let advice = match fault {
+                http::HttpErrorKind::TimedOut => {
+                    "if the service is that slow, raise heartbeat.timeout"
+                }
+                _ if error.message == http::NO_HTTP => "is this the address of a web server?",
+                _ => return error,
+            };
+            ClientError::new(error.message, advice)
+        },
+    )
 }
 
 /// Returns why the service refused the heartbeat, or `None` if it accepted the heartbeat. The

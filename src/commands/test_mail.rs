@@ -133,7 +133,7 @@ fn send_all(
     test: &TestMail<'_>,
     addresses: &[Address],
 ) -> Result<Vec<Value>, CommandError> {
-    let mut transport = channel.open(context, history, &context.log);
+    let mut transport = channel.open(context, &context.resolver, history, &context.log);
     let mut mails = Vec::new();
     for to in addresses
         .iter()

@@ -13,6 +13,7 @@ use crate::error::ClientError;
 use crate::monitor::age;
 use crate::monitor::problems::entity::ContactKind;
 use crate::monitor::timing::{LOGIN_PAUSE, PROBE_INTERVAL};
+use crate::stored::is_default;
 
 /// The servers, webhooks, commands and recipients that petanotify sends messages to. The key is a
 /// recipient's address, or a name such as `mail.example.org:587`.
@@ -45,16 +46,27 @@ pub(crate) struct ContactFailure {
     /// text, so it can't show that this is over.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refused: Option<MailId>,
+    /// Set if a test has failed for lack of a name server, and alerts go to a remembered address.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub has_stand_in: bool,
 }
 
 impl ContactFailure {
+    /// Says what the failure means for alerts.
+    pub(crate) fn consequence(&self, name: &str) -> String {
+        match ContactKind::from_name(name) {
+            ContactKind::Recipient => format!("no alert reaches {name}"),
+            ContactKind::Channel if self.has_stand_in => {
+                format!("alerts through {name} depend on a remembered address")
+            }
+            ContactKind::Channel => format!("no alert can leave through {name}"),
+        }
+    }
+
     /// Describes the failure for administrators. The advice comes before the server's answer,
     /// because a long answer may be cut off on the screen.
     pub(crate) fn describe(&self, name: &str) -> String {
-        let what = match ContactKind::from_name(name) {
-            ContactKind::Recipient => format!("no alert reaches {name}"),
-            ContactKind::Channel => format!("no alert can leave through {name}"),
-        };
+        let what = self.consequence(name);
         let ClientError {
             message: words,
             advice,
@@ -176,7 +188,35 @@ impl Contacts {
             last: now,
             cause: cause.clone(),
             refused: None,
+            has_stand_in: false,
         });
+    }
+
+    /// Records a test that has failed at a name for which an address is remembered.
+    pub(crate) fn record_failed_lookup(
+        &mut self,
+        channel: &str,
+        cause: &ClientError,
+        now: Timestamp,
+    ) {
+        self.record_failure(channel, cause, now);
+        if let Some(failure) = self.0.get_mut(channel).and_then(|it| it.failure.as_mut()) {
+            failure.has_stand_in = true;
+        }
+    }
+
+    /// Records that a remembered address has accepted a mail. That neither ends a failed lookup nor
+    /// puts off the daily test, because only that test reports a broken name server.
+    pub(crate) fn record_acceptance_at_stand_in(
+        &mut self,
+        channel: &str,
+        to: &Address,
+        now: Timestamp,
+    ) {
+        self.record_success(&recipient_key(to), now);
+        let contact = self.0.entry(channel.to_owned()).or_default();
+        contact.accepted = Some(now);
+        contact.failure.take_if(|it| !it.has_stand_in);
     }
 
     pub(crate) fn record_acceptance(&mut self, channel: &str, to: &Address, now: Timestamp) {

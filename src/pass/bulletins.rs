@@ -113,7 +113,12 @@ impl Round<'_> {
             return Vec::new();
         }
         let sender = mail_sender(context, channel.sender());
-        let mut transport = channel.open(context, &state.certificates, &context.log);
+        let mut transport = channel.open(
+            context,
+            &context.resolver,
+            &state.certificates,
+            &context.log,
+        );
         let mut reached = Vec::new();
         for recipient in served {
             if Instant::now() >= until {

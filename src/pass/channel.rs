@@ -3,9 +3,12 @@
 use lettre::Address;
 use lettre::message::Mailbox;
 
+use crate::address::to_ascii;
+use crate::clients::http;
+use crate::clients::resolver::Resolver;
 use crate::config::transports::FallbackCommand;
 use crate::config::webhook::Webhook;
-use crate::config::{Destination, Relay, Security, is_loopback};
+use crate::config::{Credential, Destination, Relay, Security, is_loopback};
 use crate::logging::Log;
 use crate::notify::outcome::DeliveryOutcome;
 use crate::runtime::context::Context;
@@ -28,6 +31,7 @@ impl<'a> Channel<'a> {
     pub(crate) fn open(
         self,
         context: &Context,
+        resolver: &Resolver,
         history: &CertificateHistory,
         log: &Log,
     ) -> Box<dyn Transport + 'a> {
@@ -37,8 +41,14 @@ impl<'a> Channel<'a> {
             return Box::new(server.clone());
         }
         match self {
-            Channel::Webhook(_, webhook) => Box::new(WebhookTransport::new(webhook)),
-            Channel::Server(relay) => Box::new(Session::new(history.apply(relay), log.clone())),
+            Channel::Webhook(_, webhook) => {
+                Box::new(WebhookTransport::new(webhook, resolver.clone()))
+            }
+            Channel::Server(relay) => Box::new(Session::new(
+                history.apply(relay),
+                resolver.clone(),
+                log.clone(),
+            )),
             Channel::Fallback(command) => Box::new(Sendmail {
                 command,
                 log: log.clone(),
@@ -66,6 +76,23 @@ impl<'a> Channel<'a> {
         match self {
             Channel::Webhook(address, _) => to.is_webhook() && to.address() == address,
             Channel::Server(_) | Channel::Fallback(_) => !to.is_webhook(),
+        }
+    }
+
+    /// Returns the hosts that petanotify may look up to send a message.
+    pub(crate) fn hosts(self) -> Vec<String> {
+        match self {
+            Channel::Server(relay) => {
+                let mut hosts = Vec::from_iter(to_ascii(&relay.host));
+                if let Some(login) = &relay.login
+                    && let Credential::OAuth2(source) = &login.credential
+                {
+                    hosts.extend(http::hosts_for(&source.token_url));
+                }
+                hosts
+            }
+            Channel::Fallback(_) => Vec::new(),
+            Channel::Webhook(_, webhook) => http::hosts_for(webhook.url.reveal()),
         }
     }
 
@@ -155,7 +182,7 @@ fn describe_security(relay: &Relay) -> &'static str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::config::{Credential, Login, Secret};
+    use crate::config::{Login, Secret};
 
     #[test]
     fn channel_is_described_without_its_secrets() {

@@ -131,7 +131,7 @@ pub(crate) fn send_heartbeat(
         _ => return,
     };
     let timeout = settings.timeout.min(left.max(MIN_HEARTBEAT_TIME));
-    if let Err(error) = heartbeat::send_heartbeat(url, is_complete, timeout) {
+    if let Err(error) = heartbeat::send_heartbeat(&context.resolver, url, is_complete, timeout) {
         let server = url.redacted_url();
         let message = format!("no heartbeat was sent to {server}: {error}");
         context.log.warning(message);

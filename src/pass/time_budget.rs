@@ -10,7 +10,7 @@
 //! | further questions about what is wrong | 7 s, if the pass has that left | [`second_round_budget`] |
 //! | waiting for a Ceph command that was killed | 2 s | [`REAP_TIMEOUT`] |
 //! | mail, through all servers and the fallback together | 10 s | [`MIN_MAIL_TIME`] |
-//! | testing servers, and the heartbeat | the rest | [`PASS_TIME`] |
+//! | testing servers, the heartbeat, and renewing their addresses | the rest | [`PASS_TIME`] |
 //!
 //! Without the four lines that take only what is left, that is 52 s, so the pass ends within
 //! [`PASS_TIME`]. It takes longer only to wait for the answer to a mail that may have arrived, by

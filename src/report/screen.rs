@@ -393,9 +393,9 @@ impl<'a> Screen<'a> {
             found.push("every check is turned off".to_owned());
         }
 
-        for (name, _) in self.state.contacts.channels_down(self.view.now) {
+        for (name, failure) in self.state.contacts.channels_down(self.view.now) {
             if !leading.contains(&&Entity::Contact(name.into())) {
-                found.push(format!("no alert can leave through {name}"));
+                found.push(failure.consequence(name));
             }
         }
         if !leading.iter().any(|it| it.service_node().is_some()) {

@@ -14,6 +14,7 @@ use super::exit::CommandError;
 use super::simulation::Simulation;
 use crate::clients::ceph::Session;
 use crate::clients::consul::Agent;
+use crate::clients::resolver::Resolver;
 use crate::config::environment::Environment;
 use crate::config::{
     CheckName, HaMode, Language, Origin, Secret, Settings, key, locate, petasan, secret,
@@ -62,6 +63,9 @@ pub(crate) struct Context {
     pub other_catalogs: Vec<Arc<Catalog>>,
     pub english: Catalog,
     pub agent: OnceLock<Result<Arc<Agent>, String>>,
+    /// Only a pass gives it the addresses of earlier passes, so that all other commands show a
+    /// broken name server.
+    pub resolver: Resolver,
     pub simulation: Option<Simulation>,
 }
 
@@ -104,6 +108,7 @@ impl Context {
             other_catalogs: Vec::new(),
             english: Catalog::builtin(Language::English),
             agent: OnceLock::new(),
+            resolver: Resolver::new(now),
             simulation: None,
         }
     }

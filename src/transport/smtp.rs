@@ -35,6 +35,7 @@ use tls::Tls;
 
 use self::stage::Stage;
 use crate::address;
+use crate::clients::resolver::Resolver;
 use crate::config::{Credential, Login, Relay, Security, TrustPolicy};
 use crate::error::ClientError;
 use crate::logging::Log;
@@ -61,6 +62,7 @@ struct OutgoingMail<'a> {
 /// first mail is sent. Dropping the session sends QUIT, and waits up to a second for the answer.
 pub(crate) struct Session {
     relay: Relay,
+    resolver: Resolver,
     log: Log,
     transports: Negotiation,
     /// Created only when the first connection needs TLS, because loading the system's certificates
@@ -77,10 +79,11 @@ pub(crate) struct Session {
 }
 
 impl Session {
-    pub(crate) fn new(relay: Relay, log: Log) -> Session {
+    pub(crate) fn new(relay: Relay, resolver: Resolver, log: Log) -> Session {
         Session {
             transports: Negotiation::new(&relay),
             relay,
+            resolver,
             log,
             tls: None,
             connection: None,
@@ -141,7 +144,12 @@ impl Session {
         }
         let mut connection = match self.connection.take() {
             Some(kept) => kept,
-            None => self.connect(deadline)?,
+            None => self.connect(deadline).map_err(|mut failure| {
+                let host = address::to_ascii(&self.relay.host);
+                failure.may_be_other_server =
+                    failure.stage <= Stage::Tls && self.resolver.has_stand_in(host);
+                failure
+            })?,
         };
         connection.deadline = deadline;
         Ok(self.connection.insert(connection))
@@ -222,7 +230,7 @@ impl Session {
     fn dial(&mut self, wait: Deadline) -> Result<Stream, SmtpError> {
         let addresses = &mut self.transports.addresses;
         if addresses.is_empty() {
-            *addresses = stream::resolve(&self.relay, &wait)?;
+            *addresses = stream::resolve(&self.resolver, &self.relay, &wait)?;
         }
         let (stream, peer) = Stream::dial(addresses, wait)
             .map_err(|error| SmtpError::from_io(Stage::Connect, &error))?;
@@ -239,7 +247,7 @@ impl Session {
         {
             let begun = Instant::now();
             let left = deadline.saturating_duration_since(begun);
-            let token = oauth2::fetch_token(source, left.min(self.relay.timeout))?;
+            let token = oauth2::fetch_token(&self.resolver, source, left.min(self.relay.timeout))?;
             let url = &source.token_url;
             let took_ms = begun.elapsed().as_millis();
             self.log

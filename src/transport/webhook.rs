@@ -11,6 +11,7 @@ use ureq::http::header::{DATE, RETRY_AFTER};
 use ureq::http::{Request, Response, StatusCode};
 
 use crate::clients::http::{self, HttpError, HttpErrorKind};
+use crate::clients::resolver::Resolver;
 use crate::config::webhook::{Webhook, WebhookId};
 use crate::error::ClientError;
 use crate::notify::outcome::DeliveryOutcome;
@@ -38,16 +39,21 @@ const NOT_UNDERSTOOD: [u16; 5] = [400, 404, 405, 415, 422];
 
 pub(crate) struct WebhookTransport<'a> {
     webhook: &'a Webhook,
+    resolver: Resolver,
     corrected_id: Option<WebhookId>,
 }
 
-fn exchange(request: &webhook::Request, until: Instant) -> Result<Response<String>, HttpError> {
+fn exchange(
+    resolver: &Resolver,
+    request: &webhook::Request,
+    until: Instant,
+) -> Result<Response<String>, HttpError> {
     let mut head = Request::builder().method(&request.method).uri(&request.url);
     for (name, value) in &request.headers {
         head = head.header(name, value);
     }
     let time = until.saturating_duration_since(Instant::now());
-    http::send_request(head, &request.body, time)
+    http::send_request(resolver, head, &request.body, time)
 }
 
 fn to_answer(response: &Response<String>) -> Answer<'_> {
@@ -55,9 +61,10 @@ fn to_answer(response: &Response<String>) -> Answer<'_> {
 }
 
 impl<'a> WebhookTransport<'a> {
-    pub(crate) fn new(webhook: &'a Webhook) -> Self {
+    pub(crate) fn new(webhook: &'a Webhook, resolver: Resolver) -> Self {
         WebhookTransport {
             webhook,
+            resolver,
             corrected_id: None,
         }
     }
@@ -69,7 +76,7 @@ impl<'a> WebhookTransport<'a> {
         alert: &Alert<'_>,
         until: Instant,
     ) -> DeliveryOutcome {
-        let response = match exchange(request, until) {
+        let response = match exchange(&self.resolver, request, until) {
             Ok(response) => response,
             Err(error) => return self.classify_error(error),
         };
@@ -80,7 +87,7 @@ impl<'a> WebhookTransport<'a> {
     }
 
     fn post_once(&self, request: &webhook::Request, until: Instant) -> DeliveryOutcome {
-        match exchange(request, until) {
+        match exchange(&self.resolver, request, until) {
             Ok(response) => self.classify_response(&response),
             Err(error) => self.classify_error(error),
         }
@@ -218,7 +225,7 @@ impl Transport for WebhookTransport<'_> {
         let time = until
             .saturating_duration_since(Instant::now())
             .min(FIRST_ATTEMPT_TIMEOUT);
-        let reached = http::check_reachable(&self.webhook.url, time);
+        let reached = http::check_reachable(&self.resolver, &self.webhook.url, time);
         reached.map_err(|error| self.with_redacted_url(error))?;
         Ok(Vec::new())
     }

@@ -38,8 +38,10 @@ const CALLS: [&str; 9] = [
     "?read",
 ];
 
-const FILES: [&str; 7] = [
+const FILES: [&str; 9] = [
     "state.json",
+    "state.json.addresses",
+    "state.json.addresses.new",
     "state.json.bak",
     "state.json.new",
     "state.json.lock",
@@ -247,7 +249,7 @@ impl Bench {
         self.cluster.consul.put(
             "PetaSAN/Config",
             &json!({
-                "email_notify_smtp_server": "127.0.0.1",
+                "email_notify_smtp_server": "localhost",
                 "email_notify_smtp_port": self.cluster.relay.port().to_string(),
                 "email_notify_smtp_email": format!("{sender}@example.org"),
                 "email_notify_smtp_password": "",

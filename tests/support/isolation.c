@@ -10,7 +10,9 @@
 #include <linux/fcntl.h>
 #include <netdb.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define REAL(function) ((__typeof__(&function))dlsym(RTLD_NEXT, #function))
 #define CONSUL_PORT 8500
@@ -58,8 +60,21 @@ int lstat64(const char *path, void *found) { return REAL(lstat64)(visible(path),
 int mkdir(const char *path, mode_t mode) { return REAL(mkdir)(visible(path), mode); }
 void *opendir(const char *path) { return REAL(opendir)(visible(path)); }
 
+// $NAME_SERVER is the address of every name in example.test, or "fails" or "hangs". Each lookup of
+// such a name is noted on standard error.
 int getaddrinfo(const char *host, const char *service, const struct addrinfo *hints,
                 struct addrinfo **found) {
+    const char *answer = getenv("NAME_SERVER");
+    if (answer && host && strstr(host, ".example.test")) {
+        static const char note[] = "name server asked\n";
+        if (write(STDERR_FILENO, note, strlen(note)) < 0 || strcmp(answer, "fails") == 0) {
+            return EAI_AGAIN;
+        }
+        while (strcmp(answer, "hangs") == 0) {
+            pause();
+        }
+        host = answer;
+    }
     struct addrinfo numeric = hints ? *hints : (struct addrinfo){0};
     numeric.ai_flags |= AI_NUMERICHOST;
     int is_local = host && strcmp(host, "localhost") == 0;

@@ -284,13 +284,15 @@ fn check_heartbeat(context: &Context) -> Vec<Diagnostic> {
             HEARTBEAT.warning(found, "Give this configuration its own heartbeat.url_file."),
         ];
     }
-    vec![match heartbeat::probe(url, settings.timeout) {
-        Ok(()) => HEARTBEAT.ok(format!("{shown} answers")),
-        Err(mut error) => {
-            error.message = format!("{shown}: {}", error.message);
-            HEARTBEAT.failed(error, "See heartbeat.url_file.")
-        }
-    }]
+    vec![
+        match heartbeat::probe(&context.resolver, url, settings.timeout) {
+            Ok(()) => HEARTBEAT.ok(format!("{shown} answers")),
+            Err(mut error) => {
+                error.message = format!("{shown}: {}", error.message);
+                HEARTBEAT.failed(error, "See heartbeat.url_file.")
+            }
+        },
+    ]
 }
 
 fn check_state(context: &Context) -> Vec<Diagnostic> {

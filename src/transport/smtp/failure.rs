@@ -9,6 +9,7 @@ use super::reply::Reply;
 use super::secrets::mask_secrets;
 use super::stage::Stage;
 use crate::clients::certificates::{TlsFault, classify_tls_error};
+use crate::clients::resolver::STAND_IN_ADVICE;
 use crate::config::{Credential, Login, Relay, Security, TrustPolicy};
 use crate::error::ClientError;
 use crate::monitor::timing::LOGIN_PAUSE;
@@ -47,6 +48,8 @@ pub(super) struct SmtpError {
     /// Advice for exactly this failure. If this is `None`, the function `hint` chooses the advice.
     advice: Option<String>,
     offers_login: bool,
+    /// Set if the address is a remembered one, and TLS has not shown whose it is now.
+    pub(super) may_be_other_server: bool,
 }
 
 impl SmtpError {
@@ -57,6 +60,7 @@ impl SmtpError {
             message: message.into(),
             advice: None,
             offers_login: false,
+            may_be_other_server: false,
         }
     }
 
@@ -270,6 +274,9 @@ impl SmtpError {
     /// Like [`SmtpError::to_client_error`], but names neither the server nor the stage.
     pub(super) fn cause_and_advice(&self, relay: &Relay) -> ClientError {
         let mut message = quote_without_secrets(&self.message, relay.login.as_ref());
+        if self.may_be_other_server {
+            return ClientError::new(truncate(&message, MAX_MESSAGE_CHARS), STAND_IN_ADVICE);
+        }
         let hint = || self.hint(&message, relay).map(str::to_owned);
         let mut advice = self.advice.clone().or_else(hint);
         let may_be_password = advice.as_ref().is_none_or(|it| it.contains("the password"));

@@ -229,7 +229,11 @@ fn storage() -> Login {
 }
 
 fn session(relay: Relay) -> Session {
-    Session::new(relay, Log::new(Priority::Error, false))
+    Session::new(
+        relay,
+        Resolver::new(jiff::Timestamp::UNIX_EPOCH),
+        Log::new(Priority::Error, false),
+    )
 }
 
 fn send(session: &mut Session, to: &str, message: &str) -> DeliveryOutcome {

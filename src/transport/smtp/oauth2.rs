@@ -12,6 +12,7 @@ use ureq::http::{Request, StatusCode};
 use super::failure::{SmtpError, SmtpFault};
 use super::stage::Stage;
 use crate::clients::http::{self, percent_encode};
+use crate::clients::resolver::Resolver;
 use crate::config::{OAuth2, Secret};
 use crate::text::one_line;
 
@@ -35,7 +36,11 @@ pub(super) fn decode_challenge(question: &str) -> String {
     decoded.unwrap_or_else(|| question.to_owned())
 }
 
-pub(super) fn fetch_token(source: &OAuth2, time: Duration) -> Result<Secret, SmtpError> {
+pub(super) fn fetch_token(
+    resolver: &Resolver,
+    source: &OAuth2,
+    time: Duration,
+) -> Result<Secret, SmtpError> {
     let mut form = vec![("client_id", source.client_id.as_str())];
     match &source.refresh_token {
         Some(token) => {
@@ -54,7 +59,7 @@ pub(super) fn fetch_token(source: &OAuth2, time: Duration) -> Result<Secret, Smt
         .join("&");
     let request =
         Request::post(&source.token_url).header(CONTENT_TYPE, "application/x-www-form-urlencoded");
-    match http::send_request(request, &form, time) {
+    match http::send_request(resolver, request, &form, time) {
         Ok(answer) => parse_token_response(answer.status(), answer.body(), source),
         Err(http::HttpError { error, fault }) => {
             let failure = token_error(source, SmtpFault::Other, &error.message);

@@ -32,6 +32,8 @@ struct Trap {
 impl Trap {
     fn new() -> Self {
         let mut cluster = Cluster::new();
+        // With a name, the pass keeps a file of addresses.
+        cluster.set("smtp.host", "\"localhost\"");
         let metrics = cluster.state_folder().join("petanotify.prom");
         cluster.set("metrics.textfile", &format!("\"{}\"", metrics.display()));
         cluster.ceph.situation("18.2.7", "one-osd-down");
@@ -113,7 +115,9 @@ fn is_root() -> bool {
 }
 
 /// All files that a pass opens. The state comes last, because the others change with it.
-const FILES: [&str; 6] = [
+const FILES: [&str; 8] = [
+    "state.json.addresses",
+    "state.json.addresses.new",
     "state.json.bak",
     "state.json.new",
     "state.json.lock",

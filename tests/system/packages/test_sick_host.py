@@ -96,8 +96,8 @@ class Debian12(SickHost):
         self.machine.write(OWN_KEYRING, self.ceph.readonly_keyring.read_text(), mode=0o600)
 
     def break_credential(self):
-        """Makes the first start fail, so that each further one has a rescue run."""
-        self.machine.run("mkdir", TOKEN)
+        """A link to itself cannot be read. After this failed start, each further one has a rescue run."""
+        self.machine.run("ln", "--symbolic", TOKEN, TOKEN)
         self.fail_to_start()
 
     def probe(self, settings=""):
@@ -141,6 +141,22 @@ class Debian12(SickHost):
         self.expect_mail("osd.2", make_pass=lambda: self.start(result="timeout"))
         self.assertRegex(self.petanotify("config", "check"), "smaller sandbox.* has not set it up within")
 
+    def test_frozen_name_server(self):
+        """while a real name server is frozen, the alert reaches the mail server, and config check fails"""
+        settings = self.alone()
+        settings["smtp"]["host"] = "relay.example.test"
+        self.configure(settings)
+        self.machine.shell("rm -f /etc/resolv.conf; echo nameserver 127.0.0.1 >/etc/resolv.conf")
+        self.machine.shell(
+            "dnsmasq --conf-file=/dev/null --no-resolv --bind-interfaces --listen-address=127.0.0.1 "
+            "--pid-file=/run/dnsmasq.pid --host-record=relay.example.test,127.0.0.1,::1"
+        )
+        self.assertEqual(self.start(), "")
+        self.machine.shell("kill -STOP $(cat /run/dnsmasq.pid)")
+        self.ceph.kill_osd(2)
+        self.assertIn("no name server answered in time for relay.example.test", self.expect_mail("osd.2"))
+        self.assertIn("name lookup", self.petanotify("config", "check"))
+
     def test_credential(self):
         """with an unreadable credential, each of two clusters gets its alert, and not again afterwards"""
         second = "/etc/petanotify/second.toml"
@@ -151,7 +167,7 @@ class Debian12(SickHost):
         self.ceph.kill_osd(2)
         for _ in range(3):
             self.fail_to_start()
-        self.machine.run("rmdir", TOKEN)
+        self.machine.run("rm", TOKEN)
         self.start()
         self.assertEqual(sorted(it.startswith("[b]") for it in self.subjects()), [False, True])
         self.assertEqual(self.owners(STATE), {"petanotify:petanotify"})
@@ -173,7 +189,7 @@ class Debian12(SickHost):
         self.assertIn(reason, " ".join(text.split()))
         self.assertIn("CREDENTIALS", self.machine.shell(re.search("journalctl .*", text)[0]).stdout)
         self.expect_mail("service cannot start on", make_pass=self.fail_to_start)
-        self.machine.run("rmdir", TOKEN)
+        self.machine.run("rm", TOKEN)
         self.start()
         self.backdate("well_since", 4)
         self.expect_mail("service starts again on")
@@ -237,8 +253,7 @@ class Debian12(SickHost):
     def test_nothing_is_left(self):
         """an upgrade, a removal and a purge each end a rescue run, and leave none of its files"""
         self.drop_in("ExecStart=\nExecStart=sleep 200\n")
-        self.machine.run("mkdir", "/srv/folder")
-        self.machine.run("ln", "--symbolic", "/srv/folder", TOKEN)
+        self.break_credential()
         for action in (("--install", deb()), ("--remove", "petanotify"), ("--purge", "petanotify")):
             self.machine.run("dpkg", "--no-triggers", "--install", deb())
 

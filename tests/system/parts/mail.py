@@ -91,7 +91,7 @@ keyUsage = critical, keyCertSign, cRLSign
 [server]
 basicConstraints = critical, CA:FALSE
 extendedKeyUsage = serverAuth
-subjectAltName = DNS:localhost
+subjectAltName = DNS:localhost, DNS:relay.example.test
 [authority]
 database = {folder}/issued
 rand_serial = yes

@@ -195,7 +195,7 @@ fn check_channel(
         _ => (FALLBACK, channel.name()),
     };
     if let Err(cause) = channel
-        .open(context, history, log)
+        .open(context, &context.resolver, history, log)
         .probe(&[], Instant::now() + MAX_MAIL_TIME)
     {
         let advice = "May this node reach it? See recipient.webhook and fallback.command.";
@@ -252,7 +252,7 @@ fn check_server(
     log: &Log,
 ) -> Vec<Diagnostic> {
     let now = context.now;
-    let mut session = Session::new(relay.clone(), log.clone());
+    let mut session = Session::new(relay.clone(), context.resolver.clone(), log.clone());
     let answers = session.probe(recipients, Instant::now() + MAX_MAIL_TIME);
     if session.verification() == Some(&Verification::Passed) {
         list_as_verified(relay);
