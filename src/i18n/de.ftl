@@ -237,8 +237,7 @@ iscsi-few-paths-title = { $disks }: zu wenige Pfade, oder alle auf einem Knoten
 fencing-off-title = Fencing ist aus: Zwei Knoten schreiben vielleicht auf eine Disk
 rescue-title = der Dienst petanotify startet auf { $node } nicht
 rescue-over = der Dienst petanotify startet auf { $node } wieder
-rescue-line = Der Dienst petanotify auf { $node } startet { $since } nicht: { $reason }.
-rescue-reason = { $reason }. Prüfungen und Alarme laufen im Notbetrieb mit einer kleineren Sandbox weiter
+rescue-line = Der Dienst petanotify auf { $node } startet { $since } nicht: { $reason }. Prüfungen und Alarme laufen im Notbetrieb mit einer kleineren Sandbox weiter.
 start-failure = { $failure ->
     [Credential] systemd kann ihm ceph.conf, einen Schlüssel oder ein Passwort nicht übergeben
     [CredentialUnderSelinux] systemd kann ihm ceph.conf, einen Schlüssel oder ein Passwort nicht übergeben, vielleicht wegen eines SELinux-Labels
@@ -985,9 +984,9 @@ step-quota-reached = Pool { $pool } hat seine Quota erreicht. Sie erhöhen (LIMI
 step-quota = Daten im Pool löschen oder seine Quota erhöhen ({ $command }). { $command2 } zeigt, welcher Pool es ist.
 step-ask-ceph = Prüfen, ob Ceph die Clients bedient: { $command }
 step-health-detail = Nachsehen, was Ceph meldet: { $command }
+step-config-check = Einstellungen und Zugangsdaten von petanotify auf { $node } prüfen: { $command }
 step-service-log = Auf { $node } nachlesen, warum systemd den Dienst nicht starten kann: { $command }
 step-restore-labels = Auf { $node } die SELinux-Labels wiederherstellen. Das hilft, bis wieder eine Datei ersetzt wird: { $command }
-step-config-check = Einstellungen und Zugangsdaten von petanotify auf { $node } prüfen: { $command }
 step-missing-osds = Die OSDs starten, auf die die Daten warten: siehe { $command }, dann { $command2 }
 step-repair = Die Platten { $number ->
     [0] der beschädigten Placement Group

@@ -207,8 +207,7 @@ iscsi-few-paths-title = { $disks }：路径过少，或都在同一节点上
 fencing-off-title = PetaSAN 的 fencing 已关闭：可能有两个节点写入同一磁盘
 rescue-title = { $node } 上的 petanotify 服务无法启动
 rescue-over = { $node } 上的 petanotify 服务又能启动了
-rescue-line = { $node } 上的 petanotify 服务{ $since }无法启动：{ $reason }。
-rescue-reason = { $reason }。检查和告警以救援方式继续运行，沙箱限制较少
+rescue-line = { $node } 上的 petanotify 服务{ $since }无法启动：{ $reason }。检查和告警以救援方式继续运行，沙箱限制较少。
 start-failure = { $failure ->
     [Credential] systemd 无法向它传递 ceph.conf、密钥或密码
     [CredentialUnderSelinux] systemd 无法向它传递 ceph.conf、密钥或密码，可能是 SELinux 标签所致
@@ -910,9 +909,9 @@ step-quota-reached = Pool { $pool } 已达到配额。请提高配额（LIMIT �
 step-quota = 删除该 Pool 的数据，或提高其配额（{ $command }）。{ $command2 } 会显示是哪个 Pool。
 step-ask-ceph = 查看 Ceph 是否仍在为客户端服务：{ $command }
 step-health-detail = 查看 Ceph 报告的内容：{ $command }
+step-config-check = 在 { $node } 上检查 petanotify 的设置和凭据：{ $command }
 step-service-log = 在 { $node } 上查看 systemd 无法启动该服务的原因：{ $command }
 step-restore-labels = 在 { $node } 上恢复 SELinux 标签。文件再次被替换前一直有效：{ $command }
-step-config-check = 在 { $node } 上检查 petanotify 的设置和凭据：{ $command }
 step-missing-osds = 启动数据所等待的 OSD：先看 { $command }，再看 { $command2 }
 step-repair = 检查{ $number ->
     [0] 受损归置组

@@ -18,14 +18,14 @@ const LONGEST_GAP: Duration = Duration::from_secs(15 * 60);
 /// nothing about it, so the last rescue run counts.
 pub(super) fn record_start(context: &Context, state: &mut State) -> Option<ServiceStart> {
     let at = context.now;
-    if is_service(&context.environment) {
+    let is_service = is_service(&context.environment);
+    if is_service {
         let failure = start_failure::of_rescue_run(&context.environment);
         state.rescue = failure.map(|failure| Rescue { at, failure });
     } else {
         state.rescue.take_if(|it| age(it.at, at) > LONGEST_GAP);
-        state.rescue?;
     }
-    Some(ServiceStart {
+    (is_service || state.rescue.is_some()).then(|| ServiceStart {
         node: context.node_name(),
         failure: state.rescue.map(|it| it.failure),
     })

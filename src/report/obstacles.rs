@@ -38,7 +38,7 @@ pub(super) fn describe(obstacles: &Obstacles, see_details: &str) -> Option<Strin
 }
 
 /// Says that systemd cannot start the service on this node, or else on the leader.
-pub(super) fn describe_failed_start(state: &State, catalog: &Catalog) -> Option<String> {
+pub(super) fn name_failed_service(state: &State, catalog: &Catalog) -> Option<String> {
     let own = state.rescue.map(|_| "this node".into());
     let mut others = state.cluster.active(Category::Other);
     let node = own.or_else(|| others.find_map(|(entity, _)| entity.service_node()))?;

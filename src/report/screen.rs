@@ -399,7 +399,7 @@ impl<'a> Screen<'a> {
             }
         }
         if !leading.iter().any(|it| it.service_node().is_some()) {
-            found.extend(obstacles::describe_failed_start(self.state, self.catalog));
+            found.extend(obstacles::name_failed_service(self.state, self.catalog));
         }
         let urgency = cluster.assessment().urgency();
         if urgency == Urgency::Now {
@@ -627,8 +627,9 @@ impl<'a> Screen<'a> {
 
     fn write_rescue(&mut self) {
         if let Some(rescue) = self.state.rescue {
-            let reason = describe_rescue(self.catalog, rescue.failure);
-            let text = format!("cannot start: {reason}; see {}", Command::ServiceLog);
+            let reason =
+                describe_rescue(self.catalog, rescue.failure, age(rescue.at, self.view.now));
+            let text = format!("{reason}; see {}", Command::ServiceLog);
             self.write_line("service", Style::yellow, &text);
         }
     }

@@ -108,7 +108,7 @@ impl Verdict {
         );
         let obstacles = obstacles::find(state, last_pass);
         warnings.extend(obstacles::describe(&obstacles, ", see petanotify status"));
-        warnings.extend(obstacles::describe_failed_start(state, catalog));
+        warnings.extend(obstacles::name_failed_service(state, catalog));
         warnings.extend(describe_held_back(catalog, cluster));
         let checks = cluster.checks.iter();
         let blind = checks.filter(|(_, it)| it.state == CheckState::Unknown);

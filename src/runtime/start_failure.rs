@@ -7,6 +7,10 @@ use crate::config::environment::Environment;
 use crate::config::secret::CREDENTIALS;
 use crate::facts::StartFailure;
 
+/// An exit status of at least this number means that systemd could not start the program
+/// (systemd.exec(5)).
+pub(super) const NOT_STARTED: u8 = 200;
+
 /// Returns `None` unless this process is a rescue run. `packaging/systemd/rescue` leaves systemd's
 /// answer among its credentials.
 pub(crate) fn of_rescue_run(environment: &Environment) -> Option<StartFailure> {
@@ -22,18 +26,18 @@ pub(crate) fn of_last_start(shown: &str) -> Option<StartFailure> {
 
 fn parse(shown: &str, is_selinux_enforcing: bool) -> Option<StartFailure> {
     let result = property(shown, "Result")?;
-    if ["success", "exec-condition"].contains(&result)
-        || property(shown, "ExecMainStartTimestampMonotonic") != Some("0")
-    {
+    if result == "success" || property(shown, "ExecMainStartTimestampMonotonic") != Some("0") {
         return None;
     }
     let status = shown
         .lines()
-        .filter(|line| line.starts_with("ExecStartPre="))
+        .filter(|line| line.starts_with("ExecCondition=") || line.starts_with("ExecStartPre="))
         .filter_map(|line| line.rsplit_once("code=exited ; status="))
         .filter_map(|(_, status)| status.split([' ', '/']).next()?.parse().ok())
         .next_back();
-    Some(StartFailure::classify(result, status, is_selinux_enforcing))
+    // A condition that systemd cannot start counts as one that is not met.
+    let is_skipped = result == "exec-condition" && status < Some(NOT_STARTED);
+    (!is_skipped).then(|| StartFailure::classify(result, status, is_selinux_enforcing))
 }
 
 #[cfg(test)]
@@ -46,6 +50,7 @@ mod tests {
         for (result, began, status, enforces, expected) in [
             ("success", 0, 0, false, None),
             ("exec-condition", 0, 0, false, None),
+            ("exec-condition", 0, 226, false, Some(Sandbox)),
             ("exit-code", 17, 0, false, None),
             ("timeout", 17, 0, false, None),
             ("timeout", 0, 0, false, Some(Timeout)),

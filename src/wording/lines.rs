@@ -14,7 +14,7 @@ use super::osd_causes::{
 use super::phrases;
 use super::recoveries::recovery_titles;
 use super::selector::Selector as _;
-use super::service::describe_rescue;
+use super::service::describe_start_failure;
 use super::times::{agree, group_by_time};
 use super::titles::{cause_titles, failed_check_title, iscsi_disk_lists};
 use crate::config::CheckName;
@@ -419,7 +419,7 @@ impl LineWriter<'_> {
             return tr!(catalog, "failing-disk-line", disk, since, place = said);
         }
         if let Some((node, failure)) = entity.service_node().zip(finding.start_failure) {
-            let reason = describe_rescue(catalog, failure);
+            let reason = describe_start_failure(catalog, failure);
             return tr!(
                 catalog,
                 "rescue-line",

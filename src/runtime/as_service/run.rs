@@ -22,6 +22,7 @@ use crate::clients::process::{ProcessOutput, RunLimits, Termination, join_or_pan
 use crate::config::environment::Environment;
 use crate::logging::Log;
 use crate::runtime::exit::CommandError;
+use crate::runtime::start_failure::NOT_STARTED;
 use crate::runtime::systemctl::{property, systemctl};
 use crate::text::one_line;
 
@@ -33,11 +34,8 @@ const START: &str = "systemctl start $0; \
                      while case $(systemctl is-active $0) in *activating) ;; *) false ;; esac; do sleep 0.2; done; \
                      rm -rf /run/systemd/system/$0 /run/systemd/$0.* /run/${0%.service}-credentials";
 
-/// An exit status of at least this number means that systemd could not start the program
-/// (systemd.exec(5)).
-const NOT_STARTED: u8 = 200;
-
-/// systemd sets a sandbox up within milliseconds. If it takes this long, a mount probably hangs.
+/// systemd sets a sandbox up within milliseconds. If two looks this far apart find it doing so, a
+/// mount probably hangs.
 const SETUP_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -130,9 +128,7 @@ pub(crate) fn run_in_unit(
         (None, _) => NOT_STARTED,
     };
     if code >= NOT_STARTED {
-        return Err(Privileges::Broken(describe_start_failure(
-            &name, code, started,
-        )));
+        return Err(Privileges::Broken(why_not_started(&name, code, started)));
     }
     Ok(match stdout {
         Ok(stdout) => UnitResult { code, stdout },
@@ -227,7 +223,7 @@ fn process_in_setup(unit: &str) -> Option<String> {
     name.starts_with('(').then(|| id.to_owned())
 }
 
-fn describe_start_failure(name: &str, code: u8, started: io::Result<ProcessOutput>) -> String {
+fn why_not_started(name: &str, code: u8, started: io::Result<ProcessOutput>) -> String {
     journal_errors(name, None).unwrap_or_else(|| match started {
         _ if code > NOT_STARTED => format!("exit status {code}"),
         Ok(shell) => one_line(&String::from_utf8_lossy(&shell.stderr)),

@@ -43,7 +43,7 @@ fn rescue_is_mailed_once_after_15_minutes_and_gets_an_all_clear() {
     );
 
     start_with(&mut site.cluster, "success");
-    assert_says(&site.play(4, |_| {}), &["service starts again on "], &[]);
+    assert_says(&site.play(4, |_| {}), &["service can start again on "], &[]);
     assert_eq!(site.cluster.relay.mails().len(), 2);
     nagios(&site.cluster, 0);
 }
@@ -101,7 +101,7 @@ fn pass_by_hand_does_not_say_that_the_service_starts_again() {
     assert_says(
         &site.play(10, |_| {}),
         &["No longer watched"],
-        &["starts again"],
+        &["start again"],
     );
 }
 

@@ -192,7 +192,7 @@ class Debian12(SickHost):
         self.machine.run("rm", TOKEN)
         self.start()
         self.backdate("well_since", 4)
-        self.expect_mail("service starts again on")
+        self.expect_mail("service can start again on")
 
     def test_secrets(self):
         """a rescue run has the user and the filters of the service, and no secret that the service lacks"""
@@ -227,6 +227,16 @@ class Debian12(SickHost):
                 self.machine.run("systemctl", "start", SERVICE, check=False)
             self.assertEqual(len(self.probed()), 2 if setting in settings else 0, setting)
             self.assertEqual(self.machine.journal("rescue"), "", setting)
+
+    def test_drop_ins(self):
+        """a drop-in that names a path which is gone causes a rescue run, also beside a condition"""
+        # systemd forgets the result of a skipped service unless a unit refers to it, as the timer does.
+        self.machine.run("systemd-run", f"--property=After={SERVICE}", "sleep", "infinity")
+        keys = ("ReadOnlyPaths", "BindPaths", "InaccessiblePaths", "EnvironmentFile", "ExecCondition=true\nBindPaths")
+        for key in keys:
+            self.probe(f"{key}=/gone")
+            self.machine.shell(f"systemctl reset-failed; systemctl start {SERVICE}; systemctl start {SERVICE}; true")
+            self.assertEqual(len(self.probed()), 1, key)
 
     def test_masked_or_failing(self):
         """the service runs while the rescue fails or is masked, and a mask turns the rescue off"""

@@ -18,9 +18,8 @@ use crate::runtime::context::Context;
 use crate::runtime::start_failure;
 use crate::runtime::systemctl::{SystemctlError, property, systemctl};
 use crate::state::Rescue;
-use crate::text::format_duration;
 use crate::triage::shell::Command;
-use crate::wording::service::describe_start_failure;
+use crate::wording::service::{describe_rescue, describe_start_failure};
 
 const RIGHTS: Subject = Subject("service", "rights");
 const PASS: Subject = Subject("service", "last pass");
@@ -78,10 +77,10 @@ pub(crate) fn is_timer_off() -> bool {
 }
 
 pub(super) fn warn_of_rescue(context: &Context, rescue: Rescue) -> Diagnostic {
-    let message = format!(
-        "the run {} ago had a smaller sandbox, because the service could not start: {}",
-        format_duration(age(rescue.at, context.now)),
-        describe_start_failure(&context.english, rescue.failure)
+    let message = describe_rescue(
+        &context.english,
+        rescue.failure,
+        age(rescue.at, context.now),
     );
     let mut advice = format!("What systemd says about it:\n  {}", Command::ServiceLog);
     if rescue.failure == StartFailure::CredentialUnderSelinux {
