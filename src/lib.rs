@@ -105,6 +105,10 @@
 //!      the compiler asks for its cause and steps in [`triage`], and for its title and line in
 //!      [`wording`]. Add the texts to each file in `src/i18n/`; an effect needs one in `effect`.
 //!   5. Describe it in `man/alerts.md`, and add it to the faults in `tests/system/releases`.
+//! * **A kind of gateway**: Add a [`GatewayKind`](facts::GatewayKind) with its name in Ceph's service
+//!   map. A test then asks for its texts in `gateways` and `clients-no-gateway`. Add its commands in
+//!   `triage/steps/daemons.rs`. An earlier release forgets all of `Cluster::gateways` if that has a
+//!   kind that it does not know, so store the new one in a field of its own.
 //! * **A step**: Add an [`Action`](triage::action::Action), the rule that chooses it in
 //!   `triage/steps/`, its arm in [`wording::steps`], and its text in each catalog. A new command is a
 //!   [`Command`](triage::shell::Command); `UPDATE_GOLDEN=1 cargo test --lib triage` lists it.

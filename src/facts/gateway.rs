@@ -1,10 +1,21 @@
 //! Daemons that register in Ceph's service map. Ceph's health does not change when they stop.
 
 use serde::{Deserialize, Serialize};
-use strum::IntoStaticStr;
+use strum::{IntoStaticStr, VariantArray};
 
 #[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, IntoStaticStr,
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    IntoStaticStr,
+    VariantArray,
 )]
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case")]
@@ -18,14 +29,9 @@ pub enum GatewayKind {
 }
 
 impl GatewayKind {
-    pub(crate) const ALL: [GatewayKind; 6] = [
-        GatewayKind::Rgw,
-        GatewayKind::RgwNfs,
-        GatewayKind::Iscsi,
-        GatewayKind::Nvmeof,
-        GatewayKind::RbdMirror,
-        GatewayKind::CephfsMirror,
-    ];
+    pub(crate) fn all() -> impl Iterator<Item = GatewayKind> {
+        Self::VARIANTS.iter().copied()
+    }
 
     /// Returns the name in the service map.
     pub(crate) fn as_str(self) -> &'static str {
@@ -37,13 +43,16 @@ impl GatewayKind {
         match name {
             "tcmu-runner" => Some(GatewayKind::Iscsi),
             "nfs" | "nfs-ganesha" => Some(GatewayKind::RgwNfs),
-            _ => Self::ALL.into_iter().find(|kind| kind.as_str() == name),
+            _ => Self::all().find(|kind| kind.as_str() == name),
         }
     }
 
     /// Returns `false` for daemons that copy data to another cluster.
     pub(crate) fn serves_clients(self) -> bool {
-        !matches!(self, GatewayKind::RbdMirror | GatewayKind::CephfsMirror)
+        match self {
+            Self::Rgw | Self::RgwNfs | Self::Iscsi | Self::Nvmeof => true,
+            Self::RbdMirror | Self::CephfsMirror => false,
+        }
     }
 }
 

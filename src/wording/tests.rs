@@ -13,7 +13,7 @@ use strum::{IntoEnumIterator as _, VariantNames as _};
 use super::steps::sentence;
 use crate::config::Language;
 use crate::facts::Closure;
-use crate::facts::{Application, DiskRole, HealthSeverity, StartFailure, Stop};
+use crate::facts::{Application, DiskRole, GatewayKind, HealthSeverity, StartFailure, Stop};
 use crate::i18n::tests::source;
 use crate::i18n::{Catalog, builtin_source, find_mistakes, known_variables};
 use crate::monitor::codes::CodeStep;
@@ -112,6 +112,18 @@ fn selectors_are_the_names_that_the_code_passes() {
     for &(message, variable, names) in passed {
         for key in &english[&(message, variable)] {
             assert!(names.concat().contains(key), "{message}: [{key}]");
+        }
+    }
+}
+
+/// A kind without a variant of its own would get the default one, and be mailed as NVMe-oF.
+#[test]
+fn each_kind_of_gateway_that_serves_clients_has_its_own_texts() {
+    let english = selectors(Language::English);
+    for kind in GatewayKind::all().filter(|it| it.serves_clients()) {
+        for message in ["gateways", "clients-no-gateway"] {
+            let variants = &english[&(message, "kind")];
+            assert!(variants.contains(kind.as_str()), "{message}: {kind:?}");
         }
     }
 }

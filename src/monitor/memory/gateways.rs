@@ -200,7 +200,7 @@ pub(crate) fn observe(
     mut running: BTreeMap<GatewayKind, BTreeSet<Gateway>>,
     now: Timestamp,
 ) {
-    for kind in GatewayKind::ALL {
+    for kind in GatewayKind::all() {
         let gateways = running.remove(&kind).unwrap_or_default();
         known.entry(kind).or_default().observe(gateways, now);
     }

@@ -323,7 +323,7 @@ impl Entity {
         unnamed
             .into_iter()
             .chain(checks)
-            .chain(GatewayKind::ALL.map(Entity::Gateways))
+            .chain(GatewayKind::all().map(Entity::Gateways))
             .chain(named)
             .find(|entity| entity.category() == category && entity.key().0 == key)
     }
