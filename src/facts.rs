@@ -6,6 +6,7 @@ mod damage;
 mod evidence;
 mod gateway;
 pub mod kv;
+mod nfs;
 mod service;
 mod survey;
 
@@ -17,6 +18,7 @@ pub use self::evidence::{
     LoggedStop, MappedOsd, OsdMap, OsdMetadata, PlacementGroup, Pool, Selection, Stop,
 };
 pub use self::gateway::{Gateway, GatewayKind, GatewayZone};
+pub use self::nfs::{NfsCalls, NfsEndpoint, NfsList, NfsReply};
 pub use self::service::{ServiceStart, StartFailure};
 pub use self::survey::{Closure, Part, Rank, Space, Survey};
 

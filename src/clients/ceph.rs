@@ -11,6 +11,7 @@ mod fsmap;
 pub(crate) mod greeting;
 mod helper;
 pub(crate) mod librados;
+pub(crate) mod nfs;
 pub(crate) mod osd_reports;
 mod question;
 pub(crate) mod quotas;

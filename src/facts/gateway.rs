@@ -1,4 +1,4 @@
-//! Daemons that register in Ceph's service map. Ceph's health does not change when they stop.
+//! Gateways and mirror daemons. Ceph's health does not change when they stop.
 
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray};
@@ -21,7 +21,10 @@ use strum::{IntoStaticStr, VariantArray};
 #[strum(serialize_all = "kebab-case")]
 pub enum GatewayKind {
     Rgw,
+    /// An NFS server in the service map, such as one that exports buckets.
     RgwNfs,
+    /// A server or ingress of one of cephadm's NFS services, which petanotify calls itself.
+    Nfs,
     Iscsi,
     Nvmeof,
     RbdMirror,
@@ -31,6 +34,19 @@ pub enum GatewayKind {
 impl GatewayKind {
     pub(crate) fn all() -> impl Iterator<Item = GatewayKind> {
         Self::VARIANTS.iter().copied()
+    }
+
+    pub(crate) fn in_service_map() -> impl Iterator<Item = GatewayKind> {
+        Self::all().filter(|kind| *kind != Self::Nfs)
+    }
+
+    /// Returns the kind under which a harm is stored. Release 1.9 forgets all acknowledgements if one
+    /// has a kind that it does not know. The zone keeps the two apart.
+    pub(crate) fn as_in_stored_harm(self) -> GatewayKind {
+        match self {
+            Self::Nfs => Self::RgwNfs,
+            known => known,
+        }
     }
 
     /// Returns the name in the service map.
@@ -50,7 +66,7 @@ impl GatewayKind {
     /// Returns `false` for daemons that copy data to another cluster.
     pub(crate) fn serves_clients(self) -> bool {
         match self {
-            Self::Rgw | Self::RgwNfs | Self::Iscsi | Self::Nvmeof => true,
+            Self::Rgw | Self::RgwNfs | Self::Nfs | Self::Iscsi | Self::Nvmeof => true,
             Self::RbdMirror | Self::CephfsMirror => false,
         }
     }

@@ -67,6 +67,7 @@ file-systems = { $number ->
 gateways = { $kind ->
     [rgw] S3-Gateway
     [rgw-nfs] NFS-Gateway
+    [nfs] NFS-Daemon
     [iscsi] iSCSI-Gateway
     [nvmeof] NVMe-oF-Gateway
    *[other] { $kind }-Daemon
@@ -184,6 +185,16 @@ gateways-title = { $running ->
     [0] kein { $what } läuft
    *[other] { $down } von { $expected } { $what } ausgefallen
 }
+nfs-services = { $number ->
+    [one] NFS-Dienst
+   *[other] NFS-Dienste
+} { $names }
+nfs-silent-title = { $what } { $number ->
+    [one] antwortet
+   *[other] antworten
+} nicht
+nfs-unreachable-title = { $what } nicht erreichbar
+nfs-fewer-title = { $down } von { $expected } { $what } ohne Antwort
 file-system-title = { $what } { $number ->
     [one] ist
    *[other] sind
@@ -271,6 +282,7 @@ effect-blocked = Clients blockiert
 effect-no-copy = keine brauchbare Kopie
 effect-no-monitor = kein Monitor
 effect-no-gateway = kein Gateway
+effect-no-nfs = NFS antwortet nicht
 effect-no-iscsi = iSCSI-Disks offline
 effect-standstill = die Wiederherstellung steht still
 effect-stuck = Recovery stockt
@@ -408,6 +420,7 @@ gateways-again = { $removed ->
     [true] nicht mehr erwartet: die fehlenden { $what }
    *[false] alle { $what } wieder in Betrieb
 }
+nfs-again = NFS antwortet wieder
 
 ## Die Antworten am Anfang jeder Mail.
 
@@ -525,6 +538,8 @@ cause-gateways = { $what } { $names } { $number ->
     [one] ist
    *[other] sind
 } ausgefallen
+cause-nfs = keine Antwort von { $names }
+cause-nfs-unreachable = keine Verbindung zu { $names }, vielleicht wegen einer Firewall
 cause-no-mds = für { $what } ist kein Metadatenserver (MDS) aktiv
 cause-closed-file-system = jemand hat das Dateisystem { $name } { $closure ->
     [Down] heruntergefahren (down)
@@ -597,6 +612,7 @@ clients-file-system = { $state ->
 clients-no-gateway = können { $kind ->
     [rgw] S3
     [rgw-nfs] NFS
+    [nfs] NFS
     [iscsi] iSCSI
    *[nvmeof] NVMe-oF
 } { $number ->
@@ -609,6 +625,8 @@ clients-no-gateway-of-groups = können NVMe-oF in { $number ->
    *[other] den Gruppen
 } { $names } nicht nutzen, weil dort kein Gateway läuft
 clients-fewer-gateways = werden bedient, außer sie brauchen ein fehlendes Gateway ({ $what })
+clients-no-nfs = können { $what } nicht nutzen
+clients-nfs-in-doubt = können { $what } vielleicht nicht nutzen
 clients-failed-daemon = werden bedient, außer sie brauchen einen ausgefallenen Daemon oder ein solches Gateway
 clients-dead-gateway = werden bedient, außer über das { $what } auf { $node }. Läuft kein anderes, folgt eine dringende Mail
 clients-mds-in-doubt = werden bedient, aber CephFS kann hängen: Sein aktiver Metadatenserver kann mit den OSDs von { $host } ausgefallen sein
@@ -781,6 +799,7 @@ all-awaited-line = Die blockierten Daten warten auf einige oder alle dieser OSDs
 fullest-osd-line = Das vollste OSD begrenzt seine Pools, auch wenn der Speicher insgesamt Platz hat.
 gateways-line = Es fehlt { $since }: { $names }; { $what }.
 earlier-gateways-line = Es fehlt { $since }: { $names }.
+nfs-line = Keine Antwort { $since }: { $names }.
 lost-line = Keine Antwort von Consul auf { $nodes } { $since }. Die OSDs dort laufen, also auch die Maschine.
 iscsi-unserved-line = { $disks } { $number ->
     [one] läuft
@@ -945,6 +964,13 @@ step-start-gateways-later = Wenn { $hosts } wieder { $number ->
    *[other] laufen
 }, dort das Gateway starten, falls es nicht von selbst startet.
 step-retire-gateways = Nur wenn jedes fehlende Gateway absichtlich entfernt wurde und alles andere behoben ist, die Alarme der Prüfung health bestätigen, auch auf einem Standby: { $command }
+step-restart-nfs = { $number ->
+    [one] Den
+   *[other] Die
+} NFS-Server neu starten. Clients warten danach bis zu 90 s.
+step-restart-ingress = Den Ingress neu starten, weil seine virtuelle Adresse nicht antwortet.
+step-way-to-nfs = Host und Netzwerk von { $names } prüfen, und ob eine Firewall den Weg von { $node } zu { $addresses } sperrt.
+step-find-nfs-servers = Herausfinden, warum cephadm für { $what } keinen Server nennt: { $command }
 step-start-daemons = { $number ->
     [one] Den ausgefallenen Daemon starten. Fällt er wieder aus, nennt sein Log den Grund.
    *[other] Die ausgefallenen Daemons starten. Fällt einer wieder aus, nennt sein Log den Grund.

@@ -61,6 +61,7 @@ file-systems = { $number ->
 gateways = { $kind ->
     [rgw] S3 网关
     [rgw-nfs] NFS 网关
+    [nfs] NFS 服务器
     [iscsi] iSCSI 网关
     [nvmeof] NVMe-oF 网关
    *[other] { $kind } 守护进程
@@ -160,6 +161,14 @@ gateways-title = { $running ->
     [0] 没有 { $what }在运行
    *[other] { $expected } 个 { $what }中有 { $down } 个离线
 }
+nfs-services = NFS { $number ->
+   *[other] 服务
+} { $names }
+nfs-silent-title = { $what } { $number ->
+   *[other] 无响应
+}
+nfs-unreachable-title = 无法连接 { $what }
+nfs-fewer-title = { $expected } 个 { $what }中有 { $down } 个无响应
 file-system-title = { $what }{ $number ->
     [1] { "" }
    *[other] 均
@@ -241,6 +250,7 @@ effect-blocked = 客户端被阻塞
 effect-no-copy = 无可用副本
 effect-no-monitor = Monitor 无响应
 effect-no-gateway = 无网关
+effect-no-nfs = NFS 无响应
 effect-no-iscsi = iSCSI 磁盘离线
 effect-standstill = 数据恢复已停滞
 effect-stuck = 恢复停滞
@@ -373,6 +383,7 @@ gateways-again = { $removed ->
     [true] 不再等待缺失的 { $what }
    *[false] 所有 { $what }均已恢复
 }
+nfs-again = NFS 已恢复响应
 
 ## 每封邮件开头的回答。
 
@@ -482,6 +493,8 @@ cause-gateways = { $what } { $names } { $number ->
     [1] 已
    *[other] 均已
 }离线
+cause-nfs = { $names } 无响应
+cause-nfs-unreachable = 无法连接 { $names }，可能是防火墙所致
 cause-no-mds = 没有活动的元数据服务器（MDS）服务于{ $what }
 cause-closed-file-system = 有人已将文件系统 { $name } 设为 { $closure ->
     [Down] down
@@ -547,6 +560,7 @@ clients-file-system = { $state ->
 clients-no-gateway = 无法使用 { $kind ->
     [rgw] S3
     [rgw-nfs] NFS
+    [nfs] NFS
     [iscsi] iSCSI
    *[nvmeof] NVMe-oF
 }{ $number ->
@@ -557,6 +571,8 @@ clients-no-gateway-of-groups = 无法使用 NVMe-oF（{ $number ->
    *[other] 组
 } { $names }），因为该组没有网关在运行
 clients-fewer-gateways = 可以获得服务，除非依赖缺失的网关（{ $what }）
+clients-no-nfs = 无法使用 { $what }
+clients-nfs-in-doubt = 可能无法使用 { $what }
 clients-failed-daemon = 可以获得服务，除非依赖已故障的守护进程或网关
 clients-dead-gateway = 可正常访问，除非使用 { $node } 上的 { $what }。如果没有其他网关在运行，随后会有紧急邮件
 clients-mds-in-doubt = 可正常访问，但 CephFS 可能卡住：其活动的元数据服务器可能已随 { $host } 的 OSD 一起失效
@@ -710,6 +726,7 @@ all-awaited-line = 被阻塞的数据在等待这些 OSD 中的部分或全部�
 fullest-osd-line = 即使整体存储仍有空间，最满的 OSD 也会限制其存储池。
 gateways-line = { $since }缺失：{ $names }；{ $what }。
 earlier-gateways-line = { $since }缺失：{ $names }。
+nfs-line = { $since }无响应：{ $names }。
 lost-line = { $nodes } 上的 Consul { $since }没有响应。其 OSD 在线，因此机器仍在运行。
 iscsi-unserved-line = { $disks }{ $number ->
     [1] { " " }
@@ -870,6 +887,10 @@ step-start-gateways-later = { $hosts } { $number ->
    *[other] 中有主机恢复
 }运行后，如果其上的网关没有自动启动，请启动它。
 step-retire-gateways = 仅当缺失的网关都是有意移除的，且其他问题均已修复时，才确认健康告警（备用节点上也要确认）：{ $command }
+step-restart-nfs = 重启这 { $number } 个 NFS 服务器。之后客户端最多等待 90 秒。
+step-restart-ingress = 重启 ingress，因为它的虚拟地址无响应。
+step-way-to-nfs = 检查 { $names } 的主机和网络，以及是否有防火墙阻止 { $node } 访问 { $addresses }。
+step-find-nfs-servers = 查明 cephadm 为何没有列出 { $what } 的服务器：{ $command }
 step-start-daemons = { $number ->
     [1] 启动故障的守护进程。如果再次停止，其日志会说明原因。
    *[other] 启动这些故障的守护进程。如果再次停止，其日志会说明原因。

@@ -113,6 +113,7 @@ impl Evaluation<'_> {
             }
             CheckName::Health => {
                 self.cluster.gateways.clear();
+                self.cluster.nfs = Default::default();
                 self.cluster.unmailed_warnings.clear();
             }
             CheckName::Osds => self.cluster.topology.host_names.clear(),

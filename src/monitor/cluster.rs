@@ -34,6 +34,7 @@ use super::problems::usage::UsageReading;
 use super::{Category, Topic};
 use crate::config::CheckName;
 use crate::facts::{ClusterFlags, GatewayKind, OsdId, Presence};
+use crate::monitor::memory::nfs::NfsServices;
 use crate::monitor::memory::osd_reports::OsdReports;
 use crate::monitor::memory::unplaced::UnplacedPools;
 use crate::monitor::problems::usage::OsdUsage;
@@ -137,6 +138,11 @@ pub struct Cluster {
         deserialize_with = "deserialize_or_default"
     )]
     pub gateways: BTreeMap<GatewayKind, GatewayService>,
+    #[serde(
+        skip_serializing_if = "is_default",
+        deserialize_with = "deserialize_or_default"
+    )]
+    pub nfs: NfsServices,
     #[serde(
         skip_serializing_if = "is_default",
         deserialize_with = "deserialize_or_default"

@@ -11,6 +11,7 @@ pub(crate) mod gateways;
 pub(crate) mod impact;
 pub(crate) mod iscsi;
 pub(crate) mod maintenance_mode;
+pub(crate) mod nfs;
 pub(crate) mod osd_ports;
 pub(crate) mod osd_reports;
 pub(crate) mod rises;

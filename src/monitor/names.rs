@@ -113,6 +113,7 @@ impl Cluster {
         known.extend(hosts.0.keys().chain(hosts.0.values()).map(String::as_str));
         let gateways = self.gateways.values().flat_map(GatewayService::expected);
         known.extend(gateways.filter_map(|it| it.host.as_deref()));
+        known.extend(self.nfs.hosts());
         known.extend(self.topology.daemons.values().map(|it| it.host.0.as_str()));
         known
     }

@@ -379,8 +379,30 @@ impl<'a> Situation<'a> {
         if is_refuted { Vec::new() } else { gone }
     }
 
+    /// Returns each missing gateway, and since when it is missing if that is known.
+    pub(crate) fn all_missing_gateways(
+        self,
+        kind: GatewayKind,
+    ) -> Vec<(&'a Gateway, Option<jiff::Timestamp>)> {
+        if kind == GatewayKind::Nfs {
+            let missing = self.cluster.nfs.missing();
+            return missing.map(|it| (&it.gateway, Some(it.since))).collect();
+        }
+        let services = self.cluster.gateways.get(&kind).into_iter();
+        services
+            .flat_map(|service| service.missing().map(|it| (it, service.missing_since(it))))
+            .collect()
+    }
+
     /// While some zones have no gateway at all, returns only the gateways of these zones.
     pub(crate) fn missing_gateways(self, kind: GatewayKind) -> Vec<&'a Gateway> {
+        if kind == GatewayKind::Nfs {
+            let services = self.cluster.nfs.leading_problems();
+            return services
+                .flat_map(|(_, it)| &it.missing)
+                .map(|it| &it.gateway)
+                .collect();
+        }
         let service = self.cluster.gateways.get(&kind);
         let lost = service.map(GatewayService::lost_zones).unwrap_or_default();
         if lost.is_empty() {

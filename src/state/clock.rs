@@ -176,6 +176,7 @@ impl ClockJump {
                 .values_mut()
                 .flat_map(GatewayService::times_mut),
         );
+        self.shift_past(cluster.nfs.times_mut());
         self.shift_past(cluster.warnings_announced.values_mut());
         self.shift_past(&mut cluster.crashes.reported_at);
         self.shift_past(&mut cluster.crashes.unreported_since);

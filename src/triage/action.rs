@@ -144,6 +144,11 @@ pub(crate) enum Action {
     StartGateways(Vec<Gateway>),
     StartGatewaysAfterBoot(Vec<Name>),
     RetireGateways,
+    RestartNfsServers(usize),
+    RestartNfsIngress,
+    /// This node cannot reach these servers or virtual addresses.
+    CheckWayToNfs(Name, Vec<(Gateway, std::net::SocketAddr)>),
+    FindNfsServers(Vec<Name>),
     StartFailedDaemons(usize),
 
     // Consul and PetaSAN.

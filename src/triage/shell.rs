@@ -8,7 +8,8 @@ pub(crate) use self::command::{
     COMMAND_COLUMNS, Command, Line, Needs, Place, PoolSetting, QuotaKind, Word,
 };
 pub(super) use self::daemons::{
-    Instance, Platform, inspect_disks, kernel_logs, mark_down, mark_out, start_failed_daemons,
+    Instance, Platform, inspect_disks, kernel_logs, mark_down, mark_out, restart_nfs_servers,
+    start_failed_daemons,
 };
 use crate::facts::Application;
 use crate::monitor::codes::CodeStep;

@@ -7,6 +7,7 @@ mod daemons;
 mod findings;
 mod list;
 mod machines;
+mod nfs;
 mod osds;
 mod repair;
 mod space;

@@ -161,6 +161,9 @@ fn list_monitors(catalog: &Catalog, finding: &Finding) -> Option<(usize, String)
 
 /// Returns, for example, `no S3 gateway is running`, or `1 of 2 S3 gateways of zone east down`.
 pub(super) fn describe_gateways(catalog: &Catalog, cluster: &Cluster, kind: GatewayKind) -> String {
+    if kind == GatewayKind::Nfs {
+        return super::nfs::describe_services(catalog, &cluster.nfs);
+    }
     let service = cluster.gateways.get(&kind);
     let lost = service.map(GatewayService::lost_zones).unwrap_or_default();
     let mut thinned = service.map(GatewayService::zones).unwrap_or_default();

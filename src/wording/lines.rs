@@ -21,7 +21,6 @@ use crate::config::CheckName;
 use crate::facts::{CheckErrorKind, Gateway, GatewayKind};
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::memory::gateways::GatewayService;
 use crate::monitor::memory::impact::ClientAccess;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::finding::Finding;
@@ -379,19 +378,15 @@ impl LineWriter<'_> {
 
     fn describe_missing_gateways(&self, kind: GatewayKind, problem: &Problem) -> Vec<String> {
         let catalog = self.catalog;
-        let service = self.cluster.gateways.get(&kind);
-        let missed = |gateway: &&Gateway| {
-            let since = service.and_then(|it| it.missing_since(gateway));
-            since.unwrap_or(problem.since)
-        };
-        let groups = group_by_time(
-            service.into_iter().flat_map(GatewayService::missing),
-            missed,
-        );
+        let missed = |(_, since): &(&Gateway, Option<Timestamp>)| since.unwrap_or(problem.since);
+        let groups = group_by_time(self.cluster.situation().all_missing_gateways(kind), missed);
         let lines = groups.iter().zip(1..).map(|(group, place)| {
             let first = group.iter().map(missed).min().unwrap_or(problem.since);
             let since = phrases::format_since(catalog, first, self.now, self.zone);
-            let names = list_gateways(catalog, group.iter().copied());
+            let names = list_gateways(catalog, group.iter().map(|(it, _)| *it));
+            if kind == GatewayKind::Nfs {
+                return tr!(catalog, "nfs-line", since, names);
+            }
             if place < groups.len() {
                 return tr!(catalog, "earlier-gateways-line", since, names);
             }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::commands::split_final_command;
 use super::findings::list_gateways;
+use super::nfs::name_services;
 use super::osd_causes::describe_role;
 use super::phrases::{
     self, MAX_LISTED, count_and_list, format_osd_ids, format_threshold, list_alternatives,
@@ -228,6 +229,15 @@ pub(crate) fn sentence(catalog: &Catalog, step: &Step) -> String {
         StartGateways(down) =>
             tr!(catalog, "step-start-gateways", number = down.len(), names = list_gateways(catalog, down)),
         StartGatewaysAfterBoot(on) => tr!(catalog, "step-start-gateways-later", number = on.len(), hosts = list(on)),
+        RestartNfsServers(number) => tr!(catalog, "step-restart-nfs", number = *number),
+        RestartNfsIngress => tr!(catalog, "step-restart-ingress"),
+        CheckWayToNfs(node, daemons) => {
+            let names = list_gateways(catalog, daemons.iter().map(|(gateway, _)| gateway));
+            let addresses = list_first(catalog, daemons.iter().map(|(_, address)| address), MAX_LISTED);
+            tr!(catalog, "step-way-to-nfs", node = node.to_string(), names, addresses)
+        }
+        FindNfsServers(services) =>
+            tr!(catalog, "step-find-nfs-servers", what = name_services(catalog, &Vec::from_iter(services)), command),
         RetireGateways => tr!(catalog, "step-retire-gateways", command),
         StartFailedDaemons(number) => tr!(catalog, "step-start-daemons", number),
 

@@ -15,6 +15,7 @@ mod hidden_outages;
 mod language;
 mod last_mail;
 mod names;
+mod nfs;
 mod on_call;
 mod pass;
 mod planned;

@@ -424,6 +424,9 @@ fn manual_has_every_json_field_and_no_other() {
     cluster
         .run(&["silence", "add", "--check", "capacity", "--for", "1h"])
         .exits(0);
+    let mut state = cluster.state();
+    state["rescue"] = serde_json::json!({"at": cluster.now(), "failure": "timeout"});
+    std::fs::write(cluster.state_file(), state.to_string()).unwrap();
     let mdoc = page("man/petanotify.1");
     let described = BTreeMap::from_iter(items(section(&mdoc, ".Sh JSON OUTPUT")));
     for (head, arguments) in [

@@ -1,6 +1,7 @@
 //! Asks a Ceph that is simulated in this process.
 
 use std::fmt::Debug;
+use std::net::SocketAddr;
 use std::os::unix::process::ExitStatusExt as _;
 use std::process::{ExitStatus, Output};
 
@@ -9,7 +10,7 @@ use rustix::io::Errno;
 use super::error::Error;
 use super::question::{Question, Reply};
 use crate::config;
-use crate::facts::OsdId;
+use crate::facts::{NfsReply, OsdId};
 use crate::simulator::SimulatedCluster;
 
 pub trait SimulatedCeph: Debug + Send + Sync {
@@ -20,6 +21,10 @@ pub trait SimulatedCeph: Debug + Send + Sync {
     /// Returns whether the OSD greets on its port, or `None` if it cannot be tried.
     fn greets(&self, _: OsdId) -> Option<bool> {
         None
+    }
+
+    fn call_nfs(&self, _: SocketAddr) -> NfsReply {
+        NfsReply::Unreachable
     }
 }
 

@@ -10,6 +10,7 @@ mod first_run;
 mod hosts;
 mod ignored;
 mod mail;
+mod nfs;
 mod ports;
 mod schedules;
 pub(crate) mod service;

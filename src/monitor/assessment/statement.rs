@@ -79,6 +79,8 @@ pub(crate) enum Clients {
     Muted,
     Slow,
     FewerGateways(GatewayKind),
+    /// These NFS services are silent, but may only be restarting.
+    NfsInDoubt(Vec<Name>),
     /// Ceph still lists this gateway, although the node is down.
     GatewayOnDeadNode(GatewayKind, Name),
     /// All OSDs of this machine are down, and an active metadata server may have failed with them.
@@ -274,13 +276,22 @@ impl Clients {
         self.rating().2
     }
 
+    /// Returns whether requests to a pool or a file system wait, and with them a gateway's.
+    pub(super) fn blocks_storage(&self) -> bool {
+        match self {
+            Self::FileSystem(state) => *state != Restriction::FileSystemReadOnly,
+            Self::Paused | Self::Waiting | Self::NoMonitor { .. } => true,
+            _ => self.waits_for_osds(),
+        }
+    }
+
     /// `of_pools` counts for a statement that is only about what will happen.
     pub(super) fn access(&self, of_pools: ClientAccess) -> ClientAccess {
         match self {
             Self::IscsiEnding => of_pools,
             Self::NoMonitor { .. } => ClientAccess::NoMonitor,
             Self::NoGateway { .. } => ClientAccess::Unreachable,
-            Self::Pausing | Self::IscsiMoving(_) => ClientAccess::Pausing,
+            Self::Pausing | Self::IscsiMoving(_) | Self::NfsInDoubt(_) => ClientAccess::Pausing,
             Self::Lagging => ClientAccess::WereFine,
             Self::WereBlocked(_) => ClientAccess::Unknown,
             _ if self.are_served() == Some(true) => ClientAccess::Fine,
@@ -323,7 +334,7 @@ impl Clients {
                 zone,
                 is_confirmed,
             } => is_confirmed.then(|| HarmKind::Gateways {
-                kind: *kind,
+                kind: kind.as_in_stored_harm(),
                 zone: zone.as_ref().map(|it| short_hash(it.id.as_bytes())),
             })?,
             Self::NoMonitor { is_confirmed, .. } => is_confirmed.then_some(HarmKind::NoMonitor)?,
@@ -342,6 +353,7 @@ impl Clients {
             | Self::GatewayOnDeadNode(..)
             | Self::MetadataServerInDoubt(_)
             | Self::FailedDaemon
+            | Self::NfsInDoubt(_)
             | Self::IscsiMoving(_)
             | Self::IscsiUnknown
             | Self::OwnPoolBlocked(_)
@@ -383,6 +395,7 @@ impl Clients {
             Self::FewerGateways(_)                       => Rating("fewer_gateways", No, None),
             Self::GatewayOnDeadNode(..)                  => Rating("fewer_gateways", No, None),
             Self::MetadataServerInDoubt(_)               => Rating("mds_in_doubt", No, None),
+            Self::NfsInDoubt(_)                          => Rating("nfs_in_doubt", No, None),
             Self::FailedDaemon                           => Rating("failed_daemon", No, None),
             Self::IscsiMoving(_)                         => Rating("iscsi_moving", No, None),
             Self::IscsiUnknown                           => Rating("iscsi_unknown", No, None),

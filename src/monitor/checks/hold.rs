@@ -11,6 +11,7 @@ use crate::facts::{CheckErrorKind, OsdId};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::codes::Mailed;
 use crate::monitor::effect::Effect;
+use crate::monitor::harm::Urgency;
 use crate::monitor::problems::entity::{ContactKind, Entity, Name};
 use crate::monitor::problems::iscsi_fault::IscsiFault;
 use crate::monitor::problems::problem::{
@@ -253,8 +254,9 @@ impl Evaluation<'_> {
     /// Returns how long this health check must last beyond `checks.health.hold`, if at all.
     fn hold_of_code(&self, entity: &Entity, problem: &Problem) -> Option<Duration> {
         let finding = problem.detail.finding()?;
-        if let Entity::Gateways(_) = entity {
-            return (!finding.is_critical()).then_some(REBOOT);
+        if let Entity::Gateways(kind) = entity {
+            let is_service_affected = kind.serves_clients() && finding.urgency() > Urgency::No;
+            return (!is_service_affected).then_some(REBOOT);
         }
         let level = self.rules.checks.health.as_ref()?.scope.level;
         // A check that reaches `checks.health.level` needs no hold, unless it comes from cephadm,

@@ -9,7 +9,6 @@ use crate::facts::OsdId;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::Effect;
 use crate::monitor::harm::Urgency;
-use crate::monitor::memory::gateways::GatewayService;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::finding::{Finding, MAX_DETAILS};
 use crate::monitor::problems::incident::TopicState;
@@ -118,12 +117,10 @@ impl Cluster {
                 is_each(monitors.keys(), |name| is_at_rest(&name.0))
             }
             (Entity::Gateways(kind), _) => {
-                let missing = self
-                    .gateways
-                    .get(kind)
-                    .into_iter()
-                    .flat_map(GatewayService::missing);
-                is_each(missing, |it| it.host.as_deref().is_some_and(is_at_rest))
+                let missing = self.situation().all_missing_gateways(*kind);
+                is_each(missing, |(it, _)| {
+                    it.host.as_deref().is_some_and(is_at_rest)
+                })
             }
             (Entity::Health(code), _) if codes::is_of_unnamed_spare(&code.0) => {
                 let osds = self

@@ -219,7 +219,7 @@ fn gateways(survey: &Survey, cluster: &Cluster, machines: &mut Machines) -> Vec<
         let found = known.with_running(running.cloned().unwrap_or_default());
         gateways_by_zone(kind, &found.zones(), machines)
     };
-    let kinds = GatewayKind::all();
+    let kinds = GatewayKind::in_service_map();
     kinds
         .filter(|it| it.serves_clients())
         .flat_map(of_kind)

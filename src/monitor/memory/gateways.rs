@@ -158,6 +158,12 @@ impl GatewayService {
         self.surplus_passes = 0;
     }
 
+    /// Forgets the gateways on the hosts of these. A restart may have changed their ids.
+    pub(crate) fn stop_expecting(&mut self, gateways: &BTreeSet<Gateway>) {
+        self.expected
+            .retain(|known| gateways.iter().all(|it| it.host != known.host));
+    }
+
     /// Returns how many of the expected gateways run, and how many are expected. A further gateway
     /// in one zone does not make up for a missing one in another.
     pub(crate) fn counts(&self) -> (usize, usize) {
@@ -200,7 +206,7 @@ pub(crate) fn observe(
     mut running: BTreeMap<GatewayKind, BTreeSet<Gateway>>,
     now: Timestamp,
 ) {
-    for kind in GatewayKind::all() {
+    for kind in GatewayKind::in_service_map() {
         let gateways = running.remove(&kind).unwrap_or_default();
         known.entry(kind).or_default().observe(gateways, now);
     }

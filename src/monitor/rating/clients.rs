@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use crate::config::Severity;
+use crate::facts::GatewayKind;
 use crate::monitor::Category;
 use crate::monitor::assessment::statement::{Clients, LostZone};
 use crate::monitor::cluster::Cluster;
@@ -11,6 +12,7 @@ use crate::monitor::codes::{self, Source};
 use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::harm::{Harm, Urgency};
 use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
+use crate::monitor::memory::nfs::NfsStatus;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::problem::Problem;
 use crate::text::is_same_machine;
@@ -172,8 +174,11 @@ fn of_unknown_pools(cluster: &Cluster) -> Vec<Clients> {
 fn of_working_pools(cluster: &Cluster) -> Clients {
     let found = &cluster.consequences;
     let mut gateways = cluster.gateways.iter();
-    let thinned =
-        gateways.find(|(kind, it)| kind.serves_clients() && it.missing().next().is_some());
+    let thinned = gateways
+        .find(|(kind, it)| kind.serves_clients() && it.missing().next().is_some())
+        .map(|(kind, _)| *kind)
+        .or_else(|| cluster.nfs.worst_status().map(|_| GatewayKind::Nfs));
+    let silent = cluster.nfs.with_status(NfsStatus::InDoubt);
     let has_failed_daemon = cluster.active(Category::Health).any(|(entity, problem)| {
         entity.health_code().is_some()
             && problem.detail.effect() == Some(Effect::Daemon)
@@ -192,10 +197,12 @@ fn of_working_pools(cluster: &Cluster) -> Clients {
         Clients::Muted
     } else if !moving.is_empty() {
         Clients::IscsiMoving(moving)
+    } else if !silent.is_empty() {
+        Clients::NfsInDoubt(silent.into_iter().cloned().collect())
     } else if found.has(Restriction::SlowRequests) {
         Clients::Slow
-    } else if let Some((kind, _)) = thinned {
-        Clients::FewerGateways(*kind)
+    } else if let Some(kind) = thinned {
+        Clients::FewerGateways(kind)
     } else if has_failed_daemon {
         Clients::FailedDaemon
     } else if let Some(statement) = of_gateway_on_dead_node(cluster) {
@@ -275,12 +282,22 @@ fn services_out_of_reach(cluster: &Cluster, access: ClientAccess) -> Vec<Clients
             is_confirmed,
         })
     });
+    let nfs = cluster.nfs.with_status(NfsStatus::Lost).into_iter();
+    let nfs = nfs.map(|name| Clients::NoGateway {
+        kind: GatewayKind::Nfs,
+        zone: Some(LostZone {
+            id: format!("nfs.{}", name.0),
+            name: name.clone(),
+        }),
+        is_confirmed: true,
+    });
     let disks = Some(unserved_disks(cluster, true)).filter(|it| !it.is_empty());
     (file_system
         .into_iter()
         .chain(read_only)
         .map(Clients::FileSystem))
     .chain(gateways)
+    .chain(nfs)
     .chain(disks.map(Clients::IscsiUnreachable))
     .collect()
 }

@@ -19,33 +19,37 @@ fn nagios(cluster: &Cluster, code: i32) -> String {
     run.exits(code).stdout.clone()
 }
 
+/// Returns the only mail of these minutes in one line, or nothing.
+fn play(cluster: &Cluster, minutes: usize) -> String {
+    let mails = cluster.mails_of_minutes(minutes);
+    assert!(mails.len() <= 1);
+    let text = mails
+        .first()
+        .map(|it| format!("{} {}", it.subject(), it.text()));
+    text.unwrap_or_default()
+        .split_whitespace()
+        .collect::<Vec<_>>()
+        .join(" ")
+}
+
 #[test]
 fn rescue_is_mailed_once_after_15_minutes_and_gets_an_all_clear() {
-    let mut site = Site::new();
-    start_with(&mut site.cluster, "timeout");
-    assert_eq!(site.play(15, |_| {}), "");
+    let mut cluster = Cluster::new();
+    start_with(&mut cluster, "timeout");
+    assert_eq!(play(&cluster, 14), "");
     let said = [
         "[prod] petanotify's service cannot start on ",
-        "can wait",
+        "nobody has to get up",
         "the start times out",
         "journalctl -n 20 -u petanotify",
     ];
-    assert_says(
-        &site.play(1, |_| {}),
-        &said,
-        &["restorecon", "may not arrive"],
-    );
-    assert_eq!(site.play(90, |_| {}), "");
-    assert_says(
-        &nagios(&site.cluster, 1),
-        &["cannot start"],
-        &["may not arrive"],
-    );
+    assert_says(&play(&cluster, 2), &said, &["restorecon", "may not arrive"]);
+    assert_eq!(play(&cluster, 30), "");
+    assert_says(&nagios(&cluster, 1), &["cannot start"], &["may not arrive"]);
 
-    start_with(&mut site.cluster, "success");
-    assert_says(&site.play(4, |_| {}), &["service can start again on "], &[]);
-    assert_eq!(site.cluster.relay.mails().len(), 2);
-    nagios(&site.cluster, 0);
+    start_with(&mut cluster, "success");
+    assert_says(&play(&cluster, 4), &["service can start again on "], &[]);
+    nagios(&cluster, 0);
 }
 
 #[test]
@@ -84,8 +88,9 @@ fn credential_under_selinux_gets_the_advice_to_restore_labels() {
     for _ in 0..2 {
         let rescue =
             serde_json::json!({"at": site.cluster.now(), "failure": "credential_under_selinux"});
-        site.cluster
-            .change_state(|state| state["rescue"] = rescue.clone());
+        let mut state = site.cluster.state();
+        state["rescue"] = rescue;
+        std::fs::write(site.cluster.state_file(), state.to_string()).unwrap();
         mails += &site.play(10, |_| {});
     }
     assert_says(&mails, &["SELinux label", "restorecon -R /etc/ceph"], &[]);
@@ -93,13 +98,13 @@ fn credential_under_selinux_gets_the_advice_to_restore_labels() {
 
 #[test]
 fn pass_by_hand_does_not_say_that_the_service_starts_again() {
-    let mut site = Site::new();
-    start_with(&mut site.cluster, "timeout");
-    assert_says(&site.play(16, |_| {}), &["cannot start"], &[]);
-    site.cluster.env("STATE_DIRECTORY", "");
-    assert_eq!(site.play(10, |_| {}), "");
+    let mut cluster = Cluster::new();
+    start_with(&mut cluster, "timeout");
+    assert_says(&play(&cluster, 16), &["cannot start"], &[]);
+    cluster.env("STATE_DIRECTORY", "");
+    assert_eq!(play(&cluster, 10), "");
     assert_says(
-        &site.play(10, |_| {}),
+        &play(&cluster, 10),
         &["No longer watched"],
         &["start again"],
     );

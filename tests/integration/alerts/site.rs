@@ -1,13 +1,14 @@
 //! A simulated cluster without Consul, whose answers a story can edit.
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::os::unix::process::ExitStatusExt as _;
 use std::process::{ExitStatus, Output};
 use std::sync::{Arc, Mutex};
 
 use jiff::{SignedDuration, Timestamp};
 use petanotify::clients::ceph::SimulatedCeph;
-use petanotify::facts::OsdId;
+use petanotify::facts::{NfsReply, OsdId};
 use petanotify::simulator::{Machine, Pool, SimulatedCluster};
 use serde_json::{Value, json};
 
@@ -34,6 +35,12 @@ pub(super) struct World {
     pub has_quorum: bool,
     pub edit: Edit,
     pub counters_read: usize,
+    /// Answers to questions that the simulator does not know.
+    pub answers: BTreeMap<&'static str, Value>,
+    /// The ports on which NFS does not answer.
+    pub nfs_faults: BTreeMap<u16, NfsReply>,
+    /// The number of questions about NFS, and of calls to it.
+    pub nfs_asked: usize,
 }
 
 impl World {
@@ -69,7 +76,9 @@ impl SimulatedCeph for Ceph {
                 stderr: b"[errno 110] RADOS timed out (error connecting to the cluster)".to_vec(),
             };
         }
-        let mut answer = world.cluster.ask_ceph(question).unwrap_or_default();
+        world.nfs_asked += usize::from(question.starts_with("nfs "));
+        let own = world.answers.get(question).cloned();
+        let mut answer = own.or(world.cluster.ask_ceph(question)).unwrap_or_default();
         if let Some(id) = question.strip_prefix("osd last-stat-seq ") {
             world.counters_read += 1;
             let id = id.parse().unwrap();
@@ -89,6 +98,13 @@ impl SimulatedCeph for Ceph {
             stdout: answer.to_string().into_bytes(),
             stderr: Vec::new(),
         }
+    }
+
+    fn call_nfs(&self, address: SocketAddr) -> NfsReply {
+        let mut world = self.0.lock().unwrap();
+        world.nfs_asked += 1;
+        let fault = world.nfs_faults.get(&address.port());
+        fault.copied().unwrap_or(NfsReply::Answered)
     }
 
     fn greets(&self, osd: OsdId) -> Option<bool> {
@@ -134,6 +150,9 @@ impl Site {
             has_quorum: true,
             edit: |_, _| {},
             counters_read: 0,
+            answers: BTreeMap::new(),
+            nfs_faults: BTreeMap::new(),
+            nfs_asked: 0,
         })));
         let mut cluster = Cluster::with_simulated_ceph(ceph.clone());
         cluster.set("ha.mode", "\"off\"");

@@ -99,7 +99,8 @@ fn tests_of_a_server_show_the_fault_and_do_not_deny_that_alerts_leave() {
     cluster.ceph.situation("18.2.7", "one-osd-down");
     cluster.check();
     for command in [&["status"][..], &["config", "check"], &["test-mail"]] {
-        let screen = cluster.run(command).stdout;
+        let run = cluster.run(command);
+        let screen = run.stdout + &run.stderr;
         let words = screen.split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(words.contains("name lookup"), "{screen}");
         assert!(!words.contains("no alert can leave"), "{screen}");

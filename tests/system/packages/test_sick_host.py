@@ -232,7 +232,7 @@ class Debian12(SickHost):
         """a drop-in that names a path which is gone causes a rescue run, also beside a condition"""
         # systemd forgets the result of a skipped service unless a unit refers to it, as the timer does.
         self.machine.run("systemd-run", f"--property=After={SERVICE}", "sleep", "infinity")
-        keys = ("ReadOnlyPaths", "BindPaths", "InaccessiblePaths", "EnvironmentFile", "ExecCondition=true\nBindPaths")
+        keys = ("ReadWritePaths", "BindPaths", "InaccessiblePaths", "EnvironmentFile", "ExecCondition=true\nBindPaths")
         for key in keys:
             self.probe(f"{key}=/gone")
             self.machine.shell(f"systemctl reset-failed; systemctl start {SERVICE}; systemctl start {SERVICE}; true")

@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::facts::{GatewayKind, Health};
+use crate::facts::{GatewayKind, Health, NfsCalls};
 use crate::monitor::Category;
 use crate::monitor::checks::Evaluation;
 use crate::monitor::memory::gateways::{self, GATEWAYS, GatewayService};
+use crate::monitor::memory::nfs::Circumstances;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::finding::Finding;
 use crate::monitor::problems::problem::{Problem, ProblemDetail};
@@ -25,6 +26,22 @@ fn lost_zones(known: &BTreeMap<GatewayKind, GatewayService>) -> BTreeSet<(Gatewa
 }
 
 impl Evaluation<'_> {
+    /// Updates cephadm's NFS services. Returns their entity if one with a problem is no longer
+    /// watched. An acknowledgement retires none, because Ceph's list says when one is gone.
+    pub(super) fn update_nfs(&mut self, calls: NfsCalls) -> Option<Entity> {
+        let entity = Entity::Gateways(GatewayKind::Nfs);
+        let cluster = &mut *self.cluster;
+        let circumstances = Circumstances {
+            now: self.now,
+            is_announced: cluster.problem(&entity).is_some_and(Problem::is_announced),
+            is_storage_blocked: &|since| cluster.assessment.is_storage_blocked_at(since),
+        };
+        cluster
+            .nfs
+            .observe(&calls, &circumstances)
+            .then_some(entity)
+    }
+
     /// Updates the known gateways. Returns the kinds that are no longer expected, because an
     /// administrator has acknowledged their alert.
     pub(super) fn update_gateways(&mut self, health: &Health) -> BTreeSet<Entity> {
@@ -33,7 +50,13 @@ impl Evaluation<'_> {
         let is_ignored = self.rules.checks.ignores(GATEWAYS);
         let lost_before = lost_zones(&cluster.gateways);
         // Without a manager, nobody updates the service map.
-        if let Some(running) = health.gateways.clone().filter(|_| !health.is_stale) {
+        if let Some(mut running) = health.gateways.clone().filter(|_| !health.is_stale) {
+            let of_nfs = running.entry(GatewayKind::RgwNfs).or_default();
+            let called = cluster.nfs.claim(of_nfs);
+            of_nfs.retain(|it| !called.contains(it));
+            if let Some(service) = cluster.gateways.get_mut(&GatewayKind::RgwNfs) {
+                service.stop_expecting(called);
+            }
             gateways::observe(&mut cluster.gateways, running, self.now);
         }
         let newly_lost = &lost_zones(&cluster.gateways) - &lost_before;

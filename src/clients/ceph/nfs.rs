@@ -1,0 +1,155 @@
+//! Asks cephadm for its NFS services, and sends NFS's NULL call to them.
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, ErrorKind, Read as _, Write as _};
+use std::net::{SocketAddr, TcpStream};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use serde::Deserialize;
+
+use super::answer::parse_json;
+use super::{Question, Session, parse};
+use crate::facts::{NfsEndpoint, NfsList, NfsReply};
+
+/// For all calls together. A server replies within 1 ms, and Linux repeats a lost packet after 1 s.
+const CALL_TIME: Duration = Duration::from_secs(2);
+
+/// Each call takes a thread and a socket. The OSDs' greetings may take 512 of 1,024 open files.
+const MAX_CALLS: usize = 400;
+
+const DEFAULT_PORT: u16 = 2049;
+
+/// Any number will do, because each call has a connection of its own.
+const CALL_ID: u32 = u32::from_be_bytes(*b"peta");
+
+/// A last record of 40 bytes, which calls procedure 0 of NFS (100003) version 4 by RPC version 2,
+/// without credentials (RFC 5531, sections 9 and 11).
+const NULL_CALL: [u32; 11] = [0x8000_0028, CALL_ID, 0, 2, 100_003, 4, 0, 0, 0, 0, 0];
+
+/// Follows the mark of the record in every reply.
+const REPLY_HEADER: [u32; 2] = [CALL_ID, 1];
+
+/// Ganesha logs a line for each reply that is not read to its end.
+const REPLY_BYTES: usize = 28;
+
+/// A service with an address that cannot be read keeps its `known` endpoints.
+pub(crate) fn ask_services(
+    session: &Session,
+    known: &NfsList,
+    limit: Duration,
+) -> anyhow::Result<NfsList> {
+    let reply = session.ask(&Question::to_manager("nfs cluster info"), limit);
+    parse(&reply, |printed| parse_services(printed, known))
+}
+
+fn parse_services(printed: &[u8], known: &NfsList) -> anyhow::Result<NfsList> {
+    let services: BTreeMap<String, ListedService> = parse_json(printed)?;
+    let services = services.into_iter().map(|(name, service)| {
+        let endpoints = service.endpoints().or_else(|| known.get(&name).cloned());
+        (name, endpoints.unwrap_or_default())
+    });
+    Ok(services.collect())
+}
+
+#[derive(Deserialize)]
+struct ListedService {
+    backend: Vec<ListedServer>,
+    virtual_ip: Option<String>,
+    port: Option<u16>,
+    monitor_port: Option<u16>,
+}
+
+#[derive(Deserialize)]
+struct ListedServer {
+    hostname: String,
+    ip: Option<String>,
+    port: Option<u16>,
+}
+
+impl ListedService {
+    fn endpoints(&self) -> Option<Vec<NfsEndpoint>> {
+        let endpoint = |host: Option<&String>, ip: &str, port: Option<u16>| {
+            let address = SocketAddr::new(ip.parse().ok()?, port.unwrap_or(DEFAULT_PORT));
+            Some(NfsEndpoint {
+                host: host.cloned(),
+                address,
+            })
+        };
+        // An ingress of the mode keepalive-only has no monitor port. The server itself then listens
+        // on the virtual address, and only there.
+        let (of_haproxy, of_server) = match self.monitor_port {
+            Some(_) => (self.virtual_ip.as_ref(), None),
+            None => (None, self.virtual_ip.as_ref()),
+        };
+        (self.backend.iter())
+            .map(|it| endpoint(Some(&it.hostname), of_server.or(it.ip.as_ref())?, it.port))
+            .chain(of_haproxy.map(|ip| endpoint(None, ip, self.port)))
+            .collect()
+    }
+}
+
+pub(crate) fn ask_offline_hosts(
+    session: &Session,
+    limit: Duration,
+) -> anyhow::Result<BTreeSet<String>> {
+    let reply = session.ask(&Question::to_manager("orch host ls"), limit);
+    parse(&reply, parse_offline_hosts)
+}
+
+fn parse_offline_hosts(printed: &[u8]) -> anyhow::Result<BTreeSet<String>> {
+    #[derive(Deserialize)]
+    struct Host {
+        hostname: String,
+        #[serde(default)]
+        status: String,
+    }
+    let mut hosts: Vec<Host> = parse_json(printed)?;
+    hosts.retain(|it| it.status.eq_ignore_ascii_case("offline"));
+    Ok(hosts.into_iter().map(|it| it.hostname).collect())
+}
+
+/// Calls all endpoints side by side.
+pub(crate) fn call_all(session: &Session, services: &NfsList) -> BTreeMap<SocketAddr, NfsReply> {
+    let addresses: BTreeSet<SocketAddr> =
+        services.values().flatten().map(|it| it.address).collect();
+    let addresses = addresses.into_iter().take(MAX_CALLS);
+    if let Some(ceph) = session.simulated() {
+        return addresses.map(|it| (it, ceph.call_nfs(it))).collect();
+    }
+    let start = |address| thread::Builder::new().spawn(move || (address, call(address, CALL_TIME)));
+    let calls: Vec<_> = addresses.flat_map(start).collect();
+    calls.into_iter().filter_map(|it| it.join().ok()).collect()
+}
+
+fn call(address: SocketAddr, limit: Duration) -> NfsReply {
+    let deadline = Instant::now() + limit;
+    let header = REPLY_HEADER.map(u32::to_be_bytes).concat();
+    match TcpStream::connect_timeout(&address, limit).map(|it| exchange(it, deadline)) {
+        Ok(Ok(reply)) if reply[4..].starts_with(&header) => NfsReply::Answered,
+        Ok(_) => NfsReply::Silent,
+        Err(error) => match error.kind() {
+            ErrorKind::ConnectionRefused | ErrorKind::ConnectionReset => NfsReply::Silent,
+            _ => NfsReply::Unreachable,
+        },
+    }
+}
+
+/// Returns what has arrived by the deadline, filled up with zeros.
+fn exchange(mut stream: TcpStream, deadline: Instant) -> io::Result<[u8; REPLY_BYTES]> {
+    stream.write_all(&NULL_CALL.map(u32::to_be_bytes).concat())?;
+    let (mut reply, mut length) = ([0; REPLY_BYTES], 0);
+    while length < REPLY_BYTES {
+        // A timeout of zero is an error.
+        let left = deadline.saturating_duration_since(Instant::now());
+        match (stream.set_read_timeout(Some(left))).and_then(|()| stream.read(&mut reply[length..]))
+        {
+            Ok(0) | Err(_) => break,
+            Ok(read) => length += read,
+        }
+    }
+    Ok(reply)
+}

@@ -1,0 +1,302 @@
+//! Remembers which of cephadm's NFS services have answered, and judges their silence.
+//!
+//! They are gateways of the kind [`Nfs`](crate::facts::GatewayKind::Nfs), and each service is a
+//! zone. Unlike with other gateways, Ceph's list says which are expected.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::facts::{Gateway, NfsCalls, NfsEndpoint, NfsList, NfsReply};
+use crate::monitor::age;
+use crate::monitor::codes::details::FailedDaemon;
+use crate::monitor::effect::Effect;
+use crate::monitor::harm::Urgency;
+use crate::monitor::problems::entity::Name;
+use crate::monitor::problems::finding::Finding;
+use crate::monitor::timing::REBOOT;
+use crate::text::is_same_machine;
+
+/// A move takes a service away for 15 s. A removed one is silent, but listed, for up to 62 s.
+const CONFIRMING_PASSES: u32 = 3;
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct NfsServices {
+    services: BTreeMap<Name, NfsService>,
+    /// The entries of the service map that are servers of these services.
+    also_in_service_map: BTreeSet<Gateway>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct NfsService {
+    pub endpoints: Vec<NfsEndpoint>,
+    /// The addresses that have ever answered. Empty if the service is not watched.
+    answered: BTreeSet<SocketAddr>,
+    pub missing: Vec<MissingDaemon>,
+    pub status: NfsStatus,
+    silent_passes: u32,
+    /// Set while blocked storage explains the silence, which then is no problem of its own.
+    is_explained: bool,
+}
+
+/// Whether the addresses answer that clients use. The worst sorts last.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum NfsStatus {
+    /// It has never answered.
+    #[default]
+    Unwatched,
+    /// Some of its servers may be missing.
+    Answering,
+    /// It is silent, but may only be restarting, or waiting for blocked storage.
+    InDoubt,
+    /// Perhaps a firewall keeps only this node out.
+    Unreachable,
+    Lost,
+}
+
+/// A server or an ingress that does not answer.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct MissingDaemon {
+    /// Its id is cephadm's name of the service, such as `nfs.homes` or `ingress.nfs.homes`.
+    pub gateway: Gateway,
+    /// `None` if cephadm lists no server at all.
+    pub address: Option<SocketAddr>,
+    pub is_unreachable: bool,
+    pub since: Timestamp,
+}
+
+/// What else a pass knows when it judges the calls.
+pub(crate) struct Circumstances<'a> {
+    pub now: Timestamp,
+    /// Set if mails report the missing daemons.
+    pub is_announced: bool,
+    /// Returns whether blocked storage explains a silence that began at this time.
+    pub is_storage_blocked: &'a dyn Fn(Timestamp) -> bool,
+}
+
+impl NfsService {
+    fn observe(&mut self, name: &Name, calls: &NfsCalls, pass: &Circumstances<'_>) {
+        let answers = |it: &&NfsEndpoint| calls.reply(it) == NfsReply::Answered;
+        let answering: Vec<_> = self.endpoints.iter().filter(answers).collect();
+        // Old addresses are forgotten only once one answers, or a failed move would end the alert.
+        if !answering.is_empty() {
+            self.answered
+                .retain(|old| self.endpoints.iter().any(|it| it.address == *old));
+            self.answered.extend(answering.iter().map(|it| it.address));
+        }
+        if self.answered.is_empty() {
+            return;
+        }
+        let entrances = self.entrances();
+        let is_answering = entrances.iter().any(answers);
+        let may_be_firewall = !entrances.is_empty()
+            && entrances
+                .iter()
+                .all(|it| calls.reply(it) == NfsReply::Unreachable)
+            && !self.hosts().any(|it| calls.offline_hosts.contains(it));
+        // What mails report stays a problem, or they would call it solved.
+        let was_reported = pass.is_announced && self.is_problem();
+        self.missing = self.find_missing(name, calls, is_answering, pass.now);
+        let is_blocked = self.last_failure().is_some_and(pass.is_storage_blocked);
+        self.is_explained = is_blocked && !was_reported;
+        self.silent_passes = if is_answering || self.is_explained {
+            0
+        } else {
+            self.silent_passes.saturating_add(u32::from(!is_blocked))
+        };
+        self.status = match self.status {
+            _ if is_answering => NfsStatus::Answering,
+            _ if self.silent_passes < CONFIRMING_PASSES => NfsStatus::InDoubt,
+            // Only an answer ends the urgency.
+            NfsStatus::Lost => NfsStatus::Lost,
+            _ if may_be_firewall => NfsStatus::Unreachable,
+            _ => NfsStatus::Lost,
+        };
+    }
+
+    /// Returns the endpoints that clients use: the virtual address if it has answered before, and
+    /// otherwise all.
+    fn entrances(&self) -> Vec<&NfsEndpoint> {
+        let mut ingresses = self.endpoints.iter().filter(|it| it.host.is_none());
+        match ingresses.find(|it| self.answered.contains(&it.address)) {
+            Some(ingress) => vec![ingress],
+            None => self.endpoints.iter().collect(),
+        }
+    }
+
+    fn find_missing(
+        &self,
+        name: &Name,
+        calls: &NfsCalls,
+        is_answering: bool,
+        now: Timestamp,
+    ) -> Vec<MissingDaemon> {
+        let daemon = |endpoint: Option<&NfsEndpoint>| {
+            let address = endpoint.map(|it| it.address);
+            let is_ingress = endpoint.is_some_and(|it| it.host.is_none());
+            let prefix = if is_ingress { "ingress." } else { "" };
+            let known = self.missing.iter().find(|it| it.address == address);
+            MissingDaemon {
+                gateway: Gateway {
+                    host: endpoint.and_then(|it| it.host.clone()),
+                    id: Some(format!("{prefix}nfs.{}", name.0)),
+                    zone: None,
+                },
+                address,
+                is_unreachable: endpoint.is_some_and(|it| calls.reply(it) == NfsReply::Unreachable),
+                since: known.map_or(now, |it| it.since),
+            }
+        };
+        let mut silent: Vec<&NfsEndpoint> = self.endpoints.iter().collect();
+        silent.retain(|it| {
+            self.answered.contains(&it.address) && calls.reply(it) != NfsReply::Answered
+        });
+        let servers: Vec<_> = self
+            .endpoints
+            .iter()
+            .filter(|it| it.host.is_some())
+            .collect();
+        // Without a server, the ingress cannot answer. After a failed move, no address is known.
+        if !is_answering && (silent.is_empty() || servers.iter().all(|it| silent.contains(it))) {
+            if servers.is_empty() {
+                return vec![daemon(None)];
+            }
+            silent = servers;
+        }
+        silent.into_iter().map(Some).map(daemon).collect()
+    }
+
+    pub(crate) fn hosts(&self) -> impl Iterator<Item = &str> {
+        self.endpoints.iter().filter_map(|it| it.host.as_deref())
+    }
+
+    pub(crate) fn last_failure(&self) -> Option<Timestamp> {
+        self.missing.iter().map(|it| it.since).max()
+    }
+
+    fn is_problem(&self) -> bool {
+        !self.missing.is_empty() && !self.is_explained
+    }
+}
+
+impl NfsServices {
+    /// Returns whether a service with a problem is no longer listed.
+    pub(crate) fn observe(&mut self, calls: &NfsCalls, pass: &Circumstances<'_>) -> bool {
+        let mut before = std::mem::take(&mut self.services);
+        for (name, endpoints) in &calls.services {
+            let name = Name::from(name);
+            let mut service = before.remove(&name).unwrap_or_default();
+            service.endpoints.clone_from(endpoints);
+            service.observe(&name, calls, pass);
+            self.services.insert(name, service);
+        }
+        before.values().any(NfsService::is_problem)
+    }
+
+    /// Takes the NFS gateways of the service map, and returns those that are watched here. Only
+    /// their hosts show that. Ceph lists one for another minute after it has moved away.
+    pub(crate) fn claim(&mut self, in_service_map: &BTreeSet<Gateway>) -> &BTreeSet<Gateway> {
+        let is_watched = |gateway: &&Gateway| {
+            let host = gateway.host.as_deref().unwrap_or_default();
+            self.also_in_service_map.contains(gateway)
+                || self.hosts().any(|it| is_same_machine(it, host))
+        };
+        self.also_in_service_map = in_service_map.iter().filter(is_watched).cloned().collect();
+        &self.also_in_service_map
+    }
+
+    pub(crate) fn list(&self) -> NfsList {
+        self.all()
+            .map(|(name, it)| (name.0.clone(), it.endpoints.clone()))
+            .collect()
+    }
+
+    pub(crate) fn all(&self) -> impl Iterator<Item = (&Name, &NfsService)> {
+        self.services.iter()
+    }
+
+    /// Returns the hosts of the watched services.
+    pub(crate) fn hosts(&self) -> impl Iterator<Item = &str> {
+        let watched = self
+            .services
+            .values()
+            .filter(|it| it.status != NfsStatus::Unwatched);
+        watched.flat_map(NfsService::hosts)
+    }
+
+    /// Returns the services with this status, the latest failure first.
+    pub(crate) fn with_status(&self, status: NfsStatus) -> Vec<&Name> {
+        let mut found: Vec<_> = self.all().filter(|(_, it)| it.status == status).collect();
+        found.sort_by_key(|(_, it)| std::cmp::Reverse(it.last_failure()));
+        found.into_iter().map(|(name, _)| name).collect()
+    }
+
+    pub(crate) fn problems(&self) -> impl Iterator<Item = (&Name, &NfsService)> {
+        self.all().filter(|(_, it)| it.is_problem())
+    }
+
+    pub(crate) fn worst_status(&self) -> Option<NfsStatus> {
+        self.problems().map(|(_, it)| it.status).max()
+    }
+
+    /// Returns the problems that lead a mail: while a service is lost, only the lost ones.
+    pub(crate) fn leading_problems(&self) -> impl Iterator<Item = (&Name, &NfsService)> {
+        let is_any_lost = self.worst_status() == Some(NfsStatus::Lost);
+        self.problems()
+            .filter(move |(_, it)| !is_any_lost || it.status == NfsStatus::Lost)
+    }
+
+    pub(crate) fn missing(&self) -> impl Iterator<Item = &MissingDaemon> {
+        self.problems().flat_map(|(_, it)| &it.missing)
+    }
+
+    /// Returns whether a daemon such as `nfs.homes.0.0.node2.abc` or `haproxy.nfs.homes.node2.abc`
+    /// is already known to be missing.
+    pub(crate) fn misses(&self, daemon: FailedDaemon<'_>) -> bool {
+        let (kind, id) = daemon.kind_and_id();
+        let (name, host) = match kind {
+            "haproxy" | "keepalived" => (format!("ingress.{id}"), None),
+            _ => (daemon.name.to_owned(), Some(daemon.host)),
+        };
+        let mut missing = self.services.values().flat_map(|it| &it.missing);
+        missing.any(|MissingDaemon { gateway, .. }| {
+            gateway.host.as_deref() == host
+                && gateway
+                    .id
+                    .iter()
+                    .any(|it| name.starts_with(&format!("{it}.")))
+        })
+    }
+
+    pub(crate) fn finding(&self, now: Timestamp) -> Option<Finding> {
+        let urgency = match self.worst_status()? {
+            NfsStatus::Lost => Urgency::Now,
+            NfsStatus::Unreachable => Urgency::Today,
+            NfsStatus::InDoubt | NfsStatus::Answering | NfsStatus::Unwatched => Urgency::No,
+        };
+        // A higher number is mailed at once, so a daemon that may be restarting does not count.
+        let lasting = self.problems().flat_map(|(_, service)| {
+            let is_confirmed = service.status > NfsStatus::InDoubt;
+            service
+                .missing
+                .iter()
+                .filter(move |it| is_confirmed || age(it.since, now) >= REBOOT)
+        });
+        let summary = format!("{} nfs daemons stay silent", lasting.count());
+        Some(Finding {
+            urgency: Some(urgency),
+            ..Finding::error(summary, Effect::Daemon)
+        })
+    }
+
+    /// Returns all stored times, so that they can be shifted when the clock jumps.
+    pub(crate) fn times_mut(&mut self) -> impl Iterator<Item = &mut Timestamp> {
+        let missing = self.services.values_mut().flat_map(|it| &mut it.missing);
+        missing.map(|it| &mut it.since)
+    }
+}

@@ -1,0 +1,296 @@
+//! cephadm's NFS services.
+
+use jiff::SignedDuration;
+use petanotify::facts::NfsReply::{self, Answered, Silent, Unreachable};
+use serde_json::{Value, json};
+
+use super::site::{Site, World, assert_says};
+
+const LIST: &str = "nfs cluster info";
+const URGENT: &str = "yes, now";
+
+/// The only server of `homes`, on node2.
+const HOMES: u16 = 1;
+/// The servers of `backup` on node3 and node4, and their virtual address.
+const BACKUP: [u16; 2] = [2, 3];
+const INGRESS: u16 = 4;
+
+fn server(host: &str, port: u16) -> Value {
+    json!({"hostname": host, "ip": "127.0.0.1", "port": port})
+}
+
+fn export(world: &mut World) {
+    world.has_cephadm = true;
+    let pools = json!({"pools": [{"name": ".nfs", "stats": {"percent_used": 0}}]});
+    world.answers.insert("df detail", pools);
+    let services = json!({
+        "homes": {"backend": [server("node2", HOMES)], "virtual_ip": null},
+        "backup": {
+            "backend": [server("node3", BACKUP[0]), server("node4", BACKUP[1])],
+            "virtual_ip": "127.0.0.1", "port": INGRESS, "monitor_port": 9,
+        },
+    });
+    world.answers.insert(LIST, services);
+}
+
+fn port(number: u16, reply: NfsReply) -> impl Fn(&mut World) {
+    move |world| _ = world.nfs_faults.insert(number, reply)
+}
+
+fn place_homes(servers: Value) -> impl FnOnce(&mut World) {
+    |world| world.answers.get_mut(LIST).unwrap()["homes"]["backend"] = servers
+}
+
+fn remove_all(world: &mut World) {
+    world.answers.insert(LIST, json!({}));
+}
+
+fn block(world: &mut World) {
+    let summary = "1 filesystem is offline".to_owned();
+    world.warnings.insert("MDS_ALL_DOWN", (summary, Vec::new()));
+}
+
+/// Returns the mail of the third pass, after none in the first two.
+#[track_caller]
+fn third_pass(site: &Site, change: impl FnOnce(&mut World)) -> String {
+    assert_eq!(site.play(2, change), "");
+    site.play(1, |_| {})
+}
+
+fn with_dead_homes() -> Site {
+    let site = Site::set_up(export);
+    let said = [
+        "[prod] URGENT: NFS service homes does not answer",
+        "cannot use NFS service homes",
+        "systemctl reset-failed 'ceph-*@nfs.homes.*' # node2",
+        "systemctl restart --all 'ceph-*@nfs.homes.*' # node2",
+    ];
+    assert_says(
+        &third_pass(&site, port(HOMES, Silent)),
+        &said,
+        &["backup", "on purpose"],
+    );
+    site
+}
+
+#[test]
+fn silent_service_is_urgent_until_it_answers() {
+    let site = with_dead_homes();
+    assert_eq!(
+        site.play(10, |it| _ = it.answers.insert(LIST, json!(["garbage"]))),
+        ""
+    );
+    assert_eq!(site.play(10, port(HOMES, Unreachable)), "");
+    assert_says(
+        &site.play(5, port(HOMES, Answered)),
+        &["NFS answers again"],
+        &[URGENT],
+    );
+}
+
+#[test]
+fn virtual_address_decides_once_it_has_answered() {
+    let site = Site::set_up(export);
+    let said = [URGENT, "ceph orch restart ingress.nfs.backup"];
+    assert_says(
+        &third_pass(&site, port(INGRESS, Silent)),
+        &said,
+        &["systemctl"],
+    );
+}
+
+#[test]
+fn what_has_never_answered_gets_no_alert() {
+    let site = Site::set_up(|world| {
+        export(world);
+        world
+            .nfs_faults
+            .extend([(HOMES, Silent), (INGRESS, Silent)]);
+    });
+    assert_eq!(site.play(20, |_| {}), "");
+}
+
+#[test]
+fn unreachable_service_is_urgent_only_if_its_host_is_offline() {
+    let site = Site::set_up(export);
+    let said = ["today", "homes cannot be reached", "firewall"];
+    assert_says(
+        &third_pass(&site, port(HOMES, Unreachable)),
+        &said,
+        &[URGENT, "cannot use", "systemctl"],
+    );
+    let hosts = json!([{"hostname": "node2", "status": "Offline"}]);
+    assert_says(
+        &site.play(1, |it| _ = it.answers.insert("orch host ls", hosts)),
+        &[URGENT],
+        &[],
+    );
+}
+
+#[test]
+fn one_silent_server_of_two_can_wait_and_hides_no_outage() {
+    let site = Site::set_up(export);
+    assert_eq!(site.play(15, port(BACKUP[0], Silent)), "");
+    assert_says(
+        &site.play(1, |_| {}),
+        &["1 of 2 NFS servers", "node3", "nobody has to get up"],
+        &[],
+    );
+    assert_says(
+        &third_pass(&site, port(HOMES, Silent)),
+        &[URGENT, "service homes"],
+        &[],
+    );
+}
+
+#[test]
+fn restart_of_another_service_is_no_news_but_its_outage_is() {
+    let site = with_dead_homes();
+    assert_eq!(
+        site.play(2, port(INGRESS, Silent)) + &site.play(5, port(INGRESS, Answered)),
+        ""
+    );
+    site.cluster.run(&["ack"]).exits(0);
+    site.play(1, |_| {});
+    assert_says(
+        &third_pass(&site, port(INGRESS, Silent)),
+        &[URGENT, "backup"],
+        &[],
+    );
+}
+
+#[test]
+fn move_and_removal_send_no_mail() {
+    let site = Site::set_up(export);
+    assert_eq!(site.play(2, place_homes(json!([]))), "");
+    assert_eq!(site.play(20, place_homes(json!([server("node1", 5)]))), "");
+    assert_eq!(
+        site.play(2, port(5, Silent)) + &site.play(20, remove_all),
+        ""
+    );
+}
+
+#[test]
+fn failed_move_is_urgent() {
+    for (servers, step) in [
+        (json!([]), "ceph log last cephadm"),
+        (json!([server("node1", 5)]), "# node1"),
+    ] {
+        let site = Site::set_up(export);
+        site.play(0, port(5, Silent));
+        assert_says(
+            &third_pass(&site, place_homes(servers)),
+            &[URGENT, step],
+            &[],
+        );
+    }
+}
+
+#[test]
+fn acknowledgement_retires_no_service_but_its_removal_does() {
+    let site = with_dead_homes();
+    site.cluster.run(&["ack", "health"]).exits(0);
+    site.play(10, |_| {});
+    site.cluster.run(&["status", "--nagios"]).exits(2);
+    assert_says(&site.play(10, remove_all), &[], &["answers again", URGENT]);
+    site.cluster.run(&["status", "--nagios"]).exits(0);
+}
+
+#[test]
+fn silence_behind_blocked_storage_counts_only_afterwards() {
+    let site = Site::set_up(export);
+    site.play(0, port(HOMES, Silent));
+    assert_says(&site.play(20, block), &[URGENT], &["nfs.homes"]);
+    site.cluster.run(&["ack"]).exits(0);
+    assert_eq!(site.play(5, |_| {}), "");
+    let later = site.play(10, |it| it.warnings.clear());
+    assert_says(&later, &[URGENT, "cannot use NFS service homes"], &[]);
+    assert_eq!(site.cluster.relay.mails().len(), 2);
+}
+
+#[test]
+fn old_acknowledged_block_hides_no_outage() {
+    let site = Site::set_up(export);
+    site.play(3, block);
+    site.cluster.run(&["ack"]).exits(0);
+    site.cluster.advance_time(SignedDuration::from_hours(2));
+    site.play(2, |_| {});
+    assert_says(
+        &third_pass(&site, port(HOMES, Silent)),
+        &[URGENT, "nfs.homes"],
+        &[],
+    );
+}
+
+#[test]
+fn silence_of_a_host_covers_one_server_but_not_the_last() {
+    let site = Site::set_up(export);
+    for node in ["node2", "node3"] {
+        site.cluster
+            .run(&["silence", "add", "--node", node, "--for", "2h"])
+            .exits(0);
+    }
+    assert_eq!(site.play(20, port(BACKUP[0], Silent)), "");
+    assert_says(&third_pass(&site, port(HOMES, Silent)), &[URGENT], &[]);
+}
+
+#[test]
+fn later_report_of_cephadm_is_no_news() {
+    let line = "daemon nfs.homes.0.0.node2.abc on node2 is in error state".to_owned();
+    let report = ("1 failed cephadm daemon(s)".to_owned(), vec![line]);
+    let fail = |it: &mut World| _ = it.warnings.insert("CEPHADM_FAILED_DAEMON", report);
+    assert_eq!(with_dead_homes().play(30, fail), "");
+}
+
+#[test]
+fn server_in_the_service_map_counts_once() {
+    let site = Site::set_up(|world| {
+        export(world);
+        world.edit = |question, answer| {
+            if question == "status" {
+                let daemons = json!({"3": {"metadata": {"hostname": "node2"}}});
+                answer["servicemap"] = json!({"services": {"nfs-ganesha": {"daemons": daemons}}});
+            }
+        };
+    });
+    site.play(1, place_homes(json!([server("node1", 5)])));
+    let unlist = |world: &mut World| {
+        world.edit = |question, answer| {
+            if question == "status" {
+                answer["servicemap"] = json!({"services": {}});
+            }
+        }
+    };
+    assert_eq!(site.play(20, unlist), "");
+}
+
+#[test]
+fn state_names_no_kind_of_gateway_that_release_1_9_lacks() {
+    let state = with_dead_homes().cluster.state();
+    assert!(state["cluster"]["nfs"].is_object());
+    assert_eq!(state.to_string().matches("\"nfs\"").count(), 1, "{state}");
+}
+
+#[test]
+fn nothing_is_asked_without_cephadm_or_its_pool_or_if_gateways_are_ignored() {
+    let asked = |site: &Site| std::mem::take(&mut site.ceph.0.lock().unwrap().nfs_asked);
+    assert_eq!(asked(&Site::set_up(|it| it.has_cephadm = true)), 0);
+    let without_cephadm = Site::set_up(|world| {
+        export(world);
+        world.has_cephadm = false;
+    });
+    assert_eq!(asked(&without_cephadm), 0);
+    let mut site = Site::set_up(export);
+    assert_ne!(asked(&site), 0);
+    site.cluster.set("checks.health.ignore", "[\"GATEWAYS\"]");
+    assert_eq!(site.play(5, port(HOMES, Silent)), "");
+    assert_eq!(asked(&site), 0);
+}
+
+#[test]
+fn services_are_watched_without_the_check_of_capacity() {
+    let mut site = Site::new();
+    site.cluster.set("checks.capacity.enabled", "false");
+    site.play(1, export);
+    assert_says(&third_pass(&site, port(HOMES, Silent)), &[URGENT], &[]);
+}
