@@ -146,8 +146,12 @@ const NAME_CHARS: usize = 64;
 /// Makes a name from the cluster safe to print. Replaces all characters that are not
 /// [harmless](is_safe_to_print), and cuts the name after 64 characters.
 pub(crate) fn sanitize_name(raw: &str) -> String {
+    sanitize_and_cut(raw, NAME_CHARS)
+}
+
+fn sanitize_and_cut(raw: &str, most_chars: usize) -> String {
     let mut clean = raw.replace(|c| !is_safe_to_print(c), "?");
-    if let Some((end, _)) = clean.char_indices().nth(NAME_CHARS) {
+    if let Some((end, _)) = clean.char_indices().nth(most_chars) {
         clean.truncate(end);
         clean.pop();
         clean.push('…');
@@ -157,7 +161,9 @@ pub(crate) fn sanitize_name(raw: &str) -> String {
 
 /// Returns a name from outside as one word of a command.
 pub(crate) fn shell_word(name: &str) -> String {
-    shell_quote(&sanitize_name(name))
+    // A cut name makes its command fail. No unit of systemd has a longer one.
+    const WORD_CHARS: usize = 255;
+    shell_quote(&sanitize_and_cut(name, WORD_CHARS))
 }
 
 /// Returns a number and its noun: `1 OSD`, `2 OSDs` or `2 passes`.

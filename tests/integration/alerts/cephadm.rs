@@ -418,3 +418,31 @@ fn failed_crash_collector_wakes_nobody_beside_an_old_osd_or_a_failed_question() 
     site.play(70, |it| fail(it, &["crash.node2"]));
     assert_eq!(site.play(20, lose_details), "");
 }
+
+#[test]
+fn osd_whose_process_has_ended_is_started_but_not_restarted() {
+    let mail = orchestrated().play(1, |world| {
+        world.cluster.stop_osd(OsdId(4), FailureCause::Silence);
+        world.edit = |question, answer| {
+            if question.starts_with("log last") {
+                answer[0]["message"] = json!("osd.4 marked itself down and dead");
+            }
+        }
+    });
+    assert_says(
+        steps(&mail),
+        &["start --all 'ceph-*@osd.'4.service"],
+        &["unit restart"],
+    );
+}
+
+#[test]
+fn long_name_of_a_daemon_is_whole_in_its_commands() {
+    let name = format!("smb.{}.node2.abcdef", "long".repeat(15));
+    let mail = orchestrated().play(17, |it| fail(it, &[&name]));
+    assert_says(
+        &mail,
+        &[&format!("@{name}.service"), &format!("--name {name}")],
+        &[],
+    );
+}

@@ -218,3 +218,91 @@ fn all_clear_after_a_purge_waits_for_the_repair_to_show() {
         }
     }
 }
+
+const DISK_LOW: (&str, &str) = ("MON_DISK_LOW", "mon node1 is low on available space");
+const FS_DEGRADED: (&str, &str) = ("FS_DEGRADED", "1 filesystem is degraded");
+
+fn warn((code, summary): (&'static str, &'static str)) -> impl Fn(&mut World) {
+    move |world| {
+        _ = world
+            .warnings
+            .insert(code, (summary.to_owned(), Vec::new()))
+    }
+}
+
+fn site_for(keys: &str) -> Site {
+    let mut site = Site::new();
+    site.cluster.recipients(&[]);
+    site.cluster.recipient_with("ops@example.org", keys);
+    site
+}
+
+#[test]
+fn end_of_a_reboot_is_no_end_of_a_stuck_recovery() {
+    let site = site_for("wake = \"today\"");
+    site.cluster
+        .run(&["silence", "add", "--node", "node4", "--for", "2h"])
+        .exits(0);
+    site.play(2, |world| {
+        world.cluster.has_noout = true;
+        for id in [6, 7] {
+            world.cluster.stop_osd(OsdId(id), FailureCause::Silence);
+        }
+    });
+    assert_says(&site.play(5, warn(DISK_LOW)), &["noout"], &[]);
+    let afterwards = site.play(10, |world| {
+        for id in [6, 7] {
+            world.cluster.start_osd(OsdId(id));
+        }
+    });
+    assert_says(&afterwards, &[], &["no longer stuck"]);
+}
+
+#[test]
+fn subject_does_not_calm_while_an_acknowledged_full_osd_blocks_writes() {
+    let site = Site::new();
+    assert_says(
+        &site.play(3, warn(("OSD_FULL", "1 full osd(s)"))),
+        &["URGENT"],
+        &[],
+    );
+    site.cluster.run(&["ack"]).exits(0);
+    site.play(1, |it| it.cluster.stop_osd(OsdId(7), FailureCause::Silence));
+    assert_says(&site.play(3, warn(HANG)), &["URGENT"], &[]);
+    site.cluster.relay.take_mails();
+    site.play(8, |it| _ = it.warnings.remove(HANG.0));
+    let relief = site.cluster.relay.take_mails().remove(0).subject();
+    assert_says(&relief, &["taken over"], &["no longer urgent"]);
+}
+
+#[test]
+fn harm_that_has_just_ended_lifts_no_planned_silence() {
+    let site = site_for("wake = \"today\"");
+    site.cluster
+        .run(&["silence", "add", "--from", "now", "--for", "2h"])
+        .exits(0);
+    site.play(1, |world| {
+        for id in [6, 7] {
+            world.cluster.stop_osd(OsdId(id), FailureCause::Silence);
+        }
+    });
+    site.play(2, warn(FS_DEGRADED));
+    assert_eq!(site.play(2, |it| it.warnings.clear()), "");
+}
+
+#[test]
+fn late_mail_gives_no_end_of_a_block_that_lasts() {
+    let site = Site::new();
+    site.cluster
+        .relay
+        .refuse("ops@example.org", "451 4.3.0 later");
+    site.play(0, warn(FS_DEGRADED));
+    site.play(3, warn(("MDS_ALL_DOWN", "1 filesystem is offline")));
+    site.play(5, |it| _ = it.warnings.remove("MDS_ALL_DOWN"));
+    site.cluster.relay.heal();
+    assert_says(
+        &site.play(15, |_| {}),
+        &["URGENT"],
+        &["were blocked between"],
+    );
+}
