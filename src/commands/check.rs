@@ -126,6 +126,7 @@ fn dry_run(context: &Context, format: cli::OutputFormat) -> Result<Completion, C
         let waits = &evaluation.plan.waits;
         lines.extend(waits::describe_waits(
             waits,
+            &state.cluster,
             &context.settings,
             context.now,
             &context.zone,

@@ -289,7 +289,10 @@ fn send_all(
     let time = mail_time_budget(begin.elapsed());
     let sent = deliver(context, &log, locked, &routing, time)?.sent;
     locked.save()?;
-    log_undelivered(&log, &locked.state.queue);
+    // Quiet hours hold a failed mail again, but it was tried like the others, and counts.
+    let mut left = locked.state.queue.clone();
+    left.make_due();
+    log_undelivered(&log, &left);
     Ok((mails, sent))
 }
 

@@ -49,7 +49,20 @@ pub(crate) fn status(context: &Context, format: OutputFormat) -> Result<Completi
         first_step: screen::first_step(&state.cluster, watcher, &context.english),
     };
     let plan = Routing::from_cache(context).plan_mails(context, &mut state.clone());
-    let waits = waits::describe_waits(&plan.waits, &context.settings, context.now, &context.zone);
+    let (cluster, settings) = (&state.cluster, &context.settings);
+    let mut waits = Vec::from_iter(waits::describe_noout_hold(
+        cluster,
+        settings,
+        context.now,
+        &context.zone,
+    ));
+    waits.extend(waits::describe_waits(
+        &plan.waits,
+        cluster,
+        settings,
+        context.now,
+        &context.zone,
+    ));
     context.print(&screen::render_status(
         &state,
         &view,

@@ -13,6 +13,10 @@ since-between = seit Zeiten zwischen { $from } und { $to }
 span = { $time }, nach { $length }
 span-unchecked = zwischen { $from } und { $to }
 span-at-least = { $time }, nach mindestens { $length }
+span-recurring = { $time }, nach { $exact ->
+    [true] { $number }
+   *[false] mindestens { $number }
+} einzelnen Störungen in { $length }
 again-since = { $what }, wieder seit { $time }
 list-separator = { ", " }
 list-and = { $list } und { $last }
@@ -318,6 +322,7 @@ last-monitors = { $number ->
 unstuck-title = Recovery stockt nicht mehr; noch: { $title }
 back-title = { $title }; { $names } wieder in Betrieb
 all-again = alle { $what } wieder in Betrieb
+title-but-crashed = { $title }, aber { $number } Abstürze von { $osds }
 monitors-back = { $number ->
     [one] Monitor { $names } ist
    *[other] die Monitore { $names } sind
@@ -1196,8 +1201,14 @@ step-mds-cache = Die Clients suchen, die die meisten Dateien offen halten, oder 
 step-root-squash = Diese Clients aktualisieren oder root_squash aus ihren Schlüsseln entfernen.
 step-old-snapshots = max_mds auf 1 setzen, bis die alten Snapshots gelöscht oder geprüft sind.
 step-start-monitor = Den Monitor (ceph-mon) starten, der im Quorum fehlt, oder seine Maschine.
-step-monitor-disk = Auf dem Host des Monitors { $monitor } alte Logs in /var/log löschen, um Platz zu schaffen. Nichts löschen in /var/lib/ceph. Das zeigt, was frei ist und wie groß die Logs sind: { $command }
-step-clocks = Den Zeitdienst (chrony oder NTP) auf der Maschine des Monitors { $monitor } reparieren. Das zeigt seinen Zustand: { $command }
+step-monitor-disk = Auf { $monitors ->
+    [1] dem Host des Monitors
+   *[other] den Hosts der Monitore
+} { $monitor } alte Logs in /var/log löschen, um Platz zu schaffen. Nichts löschen in /var/lib/ceph. Das zeigt, was frei ist und wie groß die Logs sind: { $command }
+step-clocks = Den Zeitdienst (chrony oder NTP) auf { $monitors ->
+    [1] der Maschine des Monitors
+   *[other] den Maschinen der Monitore
+} { $monitor } reparieren. Das zeigt seinen Zustand: { $command }
 step-netsplit = Switches und Firewalls zwischen den Monitoren prüfen.
 step-slow-network = Kabel, Switch-Ports und MTU zwischen den OSDs prüfen, die Ceph unten nennt.
 step-start-manager = Einen Manager (ceph-mgr) starten.
@@ -1420,6 +1431,7 @@ risks-once = Dazu folgt keine weitere Mail. Erneut prüfen: petanotify risks
 risks-footer = Risiken, erstellt von { $node }
 risk-topic-room = zu wenig freier Platz zur Wiederherstellung
 risk-topic-worn = abgenutzte SSD
+risk-topic-noout = noout ist noch gesetzt
 risk-topic-service = { $kind ->
     [monitors] Monitore
     [consul] Consul
@@ -1495,6 +1507,7 @@ short-of-host-class = auf die { $class }-OSDs von { $name } passen, die zu { $pe
 short-of-all = auf die übrigen OSDs passen, die zu { $percent } % voll wären
 short-of-class = auf die übrigen { $class }-OSDs passen, die zu { $percent } % voll wären
 risk-worn = Die SSD { $place } hat { $percent } % ihrer Nennlebensdauer verbraucht: { $disk }.
+risk-noout = Das Flag noout ist seit mehr als einem Tag gesetzt. Fällt eine Platte aus, stellt Ceph ihre Kopien deshalb nicht wieder her.
 add-osd-to = Auf { $name } eine OSD hinzufügen
 add-osds = OSDs hinzufügen
 add-class = { $class }-OSDs hinzufügen
@@ -1537,6 +1550,7 @@ remedy-service = { $kind ->
    *[managers] Einen zweiten Manager auf einer anderen Maschine betreiben.
 }
 remedy-worn = Den Austausch einplanen. SSDs einer Charge nutzen sich etwa gleichzeitig ab.
+remedy-noout = Wenn die Wartung vorbei ist, { $flags } aufheben:
 remedy-bring-back = { $down } wieder in Betrieb nehmen oder aus dem Cluster entfernen, was nicht wiederkommt.
 remedy-wait = Nichts anhalten, bis sich der Cluster erholt hat.
 remedy-site-pool = Eine CRUSH-Regel verwenden, die außerhalb jedes Standorts vom Typ { $site } mindestens { $min } { $coded ->

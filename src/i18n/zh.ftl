@@ -13,6 +13,10 @@ since-between = 自 { $from } 至 { $to } 之间起
 span = { $time }，历时 { $length }
 span-unchecked = { $from } 至 { $to } 之间
 span-at-least = { $time }，历时至少 { $length }
+span-recurring = { $time }，在 { $length }内反复出现{ $exact ->
+    [true] { "" }
+   *[false] 至少
+} { $number } 次
 again-since = { $what }，自 { $time } 起恢复
 list-separator = 、
 list-and = { $list }、{ $last }
@@ -282,6 +286,7 @@ last-monitors = { $number ->
 unstuck-title = 恢复不再停滞；仍未恢复：{ $title }
 back-title = { $title }；{ $names } 已恢复
 all-again = 所有{ $what }均已恢复
+title-but-crashed = { $title }，但 { $osds } 崩溃了 { $number } 次
 monitors-back = { $number ->
    *[other] Monitor
 } { $names } 已重新加入仲裁
@@ -1115,8 +1120,14 @@ step-mds-cache = 找出打开文件最多的客户端；如果机器内存足够
 step-root-squash = 升级这些客户端，或从其密钥中移除 root_squash。
 step-old-snapshots = 在旧快照被删除或清洗之前，将 max_mds 设为 1。
 step-start-monitor = 启动仲裁中缺少的 Monitor（ceph-mon）或其所在的机器。
-step-monitor-disk = 在 Monitor { $monitor } 的主机上删除 /var/log 中的旧日志以释放空间。不要删除 Ceph 目录（/var/lib/ceph）中的任何内容。此命令会显示剩余空间和各日志的大小：{ $command }
-step-clocks = 修复 Monitor { $monitor } 所在机器的时间服务（chrony 或 NTP）。此命令会显示其状态：{ $command }
+step-monitor-disk = 在 Monitor { $monitor } 的{ $monitors ->
+    [1] 主机
+   *[other] 各主机
+}上删除 /var/log 中的旧日志以释放空间。不要删除 Ceph 目录（/var/lib/ceph）中的任何内容。此命令会显示剩余空间和各日志的大小：{ $command }
+step-clocks = 修复 Monitor { $monitor } 所在{ $monitors ->
+    [1] 机器
+   *[other] 各机器
+}的时间服务（chrony 或 NTP）。此命令会显示其状态：{ $command }
 step-netsplit = 检查 Monitor 之间的交换机和防火墙。
 step-slow-network = 检查 Ceph 在下面列出的 OSD 之间的线缆、交换机端口和 MTU。
 step-start-manager = 启动一个 Manager（ceph-mgr）。
@@ -1308,6 +1319,7 @@ risks-once = 此事不会再发邮件。重新检查：petanotify risks
 risks-footer = 风险检查，由 { $node } 生成
 risk-topic-room = 可用空间不足以恢复
 risk-topic-worn = SSD 磨损
+risk-topic-noout = noout 仍未取消
 risk-topic-service = { $kind ->
     [monitors] Monitor
     [consul] Consul
@@ -1372,6 +1384,7 @@ short-of-host-class = 副本在 { $name } 的 { $class } OSD 上放不下，其�
 short-of-all = 副本在其余 OSD 上放不下，其使用率将达到 { $percent } %
 short-of-class = 副本在其余 { $class } OSD 上放不下，其使用率将达到 { $percent } %
 risk-worn = SSD { $place } 已用掉额定寿命的 { $percent } %：{ $disk }。
+risk-noout = noout 标志已设置超过一天，下一块磁盘故障时 Ceph 不会恢复其副本。
 add-osd-to = 在 { $name } 上添加一个 OSD
 add-osds = 添加 OSD
 add-class = 添加 { $class } OSD
@@ -1411,6 +1424,7 @@ remedy-service = { $kind ->
    *[managers] 在另一台机器上运行第二个 Manager。
 }
 remedy-worn = 请计划更换。同一批次的 SSD 会差不多同时耗尽寿命。
+remedy-noout = 如果维护已结束，请取消 { $flags }：
 remedy-bring-back = 请恢复 { $down }；如果不会再恢复，请将其从集群中移除。
 remedy-wait = 在集群恢复之前，不要停止任何东西。
 remedy-site-pool = 请使用在每个 { $site } 之外至少保留 { $min } 个{ $coded ->

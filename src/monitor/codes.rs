@@ -266,3 +266,11 @@ fn blocked_seconds(summary: &str) -> Option<u64> {
     let (_, after) = summary.rsplit_once("blocked")?;
     after.split_whitespace().find_map(|word| word.parse().ok())
 }
+
+/// Returns whether a health check is about the disks of OSDs, or about BlueStore on them.
+pub(crate) fn is_of_disks(code: &str, effect: Option<Effect>) -> bool {
+    matches!(effect, Some(Effect::Disk | Effect::SlowDisk))
+        || ["BLUESTORE_", "BLUEFS_"]
+            .iter()
+            .any(|it| code.starts_with(it))
+}

@@ -165,6 +165,7 @@ pub(super) fn log_evaluation(context: &Context, state: &State, evaluation: &Pass
     if context.log.is_verbose() {
         let waits = waits::describe_waits(
             &evaluation.plan.waits,
+            &state.cluster,
             &context.settings,
             context.now,
             &context.zone,

@@ -467,7 +467,12 @@ impl<'a> Screen<'a> {
         self.write_line("", unstyled, &found);
         let topic_state = cluster.topic(category.topic());
         let incident = topic_state.and_then(|topic_state| topic_state.incident.as_ref());
-        if let Some(ack) = incident.and_then(|incident| incident.acks.get(&category)) {
+        // The incident keeps an acknowledgement after its problems have ended.
+        if let Some(ack) = incident.and_then(|incident| incident.acks.get(&category))
+            && cluster
+                .active(category)
+                .any(|(_, it)| it.is_acknowledged() || it.is_acknowledged_by_name())
+        {
             let why = ack.why.as_ref().map(|why| format!(": {why}"));
             let (done, open): (Vec<_>, Vec<_>) = cluster
                 .active(category)

@@ -6,10 +6,11 @@ use jiff::tz::TimeZone;
 use lettre::Address;
 
 use crate::config::Settings;
+use crate::monitor::cluster::Cluster;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::problem::RelapseRisk;
 use crate::monitor::timing::LONG_REST;
-use crate::monitor::{Topic, age};
+use crate::monitor::{Category, Topic, age};
 use crate::notify::deadlines::{News, SendReason};
 use crate::notify::decide::{Wait, WaitReason};
 use crate::text::{format_clock_time, format_duration, list_first};
@@ -21,13 +22,18 @@ const MAX_NAMED: usize = 3;
 /// `ann@example.org: osd.4 is silenced`. Leaves out recipients who get no mail because all is well.
 pub(crate) fn describe_waits(
     waits: &[(Address, Topic, Wait)],
+    cluster: &Cluster,
     settings: &Settings,
     now: Timestamp,
     zone: &TimeZone,
 ) -> Vec<String> {
     let mut lines: Vec<(String, Vec<&Address>)> = Vec::new();
+    let is_held = |entity: &Entity| {
+        let end = |it| cluster.end_of_noout_hold(it, settings.checks.hold_while_noout, now);
+        cluster.problem(entity).and_then(end).is_some()
+    };
     for (to, topic, wait) in waits {
-        let Some(why) = describe_wait(wait, *topic, now, zone) else {
+        let Some(why) = describe_wait(wait, *topic, &is_held, now, zone) else {
             continue;
         };
         match lines.iter_mut().find(|(other, _)| *other == why) {
@@ -47,7 +53,31 @@ pub(crate) fn describe_waits(
         .collect()
 }
 
-fn describe_wait(wait: &Wait, topic: Topic, now: Timestamp, zone: &TimeZone) -> Option<String> {
+/// Names the OSDs that `hold_while_noout` keeps out of all mails, and the end of that hold.
+pub(crate) fn describe_noout_hold(
+    cluster: &Cluster,
+    settings: &Settings,
+    now: Timestamp,
+    zone: &TimeZone,
+) -> Option<String> {
+    let end_of = |osd| cluster.end_of_noout_hold(osd, settings.checks.hold_while_noout, now);
+    let (osds, ends): (Vec<_>, Vec<_>) = (cluster.active(Category::Osds))
+        .filter_map(|(entity, osd)| Some((entity.to_string(), end_of(osd)?)))
+        .unzip();
+    Some(format!(
+        "checks.osds.hold_while_noout holds back {} until {} at the latest",
+        list_first(osds.into_iter(), MAX_NAMED),
+        format_clock_time(ends.into_iter().max()?, now, zone)
+    ))
+}
+
+fn describe_wait(
+    wait: &Wait,
+    topic: Topic,
+    is_held: &dyn Fn(&Entity) -> bool,
+    now: Timestamp,
+    zone: &TimeZone,
+) -> Option<String> {
     let name = |entity: &Entity| match entity {
         Entity::Check(check) => format!("the check of {check}"),
         entity => entity.to_string(),
@@ -70,6 +100,9 @@ fn describe_wait(wait: &Wait, topic: Topic, now: Timestamp, zone: &TimeZone) -> 
         WaitReason::Silenced(entity) => name(entity) + " is silenced",
         WaitReason::Acknowledged(entity) => name(entity) + " is acknowledged",
         WaitReason::Dropped(entity) => format!("the mail about {} was dropped", name(entity)),
+        WaitReason::Early(entity, _) if is_held(entity) => {
+            name(entity) + " is held back by hold_while_noout"
+        }
         WaitReason::Early(entity, since) => format!(
             "{}: began {} ago, too recently for a mail",
             name(entity),
@@ -114,8 +147,15 @@ fn describe_wait(wait: &Wait, topic: Topic, now: Timestamp, zone: &TimeZone) -> 
             deadline,
             send_reason,
         }) => {
+            // These leave as soon as clients and data are well, or the rest is solved.
+            let may_be_sooner = wait.reason == WaitReason::Unsettled
+                || matches!(
+                    send_reason,
+                    SendReason::FailureOver | SendReason::PartSolved
+                );
+            let limit = if may_be_sooner { " at the latest" } else { "" };
             format!(
-                "{reason}; next mail at {} ({})",
+                "{reason}; next mail at {}{limit} ({})",
                 at(deadline),
                 send_reason.name()
             )

@@ -179,6 +179,7 @@ impl ClockJump {
         self.shift_past(cluster.nfs.times_mut());
         self.shift_past(cluster.warnings_announced.values_mut());
         self.shift_past(&mut cluster.crashes.reported_at);
+        self.shift_past(cluster.crashes.of_osds.iter_mut().map(|(_, at)| at));
         self.shift_past(&mut cluster.crashes.unreported_since);
         if let Some(repair) = &mut cluster.repair {
             self.shift_past([&mut repair.began, &mut repair.fell]);

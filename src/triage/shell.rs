@@ -22,7 +22,8 @@ use crate::monitor::problems::entity::Name;
 pub(crate) struct Arguments {
     pub group: Word,
     pub metadata_server: Word,
-    pub monitor: Word,
+    /// At least one.
+    pub monitors: Vec<Word>,
     pub osd: Word,
     pub host: Word,
     pub release: Word,
@@ -35,7 +36,10 @@ impl From<&Names> for Arguments {
         Arguments {
             group: word(&names.group, "ID"),
             metadata_server: word(&names.metadata_server, "NAME"),
-            monitor: word(&names.monitor, "NAME"),
+            monitors: match names.monitors.len() {
+                0 => vec![Word::new("NAME")],
+                _ => names.monitors.iter().map(Word::new).collect(),
+            },
             osd: word(&names.osd, "N"),
             host: word(&names.host, "HOST"),
             release: word(&names.release, "RELEASE"),

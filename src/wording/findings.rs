@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use super::phrases::{count_and_list, list_first, quote_word};
+use super::phrases::{count_and_list, list_first, list_osds_on_hosts, quote_word};
 use super::selector::Selector as _;
 use crate::facts::{Gateway, GatewayKind};
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::codes::subjects;
+use crate::monitor::codes::{is_of_disks, subjects};
 use crate::monitor::effect::{Effect, Restriction, spare_monitors};
 use crate::monitor::memory::gateways::GatewayService;
 use crate::monitor::problems::entity::{Entity, Name};
@@ -123,6 +123,8 @@ pub(super) fn finding_titles(
     let failed = finding.failed_daemons();
     let daemons: Vec<String> = failed.iter().map(|it| sanitize_name(it.name)).collect();
     let is_enough = finding.row(entity).is_some_and(|row| row.is_title_enough);
+    let disks = name_osds_with_disks(catalog, cluster, entity, finding);
+    let has_meaning = meaning(catalog, cluster, entity, finding).is_some();
     let detailed = match entity {
         _ if entity.is_client_secret() => return vec![summary],
         _ if entity.service_node().is_some() => return vec![what],
@@ -141,13 +143,40 @@ pub(super) fn finding_titles(
             return named.into_iter().chain([title]).collect();
         }
         _ if !daemons.is_empty() => vec![with(&list_first(catalog, daemons, MAX_NAMES))],
+        _ if !disks.is_empty() && has_meaning => disks.iter().map(|it| with(it)).collect(),
+        _ if !disks.is_empty() => {
+            return vec![tr!(catalog, "title-names", what = &disks[0], names = text)];
+        }
         _ if is_enough || finding.disk_error.is_some() => Vec::new(),
         _ if text.is_empty() => vec![with(&entity.to_string())],
         // Only Ceph's words say what this is, so they stay even if they must be cut.
-        _ if meaning(catalog, cluster, entity, finding).is_none() => return vec![with(text)],
+        _ if !has_meaning => return vec![with(text)],
         _ => vec![with(text)],
     };
     detailed.into_iter().chain([what.clone()]).collect()
+}
+
+/// If a health check is about the disks of one or two OSDs, names them with and without their hosts.
+fn name_osds_with_disks(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    entity: &Entity,
+    finding: &Finding,
+) -> Vec<String> {
+    let osds = finding.few_osds();
+    if osds.is_empty()
+        || !entity
+            .health_code()
+            .is_some_and(|it| is_of_disks(it, finding.effect))
+    {
+        return Vec::new();
+    }
+    let with_host = |osd: &_| (*osd, cluster.topology.host_of_named_osd(*osd).cloned());
+    let located: Vec<_> = osds.iter().map(with_host).collect();
+    vec![
+        list_osds_on_hosts(catalog, &located),
+        list_first(catalog, &osds, MAX_NAMES),
+    ]
 }
 
 /// Lists the monitors that a health check names. Returns `None` if it names none.

@@ -14,6 +14,7 @@ use super::osd_causes::{
 use super::phrases;
 use super::recoveries::recovery_titles;
 use super::selector::Selector as _;
+use super::selector::Selector as _;
 use super::service::describe_start_failure;
 use super::times::{agree, group_by_time};
 use super::titles::{cause_titles, failed_check_title, iscsi_disk_lists};
@@ -154,6 +155,7 @@ impl LineWriter<'_> {
                 let by_end = group_by_time(cause.entities, end).into_iter();
                 by_end
                     .flat_map(|it| group_by_time(it, |(_, it)| it.since))
+                    .flat_map(group_by_appearances)
                     .collect()
             };
             // A check that had failed before the monitors did had another reason then.
@@ -173,7 +175,7 @@ impl LineWriter<'_> {
         let back = quorum.remaining().filter(|name| {
             entities
                 .iter()
-                .any(|(_, it)| it.lost_monitor.as_ref() == Some(name))
+                .any(|(_, it)| !it.is_removed() && it.lost_monitor.as_ref() == Some(name))
         });
         let (number, names) = phrases::count_and_list(self.catalog, back, MAX_LISTED);
         (number > 0 && self.cluster.is_current(CheckName::Health))
@@ -219,7 +221,20 @@ impl LineWriter<'_> {
             }
             None => {
                 let length = phrases::format_duration(catalog, age(from, until));
-                tr!(catalog, "span", time, length)
+                let whole = problems().filter(|it| it.since == from);
+                match whole.map(|it| it.appearances()).min() {
+                    Some((number @ 2.., is_exact)) => {
+                        tr!(
+                            catalog,
+                            "span-recurring",
+                            time,
+                            length,
+                            number,
+                            exact = is_exact.selector()
+                        )
+                    }
+                    _ => tr!(catalog, "span", time, length),
+                }
             }
         };
         let again = recovery_titles(catalog, self.cluster, cause).into_iter();
@@ -446,4 +461,10 @@ impl LineWriter<'_> {
         let number = not_back.len();
         (number > 0).then(|| tr!(self.catalog, "not-back-line", ids, number))
     }
+}
+
+fn group_by_appearances(mut problems: Vec<ProblemRef<'_>>) -> Vec<Vec<ProblemRef<'_>>> {
+    problems.sort_by_key(|(_, it)| it.appearances());
+    let groups = problems.chunk_by(|(_, one), (_, other)| one.appearances() == other.appearances());
+    groups.map(<[_]>::to_vec).collect()
 }

@@ -270,7 +270,11 @@ fn of_code(
         ),
         ("group", words.group.to_string().into()),
         ("mds", words.metadata_server.to_string().into()),
-        ("monitor", words.monitor.to_string().into()),
+        (
+            "monitor",
+            list_first(catalog, &words.monitors, MAX_LISTED).into(),
+        ),
+        ("monitors", words.monitors.len().into()),
         ("osd", words.osd.to_string().into()),
         ("host", words.host.to_string().into()),
         ("command", command.into()),

@@ -12,6 +12,7 @@ mod greetings;
 mod growth;
 mod health;
 mod hidden_outages;
+mod known_facts;
 mod language;
 mod last_mail;
 mod names;

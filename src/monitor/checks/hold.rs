@@ -31,6 +31,21 @@ static DEFAULT_HEALTH_PASSES: LazyLock<u32> = LazyLock::new(|| HealthRules::defa
 static DEFAULT_BLIND_AFTER: LazyLock<Duration> = LazyLock::new(|| Notify::default().blind_after);
 
 impl Cluster {
+    /// Returns until when `hold_while_noout` holds back this OSD, if it does. Only screens use this.
+    pub(crate) fn end_of_noout_hold(
+        &self,
+        osd: &Problem,
+        hold: Option<Duration>,
+        now: Timestamp,
+    ) -> Option<Timestamp> {
+        let is_held = osd.detail.osd().is_some() && osd.suppressed == Some(Suppression::Early);
+        let of_own_flag = self
+            .flagged_since
+            .filter(|_| osd.maintenance == Some(MaintenanceStage::Running));
+        let end = self.noout_since.max(of_own_flag)?.checked_add(hold?).ok()?;
+        (is_held && end > now).then_some(end)
+    }
+
     /// Returns whether cephadm's upgrade may have stopped this OSD, and it has time left to return.
     /// An upgrade restarts an OSD at most twice.
     pub(crate) fn awaits_restart(

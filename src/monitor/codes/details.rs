@@ -1,8 +1,11 @@
 //! Reads names from the lines of `ceph health detail`. Ceph has no fields for them.
 
+use std::collections::BTreeSet;
+
 use crate::facts::OsdId;
 
-/// The first name of each kind in the details of one health check, as Ceph wrote it.
+/// All monitors in the details of one health check, and the first name of each other kind, as Ceph
+/// wrote them.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Names {
     /// A placement group, such as `2.1f`.
@@ -12,7 +15,7 @@ pub(crate) struct Names {
     /// Set if no OSD reports on that placement group, so that none can be asked about it.
     pub is_stale: bool,
     pub metadata_server: Option<String>,
-    pub monitor: Option<String>,
+    pub monitors: BTreeSet<String>,
     /// Only the number.
     pub osd: Option<String>,
     pub host: Option<String>,
@@ -24,14 +27,15 @@ impl Names {
     /// Reads "pg 2.0 is active+clean+inconsistent, acting \[3,14,27\]", "mds.a(mds.0): 5 slow
     /// requests", "host node2 (192.0.2.2) failed check" and the like.
     pub(crate) fn read(lines: &[String]) -> Self {
-        let name_after = |start: &str| {
-            let mut rests = lines
+        let names_after = |start: &'static str| {
+            let rests = lines
                 .iter()
-                .filter_map(|line| line.trim_start().strip_prefix(start));
+                .filter_map(move |line| line.trim_start().strip_prefix(start));
             rests
-                .find_map(|rest| rest.split([' ', '(', ':', ',']).next())
+                .filter_map(|rest| rest.split([' ', '(', ':', ',']).next())
                 .map(str::to_owned)
         };
+        let name_after = |start| names_after(start).next();
         let acting = lines
             .iter()
             .find_map(|line| line.split_once("acting [")?.1.split_once(']'));
@@ -49,7 +53,7 @@ impl Names {
                 .is_some_and(|it| it.contains("stale")),
             acting: ids.map(|id| OsdId(id.into())).collect(),
             metadata_server: server.map(str::to_owned).or_else(|| name_after("mds.")),
-            monitor: name_after("mon."),
+            monitors: names_after("mon.").collect(),
             osd: name_after("osd."),
             host: name_after("host "),
             release: name_after("all OSDs are running "),

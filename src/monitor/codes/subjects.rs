@@ -1,7 +1,10 @@
 //! Reads from Ceph's messages which daemons, hosts and pools a health check is about, and how many.
 //! Ceph has no field for that.
 
+use std::collections::BTreeSet;
+
 use super::leading_number;
+use crate::facts::OsdId;
 
 /// A word that begins with one of these and a dot is the name of a daemon or a client.
 const DAEMON_TYPES: &[&str] = &[
@@ -71,6 +74,11 @@ pub(crate) fn names(message: &str) -> Vec<String> {
     lasting
         .map(|it| it.chars().take(MAX_NAME_CHARS).collect())
         .collect()
+}
+
+pub(crate) fn osds(messages: &[String]) -> BTreeSet<OsdId> {
+    let all = messages.iter().flat_map(|it| names(it));
+    all.filter_map(|it| OsdId::from_name(&it)).collect()
 }
 
 /// Returns the first number in a summary, and the kind of part that it counts, if any.

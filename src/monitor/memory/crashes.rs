@@ -13,7 +13,8 @@ use crate::facts::{Evidence, OsdId};
 use crate::monitor::age;
 use crate::monitor::codes::subjects;
 use crate::monitor::problems::osd_cause::OsdCause;
-use crate::monitor::timing::{MAX_DISK_ERROR_AGE, WARNING_PAUSE};
+use crate::monitor::problems::problem::Problem;
+use crate::monitor::timing::{FLAP_WINDOW, MAX_DISK_ERROR_AGE, WARNING_PAUSE};
 use crate::stored::is_default;
 
 /// This many further crashes of the same daemons are reported even within [`WARNING_PAUSE`].
@@ -39,16 +40,34 @@ pub struct CrashCount {
     /// The daemons whose crashes a mail has reported or quoted, until the pause ends.
     #[serde(skip_serializing_if = "is_default")]
     reported_daemons: BTreeSet<String>,
+    /// Each listed crash of an OSD.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) of_osds: Vec<(OsdId, Timestamp)>,
 }
 
 impl CrashCount {
     /// Reads lines such as "osd.3 crashed on host node4 at 2026-12-25T18:36:59Z".
     pub(crate) fn read_details(&mut self, lines: &[String]) {
         let crashes = lines.iter().filter_map(|it| it.split_once(" at "));
+        let of_osds = crashes.clone().filter_map(|(crash, time)| {
+            Some((
+                OsdId::from_name(crash.split(' ').next()?)?,
+                time.parse().ok()?,
+            ))
+        });
+        self.of_osds = of_osds.collect();
         let crashes = crashes.map(|(crash, _)| subjects::names(crash).join(" "));
         let daemons: Vec<String> = crashes.filter(|it| !it.is_empty()).collect();
         let number = daemons.len() as u64;
         self.listed = (daemons.into_iter().collect(), number);
+    }
+
+    /// Counts the crashes of an OSD during its problem and just before. A restart between two passes
+    /// shows only in the list, and a report that is archived only in the problem.
+    pub(crate) fn count_during(&self, osd: OsdId, problem: &Problem) -> usize {
+        let listed = self.of_osds.iter();
+        let during = listed.filter(|(id, at)| *id == osd && age(*at, problem.since) <= FLAP_WINDOW);
+        during.count().max(problem.cause.equal_crashes.unwrap_or(0))
     }
 
     /// Returns whether crashes have happened that are not reported because of an earlier mail.
@@ -103,7 +122,7 @@ impl CrashCount {
         }
         // Crashes expire, and administrators archive them.
         if count == 0 {
-            self.listed = Default::default();
+            (self.listed, self.of_osds) = Default::default();
         }
         if count == 0 && self.reported > 0 {
             self.disk_errors.clear();

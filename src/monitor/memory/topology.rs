@@ -42,6 +42,9 @@ pub struct Topology {
     /// The metadata servers that Ceph has last listed as active, without `mds.` in their names.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub active_metadata_servers: BTreeSet<Name>,
+    /// The hosts of the OSDs that the details of health checks name.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub named_osds: Vec<(OsdId, Name)>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -84,6 +87,26 @@ impl Topology {
         if let Some(map) = map {
             map.osds.retain(|_, it| !it.is_new);
         }
+    }
+
+    pub(crate) fn locate_named_osds(
+        &mut self,
+        details: &BTreeMap<String, Vec<String>>,
+        tree: &OsdTree,
+    ) {
+        let osds: BTreeSet<OsdId> = details
+            .values()
+            .flat_map(|it| codes::subjects::osds(it))
+            .collect();
+        let located = osds
+            .into_iter()
+            .filter_map(|id| Some((id, tree.host_of(id)?.into())));
+        self.named_osds = located.collect();
+    }
+
+    pub(crate) fn host_of_named_osd(&self, osd: OsdId) -> Option<&Name> {
+        let mut named = self.named_osds.iter();
+        named.find_map(|(id, host)| (*id == osd).then_some(host))
     }
 
     /// Gives the ids that have never been up a health check of their own.

@@ -43,7 +43,8 @@ const SHIFTED: &str = "
     Spells.incomplete_since Spells.statements Spells.urgent_ended Spells.urgent_onsets
     PendingReport.last_failure PendingReport.previous Progress.well_since ReportLog.begun
     KnownRisk.ended Look.at RiskLog.failed_look RiskLog.failed_mail HarmSpell.ended HarmSpell.returns HarmSpell.since
-    LastNotified.alerted Problem.recoveries Replica.lost_monitors Spells.pauses Rescue.at MissingDaemon.since
+    LastNotified.alerted Problem.recoveries Replica.lost_monitors Spells.pauses
+    CrashCount.of_osds MissingDaemon.since Rescue.at
     Easing.since Entry.outgrown Entry.unseen_since Incident.called Incident.called_today Problem.pressing_since";
 
 /// Types that are converted before they are stored, and so do not derive `Serialize`.
@@ -92,6 +93,7 @@ fn fill(state: &mut State) {
     )
     .unwrap();
     cluster.spells.pauses.push(THEN);
+    cluster.crashes.of_osds = from_value(json!([[4, THEN]])).unwrap();
     let missing = json!([{"gateway": {}, "is_unreachable": false, "since": THEN}]);
     cluster.nfs = from_value(json!({"services": {"homes": {"missing": missing}}})).unwrap();
     cluster.topology.monitors_down.insert("a".into(), THEN);

@@ -173,6 +173,14 @@ fn add_refined(context: Context<'_>, step: CodeStep, finding: &Finding, steps: &
         {
             steps.push(Action::CheckOsdsBeforeUpgradeEnds.quoting(Command::OsdsDown))
         }
+        CodeStep::CheckDisk if finding.few_osds().len() > 1 => {
+            steps.extend(
+                finding
+                    .few_osds()
+                    .into_iter()
+                    .map(|osd| Step::of_code(step, Names::read(&[osd.to_string()]))),
+            );
+        }
         CodeStep::Repair => add_steps_for_damage(context, finding, steps),
         CodeStep::MissingOsds if are_all_osds_up(cluster) => {
             add_steps_for_blocked_groups(context, finding, steps)
