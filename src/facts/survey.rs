@@ -10,6 +10,7 @@ use super::{CrushMap, Health, Iscsi, Membership, OsdId, OsdMap, PlacementGroup};
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Survey {
     pub health: Health,
+    pub flags: BTreeSet<super::Flag>,
     pub osd_map: OsdMap,
     pub crush_map: CrushMap,
     /// The raw bytes of each pool.

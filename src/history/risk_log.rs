@@ -40,7 +40,7 @@ pub(crate) struct RiskLog {
     #[serde(skip_serializing_if = "is_default")]
     failed_look: Option<Timestamp>,
     /// By [`Risk::id`].
-    #[serde(skip_serializing_if = "is_default")]
+    #[serde(flatten, with = "stored_risks")]
     known: BTreeMap<String, KnownRisk>,
     #[serde(skip_serializing_if = "is_default")]
     acceptances: BTreeMap<String, Acceptance>,
@@ -68,6 +68,45 @@ struct KnownRisk {
     found: u64,
     #[serde(default, skip_serializing_if = "is_default")]
     ended: Option<Timestamp>,
+}
+
+/// Release 1.9 drops all risks and acceptances if `known` has a danger that is new to it. So such
+/// risks are stored in a field that it skips.
+mod stored_risks {
+    use serde::{Deserializer, Serializer};
+
+    use super::{BTreeMap, Deserialize, KnownRisk, Serialize, is_default};
+    use crate::stored::deserialize_or_default;
+
+    type Risks = BTreeMap<String, KnownRisk>;
+
+    #[derive(Default, Serialize, Deserialize)]
+    #[serde(default)]
+    struct Stored {
+        #[serde(skip_serializing_if = "is_default")]
+        known: Risks,
+        #[serde(
+            skip_serializing_if = "is_default",
+            deserialize_with = "deserialize_or_default"
+        )]
+        further: Risks,
+    }
+
+    pub(super) fn serialize<S: Serializer>(
+        risks: &Risks,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        let (known, further) =
+            (risks.clone().into_iter()).partition(|(_, it)| it.risk.danger.is_known_to_1_9());
+        Stored { known, further }.serialize(serializer)
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<Risks, D::Error> {
+        let Stored { known, further } = Stored::deserialize(deserializer)?;
+        Ok(known.into_iter().chain(further).collect())
+    }
 }
 
 /// One that is withdrawn stays, because another copy would bring it back.

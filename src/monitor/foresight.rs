@@ -12,6 +12,7 @@ pub(crate) mod stopping;
 mod tests;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::time::Duration;
 
 use self::machines::{Loss, MachineId, Machines};
 use self::services::{Service, ServiceLoss};
@@ -69,6 +70,8 @@ pub struct Layout<'a> {
     /// The OSDs of the rule of each pool whose placement is not known as it is once it has healed.
     unsettled: BTreeMap<i64, BTreeSet<OsdId>>,
     room: Option<Room>,
+    /// For how long passes have seen the cluster's flag `noout`.
+    noout_age: Option<Duration>,
 }
 
 impl<'a> Layout<'a> {
@@ -97,6 +100,8 @@ impl<'a> Layout<'a> {
             machines,
             services,
             groups_on,
+            noout_age: (cluster.noout_since.zip(cluster.last_evaluated))
+                .map(|(since, now)| super::age(since, now)),
             unsettled: unsettled.collect(),
             room: room.map(|space| Room::new(maps, space, &survey.pool_bytes)),
         }

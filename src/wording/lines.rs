@@ -14,7 +14,6 @@ use super::osd_causes::{
 use super::phrases;
 use super::recoveries::recovery_titles;
 use super::selector::Selector as _;
-use super::selector::Selector as _;
 use super::service::describe_start_failure;
 use super::times::{agree, group_by_time};
 use super::titles::{cause_titles, failed_check_title, iscsi_disk_lists};

@@ -94,6 +94,7 @@ impl<'a> RiskGroup<'a> {
             }
             Danger::Service { kind, .. } => name_service(catalog, *kind, &self.subjects()),
             Danger::OsdRoom(_) | Danger::HostRoom(_) => tr!(catalog, "risk-topic-room"),
+            Danger::Noout { .. } => tr!(catalog, "risk-topic-noout"),
             Danger::Worn { .. } => tr!(catalog, "risk-topic-worn"),
             Danger::Damaged { .. } => tr!(catalog, "heading-damage"),
         }
@@ -133,6 +134,7 @@ impl<'a> RiskGroup<'a> {
                 let coded = build.is_erasure_coded.selector();
                 return tr!(catalog, "risk-no-spare", what, coded, min, failures);
             }
+            Danger::Noout { .. } => return tr!(catalog, "risk-noout"),
             Danger::Worn { percent, place } => {
                 let (disk, place) = (subject.to_string(), one_line(place));
                 return tr!(catalog, "risk-worn", disk, place, percent = *percent);
@@ -216,6 +218,16 @@ impl<'a> RiskGroup<'a> {
                 };
                 let percent = shortage.safe_percent;
                 tr!(catalog, "remedy-room", add, storage, percent)
+            }
+            Danger::Noout { flags } => {
+                let names = phrases::list(catalog, flags.iter().map(|it| it.as_str()));
+                return Remedy {
+                    text: tr!(catalog, "remedy-noout", flags = names),
+                    commands: flags
+                        .iter()
+                        .map(|it| Command::unset(*it).to_string())
+                        .collect(),
+                };
             }
             Danger::Worn { .. } => tr!(catalog, "remedy-worn"),
             Danger::Damaged { has_grown, .. } => {

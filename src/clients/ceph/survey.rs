@@ -48,6 +48,9 @@ pub(crate) fn ask(session: &Session, limit: Duration) -> anyhow::Result<Survey> 
     let mut monitor_sites = BTreeMap::new();
     Ok(Survey {
         health,
+        flags: parse(&status, super::answer::parse_status)
+            .map(|it| it.maintenance.flags)
+            .unwrap_or_default(),
         osd_map: replies.next(parse_osd_map)?,
         crush_map: replies.next(parse_crush_map)?,
         pool_bytes: replies.next(parse_df).unwrap_or_default().pool_bytes,

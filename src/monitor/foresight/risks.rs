@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::services::ServiceKind;
 use crate::config::{CheckName, Hosts};
-use crate::facts::{Counts, OsdId, Part};
+use crate::facts::{Counts, Flag, OsdId, Part};
 use crate::monitor::diagnosis::room::Shortage;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::silence::Silence;
@@ -68,6 +68,10 @@ pub enum Danger {
     },
     OsdRoom(Shortage),
     HostRoom(Shortage),
+    /// The cluster's `noout` has been set for a day. `flags` has it, and those that were set with it.
+    Noout {
+        flags: Vec<Flag>,
+    },
     /// `place` is, for example, `sdb on node3 (osd.4)`.
     Worn {
         percent: u32,
@@ -113,6 +117,7 @@ impl Danger {
             Danger::NoSpareCopy { .. } => "no-spare-copy",
             Danger::OsdRoom(_) => "osd-room",
             Danger::HostRoom(_) => "host-room",
+            Danger::Noout { .. } => "noout",
             Danger::Worn { .. } => "worn-ssd",
             Danger::Damaged {
                 has_grown: false, ..
@@ -130,18 +135,24 @@ impl Danger {
             Danger::Service { kind, .. } => Some(kind.part()),
             Danger::OsdRoom(_) | Danger::HostRoom(_) => Some(Part::Room),
             Danger::Worn { .. } => Some(Part::Wear),
-            Danger::NoSpareCopy { .. } | Danger::Damaged { .. } => None,
+            Danger::NoSpareCopy { .. } | Danger::Noout { .. } | Danger::Damaged { .. } => None,
         }
     }
 
     /// Returns the check that would report the failure. Subscriptions and silences go by it.
     pub(crate) fn check(&self) -> CheckName {
         match self {
-            Danger::Pool { .. } | Danger::NoSpareCopy { .. } => CheckName::Osds,
+            Danger::Pool { .. } | Danger::NoSpareCopy { .. } | Danger::Noout { .. } => {
+                CheckName::Osds
+            }
             Danger::Service { kind, .. } => kind.check(),
             Danger::OsdRoom(_) | Danger::HostRoom(_) => CheckName::Capacity,
             Danger::Worn { .. } | Danger::Damaged { .. } => CheckName::Health,
         }
+    }
+
+    pub(crate) fn is_known_to_1_9(&self) -> bool {
+        !matches!(self, Danger::Noout { .. })
     }
 
     /// Returns whether the remedy changes the OSD map.
@@ -158,7 +169,7 @@ impl Danger {
                 ..
             } => (6, None),
             Danger::Service { kind, .. } => (2, Some(*kind)),
-            Danger::NoSpareCopy { .. } => (3, None),
+            Danger::NoSpareCopy { .. } | Danger::Noout { .. } => (3, None),
             Danger::OsdRoom(_) | Danger::HostRoom(_) => (4, None),
             Danger::Worn { .. }
             | Danger::Damaged {
@@ -173,7 +184,10 @@ impl Danger {
         match self {
             Danger::Pool { left, .. } | Danger::Service { left, .. } => usize::MAX - left,
             Danger::OsdRoom(it) | Danger::HostRoom(it) => it.percent as usize,
-            Danger::NoSpareCopy { .. } | Danger::Worn { .. } | Danger::Damaged { .. } => 0,
+            Danger::NoSpareCopy { .. }
+            | Danger::Worn { .. }
+            | Danger::Noout { .. }
+            | Danger::Damaged { .. } => 0,
         }
     }
 }

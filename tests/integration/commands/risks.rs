@@ -348,3 +348,60 @@ fn mail_about_a_failure_says_at_once_that_the_copies_will_not_fit() {
         assert!(text.contains(part), "{part}\n{text}");
     }
 }
+
+#[test]
+fn subject_counts_the_risks_as_the_mail_lists_them() {
+    let mut ceph = with_scans();
+    ceph.pools.push(Pool {
+        size: 2,
+        ..Pool::with_three_copies("tests", 32)
+    });
+    assert_eq!(
+        cluster_of(&ceph).subjects(),
+        ["[prod] new risk: pools scans, tests"]
+    );
+}
+
+#[test]
+fn noout_is_a_risk_after_a_day_unless_an_osd_is_down() {
+    let mut ceph = three_hosts();
+    let cluster = cluster_of(&ceph);
+    let set_flags = |simulated: &SimulatedCluster| {
+        answer_as(&cluster, simulated);
+        let mut status = simulated.ask_ceph("status").unwrap();
+        let summary = json!({"message": "noout,noin,norebalance flag(s) set"});
+        status["health"]["checks"]["OSDMAP_FLAGS"] =
+            json!({"severity": "HEALTH_WARN", "summary": summary});
+        cluster.ceph.capacity(status.to_string().into_bytes());
+    };
+    let has_risk = || cluster.run(&["risks"]).stdout.contains("noout");
+    set_flags(&ceph);
+    assert_eq!(
+        [cluster.subjects(), after_hours(&cluster, 23)].concat(),
+        [""; 0]
+    );
+    assert!(!has_risk());
+
+    cluster.advance_time(SignedDuration::from_hours(2));
+    let mails = cluster.pass(0);
+    assert_eq!(mails[0].subject(), "[prod] new risk: noout is still set");
+    let text = flat(&mails[0].text());
+    assert!(
+        text.contains("ceph osd unset noout ceph osd unset norebalance") && !text.contains("noin"),
+        "{text}"
+    );
+    assert_eq!(after_hours(&cluster, 25), [""; 0]);
+    let stored = &cluster.state()["history"]["risks"];
+    assert!(
+        stored["known"].is_null() && stored["further"]["noout"].is_object(),
+        "{stored}"
+    );
+
+    ceph.stop_osd(OsdId(0), FailureCause::Silence);
+    set_flags(&ceph);
+    assert!(!has_risk());
+    set_flags(&three_hosts());
+    assert!(has_risk());
+    cluster.run(&["risks", "accept", "noout"]).exits(0);
+    cluster.run(&["risks"]).exits(0);
+}

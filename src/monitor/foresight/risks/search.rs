@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Danger, Findings, PoolBuild, Risk, Trigger};
-use crate::facts::{Part, Pool, Presence};
+use crate::facts::{Flag, Part, Pool, Presence};
 use crate::monitor::diagnosis::{pg_states, placement};
 use crate::monitor::foresight::machines::{Loss, Machine, MachineId};
 use crate::monitor::foresight::services::{ServiceKind, ServiceLoss};
@@ -11,6 +11,7 @@ use crate::monitor::foresight::sites::Site;
 use crate::monitor::foresight::{Aftermath, Layout, PoolLoss, Starting, is_settled};
 use crate::monitor::memory::wear::WornDisks;
 use crate::monitor::problems::entity::Name;
+use crate::monitor::timing::DAY;
 use crate::text::{is_same_machine, list_first};
 
 /// A risk names at most this many of the machines whose failure it is about.
@@ -19,6 +20,14 @@ const MAX_NAMED: usize = 3;
 /// An OSD that is out has no figures. Room is judged while at most one of this many copies is still
 /// on such OSDs.
 const COPIES_FOR_ONE_UNCOUNTED: usize = 100;
+
+/// Administrators set these together for a reboot.
+const MAINTENANCE_FLAGS: [Flag; 4] = [
+    Flag::Noout,
+    Flag::Norebalance,
+    Flag::Norecover,
+    Flag::Nobackfill,
+];
 
 /// Keeps the worst danger of each kind and subject, and counts what would cause it.
 #[derive(Default)]
@@ -297,6 +306,7 @@ impl Layout<'_> {
             (id.clone(), Danger::Worn { percent, place })
         });
         let mut risks: Vec<Risk> = (search.pools_without_spare().chain(of_disks))
+            .chain(self.forgotten_noout().map(|it| (Name::default(), it)))
             .map(|(subject, danger)| Risk {
                 subject,
                 danger,
@@ -312,6 +322,22 @@ impl Layout<'_> {
             unjudged: search.unjudged,
             ..self.count_parts()
         }
+    }
+
+    /// While an OSD is down, its alert says what the flag does.
+    fn forgotten_noout(&self) -> Option<Danger> {
+        let set = &self.survey.flags;
+        let are_all_up = self
+            .survey
+            .osd_map
+            .osds
+            .values()
+            .all(|it| it.is_up || it.is_new);
+        let is_forgotten = set.contains(&Flag::Noout) && self.noout_age >= Some(DAY) && are_all_up;
+        let flags = MAINTENANCE_FLAGS.into_iter().filter(|it| set.contains(it));
+        is_forgotten.then(|| Danger::Noout {
+            flags: flags.collect(),
+        })
     }
 
     fn hosts(&self) -> impl Iterator<Item = &Name> {
