@@ -632,6 +632,7 @@ clients-no-gateway-of-groups = können NVMe-oF in { $number ->
 clients-fewer-gateways = werden bedient, außer sie brauchen ein fehlendes Gateway ({ $what })
 clients-no-nfs = können { $what } nicht nutzen
 clients-nfs-in-doubt = können { $what } vielleicht nicht nutzen
+clients-nfs-unproven = können in Ceph alles lesen und schreiben; der Dateizugriff über NFS wird nicht geprüft
 clients-failed-daemon = werden bedient, außer sie brauchen einen ausgefallenen Daemon oder ein solches Gateway
 clients-dead-gateway = werden bedient, außer über das { $what } auf { $node }. Läuft kein anderes, folgt eine dringende Mail
 clients-mds-in-doubt = werden bedient, aber CephFS kann hängen: Sein aktiver Metadatenserver kann mit den OSDs von { $host } ausgefallen sein

@@ -578,6 +578,7 @@ clients-no-gateway-of-groups = 无法使用 NVMe-oF（{ $number ->
 clients-fewer-gateways = 可以获得服务，除非依赖缺失的网关（{ $what }）
 clients-no-nfs = 无法使用 { $what }
 clients-nfs-in-doubt = 可能无法使用 { $what }
+clients-nfs-unproven = 可以读写 Ceph 中的全部数据；未检查通过 NFS 访问文件的情况
 clients-failed-daemon = 可以获得服务，除非依赖已故障的守护进程或网关
 clients-dead-gateway = 可正常访问，除非使用 { $node } 上的 { $what }。如果没有其他网关在运行，随后会有紧急邮件
 clients-mds-in-doubt = 可正常访问，但 CephFS 可能卡住：其活动的元数据服务器可能已随 { $host } 的 OSD 一起失效

@@ -34,7 +34,7 @@ pub struct NfsServices {
 #[serde(default)]
 pub(crate) struct NfsService {
     pub endpoints: Vec<NfsEndpoint>,
-    /// The addresses that have ever answered. Empty if the service is not watched.
+    /// The addresses that have ever answered, or replace one that has. Empty if the service is not watched.
     answered: BTreeSet<SocketAddr>,
     pub missing: Vec<MissingDaemon>,
     pub status: NfsStatus,
@@ -94,7 +94,11 @@ impl NfsService {
         }
         let entrances = self.entrances();
         let is_answering = entrances.iter().any(answers);
-        let may_be_firewall = !entrances.is_empty()
+        let servers: Vec<_> = self.servers().collect();
+        let is_silent = |it: &&NfsEndpoint| {
+            self.answered.contains(&it.address) && calls.reply(it) == NfsReply::Silent
+        };
+        let may_be_firewall = !servers.iter().all(is_silent)
             && entrances
                 .iter()
                 .all(|it| calls.reply(it) == NfsReply::Unreachable)
@@ -117,6 +121,22 @@ impl NfsService {
             _ if may_be_firewall => NfsStatus::Unreachable,
             _ => NfsStatus::Lost,
         };
+    }
+
+    /// A server that replaces a reported one has to answer, or its move would count as a cure.
+    fn relist(&mut self, listed: &[NfsEndpoint], is_announced: bool) {
+        let is_gone = |old: &MissingDaemon| listed.iter().all(|it| old.address != Some(it.address));
+        if is_announced && self.status == NfsStatus::Answering && self.missing.iter().any(is_gone) {
+            let is_new_server =
+                |it: &&NfsEndpoint| it.host.is_some() && !self.endpoints.contains(it);
+            self.answered
+                .extend(listed.iter().filter(is_new_server).map(|it| it.address));
+        }
+        self.endpoints = listed.to_vec();
+    }
+
+    fn servers(&self) -> impl Iterator<Item = &NfsEndpoint> {
+        self.endpoints.iter().filter(|it| it.host.is_some())
     }
 
     /// Returns the endpoints that clients use: the virtual address if it has answered before, and
@@ -156,11 +176,7 @@ impl NfsService {
         silent.retain(|it| {
             self.answered.contains(&it.address) && calls.reply(it) != NfsReply::Answered
         });
-        let servers: Vec<_> = self
-            .endpoints
-            .iter()
-            .filter(|it| it.host.is_some())
-            .collect();
+        let servers: Vec<_> = self.servers().collect();
         // Without a server, the ingress cannot answer. After a failed move, no address is known.
         if !is_answering && (silent.is_empty() || servers.iter().all(|it| silent.contains(it))) {
             if servers.is_empty() {
@@ -191,7 +207,7 @@ impl NfsServices {
         for (name, endpoints) in &calls.services {
             let name = Name::from(name);
             let mut service = before.remove(&name).unwrap_or_default();
-            service.endpoints.clone_from(endpoints);
+            service.relist(endpoints, pass.is_announced);
             service.observe(&name, calls, pass);
             self.services.insert(name, service);
         }
@@ -200,7 +216,10 @@ impl NfsServices {
 
     /// Takes the NFS gateways of the service map, and returns those that are watched here. Only
     /// their hosts show that. Ceph lists one for another minute after it has moved away.
-    pub(crate) fn claim(&mut self, in_service_map: &BTreeSet<Gateway>) -> &BTreeSet<Gateway> {
+    pub(crate) fn find_in_service_map(
+        &mut self,
+        in_service_map: &BTreeSet<Gateway>,
+    ) -> &BTreeSet<Gateway> {
         let is_watched = |gateway: &&Gateway| {
             let host = gateway.host.as_deref().unwrap_or_default();
             self.also_in_service_map.contains(gateway)
@@ -244,11 +263,12 @@ impl NfsServices {
         self.problems().map(|(_, it)| it.status).max()
     }
 
-    /// Returns the problems that lead a mail: while a service is lost, only the lost ones.
+    /// Returns the problems that lead a mail: while a service is lost, only confirmed failures of
+    /// whole services.
     pub(crate) fn leading_problems(&self) -> impl Iterator<Item = (&Name, &NfsService)> {
         let is_any_lost = self.worst_status() == Some(NfsStatus::Lost);
         self.problems()
-            .filter(move |(_, it)| !is_any_lost || it.status == NfsStatus::Lost)
+            .filter(move |(_, it)| !is_any_lost || it.status > NfsStatus::InDoubt)
     }
 
     pub(crate) fn missing(&self) -> impl Iterator<Item = &MissingDaemon> {

@@ -334,6 +334,11 @@ impl Entity {
         self.nature() == Nature::Event
     }
 
+    /// Ceph has no list of the gateways that it expects, except for cephadm's NFS services.
+    pub(crate) fn is_retired_by_acknowledgement(&self) -> bool {
+        matches!(self, Entity::Gateways(kind) if *kind != GatewayKind::Nfs)
+    }
+
     /// Returns whether petanotify checks this only in some passes. One bad answer is then enough
     /// for an alert, and a pass without a problem does not mean that all is well.
     pub(crate) fn is_polled_rarely(&self) -> bool {

@@ -261,11 +261,16 @@ fn end_of_a_reboot_is_no_end_of_a_stuck_recovery() {
 #[test]
 fn subject_does_not_calm_while_an_acknowledged_full_osd_blocks_writes() {
     let site = Site::new();
-    assert_says(
-        &site.play(3, warn(("OSD_FULL", "1 full osd(s)"))),
-        &["URGENT"],
-        &[],
-    );
+    let full = site.play(3, |world| {
+        world.edit = |question, answer| {
+            if question == "status" {
+                answer["health"]["checks"]["OSD_FULL"] = serde_json::json!(
+                    {"severity": "HEALTH_ERR", "summary": {"message": "1 full osd(s)"}}
+                );
+            }
+        }
+    });
+    assert_says(&full, &["URGENT"], &[]);
     site.cluster.run(&["ack"]).exits(0);
     site.play(1, |it| it.cluster.stop_osd(OsdId(7), FailureCause::Silence));
     assert_says(&site.play(3, warn(HANG)), &["URGENT"], &[]);

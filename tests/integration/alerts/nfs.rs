@@ -83,8 +83,8 @@ fn silent_service_is_urgent_until_it_answers() {
     assert_eq!(site.play(10, port(HOMES, Unreachable)), "");
     assert_says(
         &site.play(5, port(HOMES, Answered)),
-        &["NFS answers again"],
-        &[URGENT],
+        &["NFS answers again", "over NFS is not checked"],
+        &[URGENT, "can read and write"],
     );
 }
 
@@ -113,7 +113,12 @@ fn what_has_never_answered_gets_no_alert() {
 #[test]
 fn unreachable_service_is_urgent_only_if_its_host_is_offline() {
     let site = Site::set_up(export);
-    let said = ["today", "homes cannot be reached", "firewall"];
+    let said = [
+        "today",
+        "homes cannot be reached",
+        "may be unable to use",
+        "firewall",
+    ];
     assert_says(
         &third_pass(&site, port(HOMES, Unreachable)),
         &said,
@@ -154,7 +159,7 @@ fn restart_of_another_service_is_no_news_but_its_outage_is() {
     site.play(1, |_| {});
     assert_says(
         &third_pass(&site, port(INGRESS, Silent)),
-        &[URGENT, "backup"],
+        &[URGENT, "ceph orch restart ingress.nfs.backup"],
         &[],
     );
 }
@@ -168,6 +173,29 @@ fn move_and_removal_send_no_mail() {
         site.play(2, port(5, Silent)) + &site.play(20, remove_all),
         ""
     );
+}
+
+#[test]
+fn no_firewall_is_blamed_if_all_servers_refuse() {
+    let faults = [
+        (INGRESS, Unreachable),
+        (BACKUP[0], Silent),
+        (BACKUP[1], Silent),
+    ];
+    let mail = third_pass(&Site::set_up(export), |it| it.nfs_faults.extend(faults));
+    assert_says(&mail, &[URGENT], &["firewall"]);
+}
+
+#[test]
+fn failed_move_of_one_server_of_two_is_no_all_clear() {
+    let site = Site::set_up(export);
+    assert_says(&site.play(16, port(BACKUP[0], Silent)), &["1 of 2"], &[]);
+    site.play(0, port(5, Silent));
+    let after_move = site.play(10, |world| {
+        world.answers.get_mut(LIST).unwrap()["backup"]["backend"][0] = server("node1", 5);
+    });
+    assert_eq!(after_move, "");
+    assert_says(&site.play(5, port(5, Answered)), &["answers again"], &[]);
 }
 
 #[test]
@@ -192,7 +220,11 @@ fn acknowledgement_retires_no_service_but_its_removal_does() {
     site.cluster.run(&["ack", "health"]).exits(0);
     site.play(10, |_| {});
     site.cluster.run(&["status", "--nagios"]).exits(2);
-    assert_says(&site.play(10, remove_all), &[], &["answers again", URGENT]);
+    assert_says(
+        &site.play(10, remove_all),
+        &["no longer expected"],
+        &["answers again", URGENT],
+    );
     site.cluster.run(&["status", "--nagios"]).exits(0);
 }
 
