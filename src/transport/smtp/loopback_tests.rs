@@ -231,7 +231,7 @@ fn storage() -> Login {
 fn session(relay: Relay) -> Session {
     Session::new(
         relay,
-        Resolver::new(jiff::Timestamp::UNIX_EPOCH),
+        super::Resolver::new(jiff::Timestamp::UNIX_EPOCH),
         Log::new(Priority::Error, false),
     )
 }
