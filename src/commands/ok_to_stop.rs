@@ -12,7 +12,7 @@ use crate::monitor::cluster::Cluster;
 use crate::monitor::foresight::Layout;
 use crate::monitor::foresight::stopping::watch::sample_of_osds;
 use crate::monitor::foresight::stopping::watch::{Outcome, Watch};
-use crate::monitor::foresight::stopping::{Obstacle, Verdict};
+use crate::monitor::foresight::stopping::{StopObstacle, StopVerdict};
 use crate::monitor::memory::osd_reports::{Look, OsdReports};
 use crate::monitor::timing::LOOK_PAUSE;
 use crate::pass::observe::survey_now;
@@ -59,7 +59,7 @@ pub(crate) fn ok_to_stop(
 }
 
 /// A yes that is being confirmed may come after the time of `--wait`.
-fn decide(context: &Context, options: &cli::OkToStop) -> Result<Verdict, CommandError> {
+fn decide(context: &Context, options: &cli::OkToStop) -> Result<StopVerdict, CommandError> {
     let begin = Instant::now();
     let mut progress = Progress {
         context,
@@ -147,7 +147,7 @@ fn look(
     liveness: &mut Liveness,
     nodes: &[String],
     limit: Duration,
-) -> Verdict {
+) -> StopVerdict {
     let session = context.ceph();
     match survey_now(context, &session, limit) {
         Ok(mut survey) => {
@@ -156,7 +156,7 @@ fn look(
             let layout = Layout::new(&survey, cluster, &checks.hosts);
             layout.may_stop(nodes, |code| checks.ignores(code), context.current_time())
         }
-        Err(error) => Verdict::without_answer(format!("{error:#}")),
+        Err(error) => StopVerdict::without_answer(format!("{error:#}")),
     }
 }
 
@@ -170,9 +170,12 @@ pub(crate) fn warn_before_stop(context: &Context, cluster: &Cluster, nodes: &[St
         nodes,
         WARNING_LIMIT.min(context.settings.ceph.timeout),
     );
-    let is_news = |it: &&Obstacle| {
+    let is_news = |it: &&StopObstacle| {
         !verdict.is_already_down
-            && !matches!(it, Obstacle::UnknownNode { .. } | Obstacle::UnknownOsd(_))
+            && !matches!(
+                it,
+                StopObstacle::UnknownNode { .. } | StopObstacle::UnknownOsd(_)
+            )
     };
     for obstacle in verdict.obstacles().filter(is_news) {
         let text = describe(obstacle, &context.english);
@@ -198,7 +201,7 @@ impl Progress<'_> {
         ));
     }
 
-    fn show(&mut self, verdict: &Verdict) {
+    fn show(&mut self, verdict: &StopVerdict) {
         let kinds: Vec<&str> = verdict.obstacles().map(stopping::kind).collect();
         let is_repetition = |(at, shown): &(Instant, Vec<&str>)| {
             *shown == kinds && at.elapsed() < PROGRESS_INTERVAL

@@ -14,7 +14,7 @@ use super::render::webhook_message::{WebhookMessage, to_plain_texts};
 use super::{Notification, SenderSettings, delay_notes, footer};
 use crate::monitor::problems::entity::{ContactKind, Entity};
 use crate::monitor::problems::incident::Ack;
-use crate::monitor::problems::osd_cause::Reason;
+use crate::monitor::problems::osd_cause::DownReason;
 use crate::monitor::problems::problem::ProblemDetail;
 use crate::monitor::timing::{LONG_REST, UNREACHED_FOR};
 use crate::monitor::{Category, Topic, age};
@@ -178,8 +178,9 @@ impl Layout<'_> {
             .iter()
             .map(|(it, _)| it)
             .filter(|(it, _)| it.osd().is_some());
-        let is_all_said = osds
-            .all(|(it, osd)| cause.explained.contains(it) || osd.cause.reason() == Reason::Unknown);
+        let is_all_said = osds.all(|(it, osd)| {
+            cause.explained.contains(it) || osd.cause.reason() == DownReason::Unknown
+        });
         let explained = if is_all_said {
             &cause.explained
         } else {

@@ -9,7 +9,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::deadlines::SendReason;
-use super::extent::Extent;
+use super::extent::OutageExtent;
 use super::log::{LastNotified, ProblemList, recipient_key};
 use crate::config::{CheckName, Recipient, Severity, Wake};
 use crate::monitor::memory::topology::Topology;
@@ -279,7 +279,7 @@ impl<'a> ProblemDiff<'a> {
             .iter()
             .filter(|(_, it)| is_wanted(it) || !has_returned(it));
         let wrong = new.chain(unresolved).filter(|(_, it)| it.is_active());
-        Extent::measure(wrong.copied(), topology)
+        OutageExtent::measure(wrong.copied(), topology)
             .without_nodes(self.nodes_after_their_osds())
             .growth_since(&self.reported_extent(last_notified, topology))
     }
@@ -303,11 +303,11 @@ impl<'a> ProblemDiff<'a> {
 
     /// Returns the extent that the recipient knows about. An earlier release did not record it, but
     /// the problems that its mail listed show it.
-    fn reported_extent(&self, last_notified: &LastNotified, topology: &Topology) -> Extent {
-        if last_notified.extent != Extent::default() {
+    fn reported_extent(&self, last_notified: &LastNotified, topology: &Topology) -> OutageExtent {
+        if last_notified.extent != OutageExtent::default() {
             return last_notified.extent.clone();
         }
-        Extent::measure(self.unchanged.iter().copied(), topology)
+        OutageExtent::measure(self.unchanged.iter().copied(), topology)
     }
 
     pub(crate) fn digest(&self) -> u64 {

@@ -43,7 +43,7 @@ impl ClientService {
 /// moves from one machine to the next, as in a rolling restart, does not grow.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Extent {
+pub struct OutageExtent {
     /// Machines that are down or have an OSD that is down. OSDs without a host count as one.
     #[serde(skip_serializing_if = "is_default")]
     machines: usize,
@@ -61,7 +61,7 @@ pub struct Extent {
     services: BTreeSet<ClientService>,
 }
 
-impl Extent {
+impl OutageExtent {
     pub(crate) fn measure<'a>(
         problems: impl IntoIterator<Item = (&'a Entity, &'a Problem)>,
         topology: &Topology,
@@ -80,7 +80,7 @@ impl Extent {
             let dark = topology.machines_without_osds_up();
             whole.extend(machines.iter().flatten().filter(|it| dark.contains(**it)));
         }
-        Extent {
+        OutageExtent {
             machines: machines.len(),
             whole_machines: whole.len(),
             nodes,
@@ -100,8 +100,8 @@ impl Extent {
     }
 
     /// Returns the smallest extent that neither of the two exceeds.
-    pub(crate) fn union(&self, other: &Extent) -> Self {
-        Extent {
+    pub(crate) fn union(&self, other: &OutageExtent) -> Self {
+        OutageExtent {
             machines: self.machines.max(other.machines),
             whole_machines: self.whole_machines.max(other.whole_machines),
             nodes: self.nodes.max(other.nodes),
@@ -110,7 +110,7 @@ impl Extent {
     }
 
     /// Returns the send reason for an outage that is larger than `reported`.
-    pub(super) fn growth_since(&self, reported: &Extent) -> Option<SendReason> {
+    pub(super) fn growth_since(&self, reported: &OutageExtent) -> Option<SendReason> {
         if self.whole_machines > reported.whole_machines || self.nodes > reported.nodes {
             return Some(SendReason::LargerOutage);
         }

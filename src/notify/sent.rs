@@ -4,7 +4,7 @@ use jiff::Timestamp;
 
 use super::deadlines::SendReason;
 use super::diff::ProblemDiff;
-use super::extent::Extent;
+use super::extent::OutageExtent;
 use super::log::{Claims, LastNotified, NotificationLog, SentMail, recipient_key};
 use super::news::Comparison;
 use super::on_call::Call;
@@ -91,7 +91,7 @@ impl SentMail {
             is_reminder: mail.kind == MailKind::Reminder,
             is_on_call: mail.send_reason.is_some_and(SendReason::is_on_call),
             is_good_news: found.is_good_news(),
-            extent: Extent::measure(diff.active(), &cluster.topology).with_harms(&harms),
+            extent: OutageExtent::measure(diff.active(), &cluster.topology).with_harms(&harms),
             harms: Some(harms),
             alarm: last_notified.alarm_after_mail(topic, cluster.assessment()),
             open_alerts,

@@ -6,7 +6,7 @@ use crate::i18n::Catalog;
 use crate::monitor::diagnosis::margins::PoolMargin;
 use crate::monitor::foresight::services::ServiceKind;
 use crate::monitor::foresight::stopping::health::Complaint;
-use crate::monitor::foresight::stopping::{Obstacle, Verdict};
+use crate::monitor::foresight::stopping::{StopObstacle, StopVerdict};
 use crate::monitor::problems::entity::Name;
 use crate::terminal::Style;
 use crate::text::{count, format_duration, list_first, one_line, sanitize_name};
@@ -22,7 +22,7 @@ pub(crate) fn name_nodes(nodes: &[String]) -> String {
 }
 
 pub(crate) fn render(
-    verdict: &Verdict,
+    verdict: &StopVerdict,
     nodes: &[String],
     style: &Style,
     catalog: &Catalog,
@@ -57,8 +57,12 @@ pub(crate) fn render(
     }
     if !verdict.lasting.is_empty() {
         text += "Waiting cannot help.";
-        let is_built_so =
-            |it: &Obstacle| matches!(it, Obstacle::PoolStops(_) | Obstacle::ServiceStops(_));
+        let is_built_so = |it: &StopObstacle| {
+            matches!(
+                it,
+                StopObstacle::PoolStops(_) | StopObstacle::ServiceStops(_)
+            )
+        };
         if verdict.lasting.iter().any(is_built_so) {
             text += " For remedies: petanotify risks";
         }
@@ -72,31 +76,31 @@ pub(crate) fn quote(complaint: &Complaint) -> String {
 }
 
 /// Returns the name for `--json`.
-pub(crate) fn kind(obstacle: &Obstacle) -> &'static str {
+pub(crate) fn kind(obstacle: &StopObstacle) -> &'static str {
     match obstacle {
-        Obstacle::UnknownNode { .. } | Obstacle::UnknownOsd(_) => "unknown-node",
-        Obstacle::Unknown(..)
-        | Obstacle::PoolUncertain(_)
-        | Obstacle::SiteUncertain { .. }
-        | Obstacle::NotUnderstood(_) => "cannot-tell",
-        Obstacle::PoolStops(_) => "pool-stops",
-        Obstacle::ServiceStops(lost) => lost.kind.as_str(),
-        Obstacle::Nodown => "nodown",
-        Obstacle::GroupsDamaged(_) => "damaged",
-        Obstacle::TooFewPlaces(_)
-        | Obstacle::OsdsDown(_)
-        | Obstacle::OsdsUnresponsive(_)
-        | Obstacle::NodesDown(_)
-        | Obstacle::MembersDown(..)
-        | Obstacle::ConsulUnsettled
-        | Obstacle::GroupsUnhealed(_)
-        | Obstacle::Unhealthy(_)
-        | Obstacle::Changed(_)
-        | Obstacle::SlowLook(_) => "not-healed",
+        StopObstacle::UnknownNode { .. } | StopObstacle::UnknownOsd(_) => "unknown-node",
+        StopObstacle::Unknown(..)
+        | StopObstacle::PoolUncertain(_)
+        | StopObstacle::SiteUncertain { .. }
+        | StopObstacle::NotUnderstood(_) => "cannot-tell",
+        StopObstacle::PoolStops(_) => "pool-stops",
+        StopObstacle::ServiceStops(lost) => lost.kind.as_str(),
+        StopObstacle::Nodown => "nodown",
+        StopObstacle::GroupsDamaged(_) => "damaged",
+        StopObstacle::TooFewPlaces(_)
+        | StopObstacle::OsdsDown(_)
+        | StopObstacle::OsdsUnresponsive(_)
+        | StopObstacle::NodesDown(_)
+        | StopObstacle::MembersDown(..)
+        | StopObstacle::ConsulUnsettled
+        | StopObstacle::GroupsUnhealed(_)
+        | StopObstacle::Unhealthy(_)
+        | StopObstacle::Changed(_)
+        | StopObstacle::SlowLook(_) => "not-healed",
     }
 }
 
-pub(crate) fn describe(obstacle: &Obstacle, catalog: &Catalog) -> String {
+pub(crate) fn describe(obstacle: &StopObstacle, catalog: &Catalog) -> String {
     let list = |names: &[Name]| list_first(names.iter().map(Name::to_string), MAX_NAMES);
     let pool = |it: &PoolMargin| format!("pool {}", quote_word(catalog, &it.pool));
     let left = |it: &PoolMargin| {
@@ -108,61 +112,61 @@ pub(crate) fn describe(obstacle: &Obstacle, catalog: &Catalog) -> String {
         format!("{} of {} {copies}", it.left, it.size)
     };
     match obstacle {
-        Obstacle::UnknownNode { name, nearest } => {
+        StopObstacle::UnknownNode { name, nearest } => {
             let hint = nearest.as_ref().map(|it| format!("; the nearest is {it}"));
             format!("no node is called {name}{}", hint.unwrap_or_default())
         }
-        Obstacle::UnknownOsd(id) => format!("there is no {id}"),
-        Obstacle::SiteUncertain { kind, machines } => format!(
+        StopObstacle::UnknownOsd(id) => format!("there is no {id}"),
+        StopObstacle::SiteUncertain { kind, machines } => format!(
             "cannot tell: clients may depend on {}, which CRUSH has in no {kind}",
             list(machines)
         ),
-        Obstacle::Unhealthy(it) => format!("clients are affected or in danger: {}", quote(it)),
-        Obstacle::NotUnderstood(it) => {
+        StopObstacle::Unhealthy(it) => format!("clients are affected or in danger: {}", quote(it)),
+        StopObstacle::NotUnderstood(it) => {
             format!(
                 "cannot tell what this error means for clients: {}",
                 quote(it)
             )
         }
-        Obstacle::Unknown(None, why) => format!("cannot tell: {}", one_line(why)),
-        Obstacle::Unknown(Some(part), why) => {
+        StopObstacle::Unknown(None, why) => format!("cannot tell: {}", one_line(why)),
+        StopObstacle::Unknown(Some(part), why) => {
             format!("cannot judge {}: {}", name_part(*part), one_line(why))
         }
-        Obstacle::PoolStops(it) => format!(
+        StopObstacle::PoolStops(it) => format!(
             "the clients of {} would stop: {} would be left, and min_size is {}",
             pool(it),
             left(it),
             it.min_size
         ),
-        Obstacle::PoolUncertain(it) => format!(
+        StopObstacle::PoolUncertain(it) => format!(
             "cannot judge {}: {} would be left, and for this pool it matters which",
             pool(it),
             left(it)
         ),
-        Obstacle::ServiceStops(it) => {
+        StopObstacle::ServiceStops(it) => {
             describe_service(catalog, it.kind, &[&it.subject], (it.left, it.all))
         }
-        Obstacle::Nodown => {
+        StopObstacle::Nodown => {
             "the flag nodown is set, so clients would wait for OSDs that have stopped".to_owned()
         }
-        Obstacle::TooFewPlaces(it) => format!(
+        StopObstacle::TooFewPlaces(it) => format!(
             "{} cannot heal: its CRUSH rule has places for {}",
             pool(it),
             left(it)
         ),
-        Obstacle::OsdsDown(ids) => format!(
+        StopObstacle::OsdsDown(ids) => format!(
             "{} down: {}",
             count(ids.len(), "OSD"),
             format_osd_ids(catalog, ids)
         ),
-        Obstacle::OsdsUnresponsive(ids) => format!(
+        StopObstacle::OsdsUnresponsive(ids) => format!(
             "no reports from {} and no other sign of life, although Ceph's map says up",
             format_osd_ids(catalog, ids)
         ),
-        Obstacle::NodesDown(names) => {
+        StopObstacle::NodesDown(names) => {
             format!("{} down: {}", count(names.len(), "node"), list(names))
         }
-        Obstacle::MembersDown(kind, names) => {
+        StopObstacle::MembersDown(kind, names) => {
             let what = match kind {
                 ServiceKind::Monitors => "monitors out of the quorum",
                 ServiceKind::Consul => "Consul's servers down",
@@ -173,17 +177,17 @@ pub(crate) fn describe(obstacle: &Obstacle, catalog: &Catalog) -> String {
             };
             format!("{what}: {}", list(names))
         }
-        Obstacle::ConsulUnsettled => {
+        StopObstacle::ConsulUnsettled => {
             "Consul has no leader, or does not count all its servers yet".to_owned()
         }
-        Obstacle::GroupsUnhealed(number) => format!(
+        StopObstacle::GroupsUnhealed(number) => format!(
             "{} not active with all copies",
             count(*number, "placement group")
         ),
-        Obstacle::GroupsDamaged(number) => {
+        StopObstacle::GroupsDamaged(number) => {
             format!("{} with a damaged copy", count(*number, "placement group"))
         }
-        Obstacle::Changed(part) => {
+        StopObstacle::Changed(part) => {
             let what = match part {
                 Part::Placement => "an OSD has just started or stopped".to_owned(),
                 Part::Monitors => "the monitors have just held an election".to_owned(),
@@ -192,7 +196,7 @@ pub(crate) fn describe(obstacle: &Obstacle, catalog: &Catalog) -> String {
             };
             format!("{what}, so the cluster is not at rest")
         }
-        Obstacle::SlowLook(took) => format!(
+        StopObstacle::SlowLook(took) => format!(
             "the cluster took {} to answer, so a daemon may have just failed",
             format_duration(*took)
         ),

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use super::action::Step;
 use super::causes::Explanation;
-use super::evidence::Evidence;
+use super::evidence::QuotedEvidence;
 use super::notes::Notes;
 use super::outline::Outline;
 use super::reader::{Occasion, Reader, Watcher};
@@ -17,7 +17,7 @@ pub(crate) struct Brief<'a> {
     pub outline: Outline<'a>,
     pub explanation: Explanation<'a>,
     pub steps: Vec<Step>,
-    pub evidence: Evidence<'a>,
+    pub evidence: QuotedEvidence<'a>,
     pub notes: Notes<'a>,
 }
 
@@ -26,7 +26,7 @@ impl<'a> Brief<'a> {
         Brief {
             explanation: Explanation::of(&outline, watcher),
             steps: steps::plan(&outline, watcher),
-            evidence: Evidence::of(&outline),
+            evidence: QuotedEvidence::of(&outline),
             notes: Notes::of(&outline),
             outline,
         }

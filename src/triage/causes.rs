@@ -26,7 +26,7 @@ use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::filling::Filling;
 use crate::monitor::problems::finding::Finding;
 use crate::monitor::problems::iscsi_fault::IscsiFault;
-use crate::monitor::problems::osd_cause::Reason;
+use crate::monitor::problems::osd_cause::DownReason;
 use crate::monitor::problems::problem::ProblemDetail;
 use crate::monitor::situation::Quorum;
 use crate::notify::diff::ProblemRef;
@@ -173,7 +173,7 @@ pub(crate) struct OsdsDown<'a> {
 #[derive(Debug)]
 pub(crate) enum OsdReason<'a> {
     SharedDisk(SuspectDisk<'a>),
-    /// The [`Reason`] that each of the OSDs has.
+    /// The [`DownReason`] that each of the OSDs has.
     Recorded,
     Unknown,
 }
@@ -296,7 +296,8 @@ fn cause_of<'a>(outline: &Outline<'a>, fault: &CauseGroup<'a>, watcher: Watcher<
 
 fn of_nodes<'a>(cluster: &'a Cluster, fault: &CauseGroup<'_>) -> Cause<'a> {
     let nodes = fault.entities.iter().filter_map(|(it, _)| it.node());
-    let is_clean = |(_, osd): &ProblemRef<'_>| osd.cause.reason() == Reason::Stopped(Stop::Orderly);
+    let is_clean =
+        |(_, osd): &ProblemRef<'_>| osd.cause.reason() == DownReason::Stopped(Stop::Orderly);
     Cause::Nodes(NodesDown {
         domains: fault.whole_domains(cluster),
         may_be_isolated: suspects::may_be_isolated(cluster),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 use crate::facts::{Disk, DiskRole, DownOsd, Stop};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::problems::entity::Name;
-use crate::monitor::problems::osd_cause::{OsdCause, Reason, common_crash_error};
+use crate::monitor::problems::osd_cause::{DownReason, OsdCause, common_crash_error};
 use crate::monitor::problems::problem::Problem;
 use crate::monitor::situation::Machine;
 use crate::notify::diff::ProblemRef;
@@ -48,8 +48,8 @@ impl<'a> SuspectDisk<'a> {
             });
         let common = common_crash_error(osds.iter().map(|(_, it)| &it.cause));
         let is_suspect = |(_, osd): &ProblemRef<'_>| match osd.cause.reason() {
-            Reason::DiskError(_) => true,
-            Reason::Stopped(Stop::Orderly) => false,
+            DownReason::DiskError(_) => true,
+            DownReason::Stopped(Stop::Orderly) => false,
             _ => {
                 osds.len() <= MAX_WITHOUT_ERROR
                     && osd.cause.equal_crashes.is_none()
@@ -80,12 +80,12 @@ pub(crate) fn osds_with_own_reason<'a>(
 ) -> Vec<ProblemRef<'a>> {
     let mut osds = problems.to_vec();
     osds.retain(|(entity, osd)| {
-        let is_planned = matches!(osd.cause.reason(), Reason::Stopped(_))
+        let is_planned = matches!(osd.cause.reason(), DownReason::Stopped(_))
             && !osd.needs_new_disk()
             && (osd.machine.as_ref()).is_some_and(|it| cluster.maintenance_mode.covers(&it.0));
         entity.osd().is_some()
             && !is_planned
-            && !(osd.cause.reason() == Reason::Stopped(Stop::Silent)
+            && !(osd.cause.reason() == DownReason::Stopped(Stop::Silent)
                 && is_on_dead_node(cluster, osd))
     });
     osds
@@ -117,17 +117,17 @@ fn osds_that_failed_alone<'a>(
 /// Returns whether an OSD was shut down cleanly, and is not expected back, as after
 /// `ceph orch osd rm --replace`.
 pub(crate) fn is_retired(osd: &Problem) -> bool {
-    osd.cause.reason() == Reason::Stopped(Stop::Orderly)
+    osd.cause.reason() == DownReason::Stopped(Stop::Orderly)
         && osd.detail.osd().is_some_and(DownOsd::is_destroyed)
 }
 
 /// Groups OSDs by why they are down, the most telling reason first. Leaves out those without one.
 pub(crate) fn by_reason<'a>(osds: &[ProblemRef<'a>]) -> Vec<Vec<ProblemRef<'a>>> {
     let common = common_crash_error(osds.iter().map(|(_, it)| &it.cause));
-    let mut groups: BTreeMap<(Reason, bool, bool), Vec<ProblemRef<'a>>> = BTreeMap::new();
+    let mut groups: BTreeMap<(DownReason, bool, bool), Vec<ProblemRef<'a>>> = BTreeMap::new();
     for osd in osds
         .iter()
-        .filter(|(_, it)| it.cause.reason() != Reason::Unknown)
+        .filter(|(_, it)| it.cause.reason() != DownReason::Unknown)
     {
         let cause = &osd.1.cause;
         let is_common = common.is_some() && cause.crash_error.as_deref() == common;

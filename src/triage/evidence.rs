@@ -10,7 +10,7 @@ use crate::monitor::problems::entity::Entity;
 use crate::notify::diff::ProblemRef;
 
 #[derive(Debug)]
-pub(crate) struct Evidence<'a> {
+pub(crate) struct QuotedEvidence<'a> {
     pub crashes: Crashes<'a>,
     /// The new problems, and the health checks that show how clients suffer.
     pub problems: Vec<QuotedProblem<'a>>,
@@ -41,13 +41,13 @@ pub(crate) struct Warning<'a> {
     pub details: &'a [String],
 }
 
-impl<'a> Evidence<'a> {
+impl<'a> QuotedEvidence<'a> {
     pub(super) fn of(outline: &Outline<'a>) -> Self {
         let assessment = outline.cluster.assessment();
         let warnings = explanatory_warnings(outline);
         let is_slow = assessment.pool_access() == ClientAccess::Waiting
             || assessment.consequences.has(Restriction::SlowRequests);
-        Evidence {
+        QuotedEvidence {
             crashes: crashes(outline, &warnings),
             problems: quoted_problems(outline),
             warnings,

@@ -29,7 +29,7 @@ use crate::monitor::Category;
 use crate::monitor::codes::CodeStep;
 use crate::monitor::harm::{HarmKind, Urgency};
 use crate::monitor::problems::entity::Entity;
-use crate::monitor::problems::osd_cause::Reason;
+use crate::monitor::problems::osd_cause::DownReason;
 use crate::notify::diff::ProblemRef;
 
 pub(super) fn plan(outline: &Outline<'_>, watcher: Watcher<'_>) -> Vec<Step> {
@@ -217,7 +217,7 @@ fn read_crash_reports(outline: &Outline<'_>) -> Option<CodeStep> {
         osd.cause.crash_error.is_some()
             || matches!(
                 osd.cause.reason(),
-                Reason::DiskError(_) | Reason::Stopped(Stop::Orderly)
+                DownReason::DiskError(_) | DownReason::Stopped(Stop::Orderly)
             )
     };
     let mut osds = outline.cluster.active(Category::Osds).peekable();

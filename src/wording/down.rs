@@ -11,7 +11,7 @@ use super::times::group_by_time;
 use crate::i18n::Catalog;
 use crate::monitor::age;
 use crate::monitor::problems::entity::{Entity, Name};
-use crate::monitor::problems::osd_cause::Reason;
+use crate::monitor::problems::osd_cause::DownReason;
 use crate::monitor::problems::problem::Problem;
 use crate::monitor::timing::SAME_FAILURE_WINDOW;
 use crate::notify::diff::ProblemRef;
@@ -169,7 +169,7 @@ impl LineWriter<'_> {
             .collect();
         let reason_of = |(entity, osd): ProblemRef<'_>| {
             Some(osd.cause.reason())
-                .filter(|it| *it != Reason::Unknown && !notes.explained.contains(entity))
+                .filter(|it| *it != DownReason::Unknown && !notes.explained.contains(entity))
         };
         let disk_of = |(entity, _): ProblemRef<'_>| notes.disks.get(entity);
         let mut groups = Vec::new();
@@ -256,7 +256,7 @@ impl LineWriter<'_> {
 
 /// Returns `false` for an OSD that had been down long before its node, or has a cause of its own.
 fn has_failed_with(node: &Problem, osd: &Problem) -> bool {
-    age(osd.since, node.since) < SAME_FAILURE_WINDOW && osd.cause.reason() < Reason::Crashed
+    age(osd.since, node.since) < SAME_FAILURE_WINDOW && osd.cause.reason() < DownReason::Crashed
 }
 
 fn group_by<'a, K: Ord>(

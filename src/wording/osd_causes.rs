@@ -13,7 +13,7 @@ use crate::i18n::Catalog;
 use crate::monitor::Category;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::problems::entity::Name;
-use crate::monitor::problems::osd_cause::{OsdCause, Reason, common_crash_error};
+use crate::monitor::problems::osd_cause::{DownReason, OsdCause, common_crash_error};
 use crate::notify::diff::ProblemRef;
 use crate::text::{format_clock_time, one_line, sanitize_name};
 use crate::tr;
@@ -57,15 +57,15 @@ pub(crate) fn describe_reason(
     let causes = || group.iter().map(|(_, it)| &it.cause);
     let common = common_crash_error(causes());
     Some(match group.first()?.1.cause.reason() {
-        Reason::Unknown => return None,
-        Reason::Unresponsive => tr!(catalog, "osds-unresponsive", ids, number, place),
-        Reason::Stopped(_) if group.iter().all(|(_, it)| is_retired(it)) => {
+        DownReason::Unknown => return None,
+        DownReason::Unresponsive => tr!(catalog, "osds-unresponsive", ids, number, place),
+        DownReason::Stopped(_) if group.iter().all(|(_, it)| is_retired(it)) => {
             tr!(catalog, "osds-destroyed", ids, number, place)
         }
-        Reason::Stopped(Stop::Silent) if do_machines_run => {
+        DownReason::Stopped(Stop::Silent) if do_machines_run => {
             tr!(catalog, "osds-hang", ids, number, place)
         }
-        Reason::Stopped(stop) => {
+        DownReason::Stopped(stop) => {
             let is_of_host = stop == Stop::Silent && number > 1 && host.is_some();
             let stop = if is_of_host {
                 "SilentHost"
@@ -75,19 +75,19 @@ pub(crate) fn describe_reason(
             let host = host.map(sanitize_name).unwrap_or_default();
             tr!(catalog, "osds-stopped", ids, number, stop, place, host)
         }
-        Reason::Crashed
+        DownReason::Crashed
             if common.is_some() && causes().all(|it| it.crash_error.as_deref() == common) =>
         {
             let hosts = list_hosts(catalog, &hosts_of(catalog, group), 2);
             tr!(catalog, "osds-crashed-alike", number, place = hosts, time)
         }
-        Reason::Crashed => match causes().next().and_then(|it| it.equal_crashes) {
+        DownReason::Crashed => match causes().next().and_then(|it| it.equal_crashes) {
             Some(times) if number == 1 => {
                 tr!(catalog, "osd-crashed-repeatedly", ids, place, times, time)
             }
             _ => tr!(catalog, "osds-crashed", ids, place, number, time),
         },
-        Reason::DiskError(role) => {
+        DownReason::DiskError(role) => {
             let disk = describe_role(catalog, role);
             tr!(catalog, "osds-disk-error", ids, place, number, time, disk)
         }
@@ -95,13 +95,13 @@ pub(crate) fn describe_reason(
 }
 
 /// Returns, for example, `crashed`.
-pub(super) fn describe_reason_briefly(catalog: &Catalog, reason: Reason) -> Option<String> {
+pub(super) fn describe_reason_briefly(catalog: &Catalog, reason: DownReason) -> Option<String> {
     let reason = match reason {
-        Reason::Unknown => return None,
-        Reason::Stopped(stop) => stop.selector(),
-        Reason::Unresponsive => Stop::Silent.selector(),
-        Reason::Crashed => "Crashed",
-        Reason::DiskError(_) => "DiskError",
+        DownReason::Unknown => return None,
+        DownReason::Stopped(stop) => stop.selector(),
+        DownReason::Unresponsive => Stop::Silent.selector(),
+        DownReason::Crashed => "Crashed",
+        DownReason::DiskError(_) => "DiskError",
     };
     Some(tr!(catalog, "down-reason", reason))
 }

@@ -5,7 +5,7 @@ use super::top::Causes;
 use crate::mail::render::blocks::{Block, Quote};
 use crate::text::one_line;
 use crate::tr;
-use crate::triage::evidence::{Crashes, Evidence, QuotedProblem, Warning};
+use crate::triage::evidence::{Crashes, QuotedEvidence, QuotedProblem, Warning};
 use crate::wording::lines::LineWriter;
 use crate::wording::osd_causes::describe_crash_errors;
 
@@ -15,7 +15,11 @@ const MAX_WARNINGS: usize = 4;
 /// A mail quotes at most this many of the health checks that it is about.
 const MAX_CHECKS: usize = 10;
 
-pub(super) fn block(writer: LineWriter<'_>, evidence: &Evidence<'_>, causes: &Causes<'_>) -> Block {
+pub(super) fn block(
+    writer: LineWriter<'_>,
+    evidence: &QuotedEvidence<'_>,
+    causes: &Causes<'_>,
+) -> Block {
     let catalog = writer.catalog;
     let crashes = match &evidence.crashes {
         Crashes::OfOsds(osds) => describe_crash_errors(catalog, osds),

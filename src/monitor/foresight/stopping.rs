@@ -33,7 +33,7 @@ const LASTING_ERRORS: [&str; 4] = [
 ];
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Obstacle {
+pub(crate) enum StopObstacle {
     UnknownNode {
         name: Name,
         nearest: Option<Name>,
@@ -73,10 +73,10 @@ pub(crate) enum Obstacle {
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Verdict {
+pub(crate) struct StopVerdict {
     /// Only a change of the cluster removes these.
-    pub lasting: Vec<Obstacle>,
-    pub passing: Vec<Obstacle>,
+    pub lasting: Vec<StopObstacle>,
+    pub passing: Vec<StopObstacle>,
     /// Set if no manager would be left. Clients do not need one.
     pub stops_last_manager: bool,
     /// Set if nothing runs on the nodes any more.
@@ -89,8 +89,8 @@ pub(crate) struct Verdict {
     blind_time: Duration,
 }
 
-impl Verdict {
-    pub(crate) fn obstacles(&self) -> impl Iterator<Item = &Obstacle> {
+impl StopVerdict {
+    pub(crate) fn obstacles(&self) -> impl Iterator<Item = &StopObstacle> {
         self.lasting.iter().chain(&self.passing)
     }
 
@@ -100,17 +100,17 @@ impl Verdict {
 
     /// Returns the verdict for a cluster that has not answered.
     pub(crate) fn without_answer(error: String) -> Self {
-        let mut verdict = Verdict::default();
+        let mut verdict = StopVerdict::default();
         verdict.add_unknown(None, error);
         verdict
     }
 
     fn add_unknown(&mut self, part: Option<Part>, why: String) {
         let is_lasting = LASTING_ERRORS.iter().any(|it| why.contains(it));
-        self.add(Obstacle::Unknown(part, why), is_lasting);
+        self.add(StopObstacle::Unknown(part, why), is_lasting);
     }
 
-    fn add(&mut self, obstacle: Obstacle, is_lasting: bool) {
+    fn add(&mut self, obstacle: StopObstacle, is_lasting: bool) {
         let list = if is_lasting {
             &mut self.lasting
         } else {
@@ -127,13 +127,13 @@ impl Layout<'_> {
         names: &[String],
         is_ignored: impl Fn(&str) -> bool,
         now: Timestamp,
-    ) -> Verdict {
+    ) -> StopVerdict {
         let map = &self.survey.osd_map;
-        let mut verdict = Verdict {
+        let mut verdict = StopVerdict {
             marks: self.marks(),
             awaits_reports: self.survey.awaits_reports,
             blind_time: self.blind_time(),
-            ..Verdict::default()
+            ..StopVerdict::default()
         };
         let mut unjudged = self.unjudged();
         unjudged.retain(|part, _| !matches!(part, Part::Room | Part::Managers));
@@ -171,13 +171,13 @@ impl Layout<'_> {
         }
         verdict
             .lasting
-            .extend(map.has_nodown.then_some(Obstacle::Nodown));
+            .extend(map.has_nodown.then_some(StopObstacle::Nodown));
         verdict.lasting.extend(self.pools_without_places());
         verdict.passing.extend(unhealed);
         let silent = &self.survey.silent_osds;
         verdict
             .passing
-            .extend((!silent.is_empty()).then(|| Obstacle::OsdsUnresponsive(silent.clone())));
+            .extend((!silent.is_empty()).then(|| StopObstacle::OsdsUnresponsive(silent.clone())));
         self.add_health(is_ignored, &mut verdict);
         for (part, why) in unjudged {
             verdict.add_unknown(Some(part), why);
@@ -198,7 +198,7 @@ impl Layout<'_> {
 
     /// Harm lasts if the cluster would suffer it even after it has healed. Its figures are those of
     /// the cluster as it is.
-    fn add_harm(&self, loss: &Loss, is_at_rest: bool, verdict: &mut Verdict) {
+    fn add_harm(&self, loss: &Loss, is_at_rest: bool, verdict: &mut StopVerdict) {
         let [healed, current] =
             [Starting::Healed, Starting::AsItIs].map(|it| self.without(loss, it));
         let is_harm = |it: &&PoolLoss<'_>| it.stops_clients() || it.is_uncertain();
@@ -209,9 +209,9 @@ impl Layout<'_> {
             for lost in after.pools.iter().filter(is_harm) {
                 let worst = current_pools.get(&lost.pool.name).unwrap_or(&lost);
                 let obstacle = if worst.stops_clients() {
-                    Obstacle::PoolStops
+                    StopObstacle::PoolStops
                 } else {
-                    Obstacle::PoolUncertain
+                    StopObstacle::PoolUncertain
                 };
                 if pools.insert(&lost.pool.name) {
                     verdict.add(obstacle(worst.margin.clone()), is_by_design);
@@ -225,7 +225,7 @@ impl Layout<'_> {
                     let is_same =
                         |it: &&ServiceLoss| it.kind == lost.kind && it.subject == lost.subject;
                     let worst = current.services.iter().find(is_same).unwrap_or(lost);
-                    verdict.add(Obstacle::ServiceStops(worst.clone()), is_lasting);
+                    verdict.add(StopObstacle::ServiceStops(worst.clone()), is_lasting);
                 }
             }
         }
@@ -237,7 +237,7 @@ impl Layout<'_> {
         loss: &Loss,
         kinds: &BTreeSet<Name>,
         is_at_rest: bool,
-        verdict: &mut Verdict,
+        verdict: &mut StopVerdict,
     ) {
         let all = &self.machines.all;
         let mut widest = loss.clone();
@@ -248,10 +248,10 @@ impl Layout<'_> {
                 continue;
             }
             widest = self.widen(widest, &unplaced);
-            let mut at_worst = Verdict::default();
+            let mut at_worst = StopVerdict::default();
             self.add_harm(&widest, is_at_rest, &mut at_worst);
             if !at_worst.is_yes() {
-                let doubt = Obstacle::SiteUncertain {
+                let doubt = StopObstacle::SiteUncertain {
                     kind: kind.clone(),
                     machines: unplaced.iter().map(|id| all[*id].name.clone()).collect(),
                 };
@@ -260,7 +260,7 @@ impl Layout<'_> {
         }
     }
 
-    fn add_health(&self, is_ignored: impl Fn(&str) -> bool, verdict: &mut Verdict) {
+    fn add_health(&self, is_ignored: impl Fn(&str) -> bool, verdict: &mut StopVerdict) {
         for (code, check) in &self.survey.health.checks {
             let complaint = Complaint {
                 code: code.into(),
@@ -270,16 +270,16 @@ impl Layout<'_> {
                 None => {}
                 Some(Meaning::Caution) => verdict.cautions.push(complaint),
                 Some(_) if is_ignored(code) => verdict.cautions.push(complaint),
-                Some(Meaning::Paused) => verdict.lasting.push(Obstacle::Unhealthy(complaint)),
-                Some(Meaning::Harm) => verdict.passing.push(Obstacle::Unhealthy(complaint)),
+                Some(Meaning::Paused) => verdict.lasting.push(StopObstacle::Unhealthy(complaint)),
+                Some(Meaning::Harm) => verdict.passing.push(StopObstacle::Unhealthy(complaint)),
                 Some(Meaning::NotUnderstood) => {
-                    verdict.passing.push(Obstacle::NotUnderstood(complaint));
+                    verdict.passing.push(StopObstacle::NotUnderstood(complaint));
                 }
             }
         }
     }
 
-    fn pools_without_places(&self) -> Option<Obstacle> {
+    fn pools_without_places(&self) -> Option<StopObstacle> {
         let (map, crush) = (&self.survey.osd_map, &self.survey.crush_map);
         let mut seen = BTreeSet::new();
         self.groups()
@@ -287,20 +287,21 @@ impl Layout<'_> {
             .filter(|(_, pool)| seen.insert((pool.crush_rule, pool.size)))
             .find_map(|(_, pool)| {
                 let places = placement::places_at_best(map, crush, pool)?;
-                (places < pool.size).then(|| Obstacle::TooFewPlaces(PoolMargin::new(pool, places)))
+                (places < pool.size)
+                    .then(|| StopObstacle::TooFewPlaces(PoolMargin::new(pool, places)))
             })
     }
 
     /// Returns what has not come back since the last stop or failure.
-    fn unhealed(&self) -> Vec<Obstacle> {
+    fn unhealed(&self) -> Vec<StopObstacle> {
         let survey = self.survey;
         let mut found = Vec::new();
         let nodes = survey.membership.iter().flat_map(|it| &it.nodes);
         let nodes = nodes.filter(|(_, presence)| **presence != Presence::Alive);
         let nodes: Vec<Name> = nodes.map(|(name, _)| name.into()).collect();
-        found.extend((!nodes.is_empty()).then_some(Obstacle::NodesDown(nodes)));
+        found.extend((!nodes.is_empty()).then_some(StopObstacle::NodesDown(nodes)));
         let osds = self.awaited_osds();
-        found.extend((!osds.is_empty()).then_some(Obstacle::OsdsDown(osds)));
+        found.extend((!osds.is_empty()).then_some(StopObstacle::OsdsDown(osds)));
         let mut down: BTreeMap<ServiceKind, BTreeSet<Name>> = BTreeMap::new();
         for service in &self.services {
             for member in service.members.iter().filter(|it| !it.is_up) {
@@ -315,18 +316,20 @@ impl Layout<'_> {
                 .is_some_and(|voters| voters < it.servers.len());
             it.leaderless.is_some() || (lacks_voters && !down.contains_key(&ServiceKind::Consul))
         });
-        found.extend(is_consul_unsettled.then_some(Obstacle::ConsulUnsettled));
+        found.extend(is_consul_unsettled.then_some(StopObstacle::ConsulUnsettled));
         let down = down.into_iter();
-        found.extend(down.map(|(kind, names)| Obstacle::MembersDown(kind, Vec::from_iter(names))));
+        found.extend(
+            down.map(|(kind, names)| StopObstacle::MembersDown(kind, Vec::from_iter(names))),
+        );
         let groups = || self.groups().map(|(group, _)| group);
         let unhealed =
             groups().filter(|it| !pg_states::is_whole(&it.state) || !has_all_osds(survey, it));
         if let number @ 1.. = unhealed.count() {
-            found.push(Obstacle::GroupsUnhealed(number));
+            found.push(StopObstacle::GroupsUnhealed(number));
         }
         let damaged = groups().filter(|it| pg_states::has_any(&it.state, &["inconsistent"]));
         if let number @ 1.. = damaged.count() {
-            found.push(Obstacle::GroupsDamaged(number));
+            found.push(StopObstacle::GroupsDamaged(number));
         }
         found
     }

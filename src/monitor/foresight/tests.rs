@@ -7,7 +7,7 @@ mod stopping;
 use jiff::Timestamp;
 
 use super::risks::{Findings, sort_worst_first};
-use super::stopping::Verdict;
+use super::stopping::StopVerdict;
 use super::*;
 use crate::config::Language;
 use crate::facts::{
@@ -333,7 +333,7 @@ impl Built {
         english
     }
 
-    fn verdict(&self, nodes: &[&str]) -> Verdict {
+    fn verdict(&self, nodes: &[&str]) -> StopVerdict {
         let nodes: Vec<String> = nodes.iter().map(ToString::to_string).collect();
         self.layout().may_stop(&nodes, |_| false, NOW)
     }

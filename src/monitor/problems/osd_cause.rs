@@ -48,7 +48,7 @@ pub struct OsdCause {
 /// The most precise thing that is known about an OSD that is down, from the least to the most
 /// telling.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Reason {
+pub(crate) enum DownReason {
     Unknown,
     Stopped(Stop),
     Unresponsive,
@@ -57,23 +57,23 @@ pub(crate) enum Reason {
 }
 
 impl OsdCause {
-    pub(crate) fn reason(&self) -> Reason {
+    pub(crate) fn reason(&self) -> DownReason {
         match (self.disk_error, self.crashed_at, self.stop) {
-            (Some(role), ..) => Reason::DiskError(role),
-            (None, Some(_), _) => Reason::Crashed,
-            _ if self.is_unresponsive => Reason::Unresponsive,
-            (None, None, Some(stop)) => Reason::Stopped(stop),
-            (None, None, None) => Reason::Unknown,
+            (Some(role), ..) => DownReason::DiskError(role),
+            (None, Some(_), _) => DownReason::Crashed,
+            _ if self.is_unresponsive => DownReason::Unresponsive,
+            (None, None, Some(stop)) => DownReason::Stopped(stop),
+            (None, None, None) => DownReason::Unknown,
         }
     }
 
     /// Returns how the OSD went down. After a crash its process has ended, whatever Ceph has logged.
     pub(crate) fn effective_stop(&self) -> Option<Stop> {
         match self.reason() {
-            Reason::Unknown => None,
-            Reason::Stopped(stop) => Some(stop),
-            Reason::Unresponsive => Some(Stop::Silent),
-            Reason::Crashed | Reason::DiskError(_) => Some(Stop::Ended),
+            DownReason::Unknown => None,
+            DownReason::Stopped(stop) => Some(stop),
+            DownReason::Unresponsive => Some(Stop::Silent),
+            DownReason::Crashed | DownReason::DiskError(_) => Some(Stop::Ended),
         }
     }
 

@@ -16,7 +16,7 @@ use crate::monitor::problems::finding::Finding;
 use crate::monitor::problems::incident::CategoryObservation;
 use crate::monitor::problems::problem::ProblemDetail;
 use crate::notify::diff::{ProblemDiff, Subscription};
-use crate::notify::extent::Extent;
+use crate::notify::extent::OutageExtent;
 use crate::notify::log::{LastNotified, SentMail};
 
 const DAY: i64 = 24 * 60;
@@ -154,7 +154,7 @@ impl Reader {
                 digest: 0,
                 is_reminder: kind == MailKind::Reminder,
                 is_good_news: comparison.is_good_news(),
-                extent: Extent::measure(topic_state.active(), &cluster.topology),
+                extent: OutageExtent::measure(topic_state.active(), &cluster.topology),
                 open_alerts: Default::default(),
             });
             let mailed = self.cluster.topics.get_mut(&topic).unwrap();

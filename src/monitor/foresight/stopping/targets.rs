@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::Obstacle;
+use super::StopObstacle;
 use crate::facts::OsdId;
 use crate::monitor::foresight::Layout;
 use crate::monitor::foresight::machines::{Loss, MachineId};
@@ -14,7 +14,7 @@ pub(super) struct Targets {
     pub loss: Loss,
     /// The types of the named sites, such as `rack`.
     pub site_kinds: BTreeSet<Name>,
-    pub unknown: Vec<Obstacle>,
+    pub unknown: Vec<StopObstacle>,
 }
 
 impl Layout<'_> {
@@ -25,7 +25,7 @@ impl Layout<'_> {
                 if self.survey.osd_map.osds.contains_key(&id) {
                     targets.loss.osds.insert(id);
                 } else {
-                    targets.unknown.push(Obstacle::UnknownOsd(id));
+                    targets.unknown.push(StopObstacle::UnknownOsd(id));
                 }
                 continue;
             }
@@ -65,11 +65,11 @@ impl Layout<'_> {
         loss
     }
 
-    fn unknown_name(&self, name: &str) -> Obstacle {
+    fn unknown_name(&self, name: &str) -> StopObstacle {
         let machines = self.machines.all.iter().map(|it| &it.name);
         let known = machines.chain(self.sites.iter().map(|it| &it.name));
         let nearest = most_similar(name, known.rev().map(|it| it.0.as_str()), machine_name);
-        Obstacle::UnknownNode {
+        StopObstacle::UnknownNode {
             name: name.into(),
             nearest: nearest.map(Name::from),
         }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::time::Duration;
 
-use super::{Obstacle, Verdict};
+use super::{StopObstacle, StopVerdict};
 use crate::facts::{OsdId, Part, Survey};
 use crate::monitor::diagnosis::placement::parents_of_osds;
 use crate::monitor::foresight::Layout;
@@ -31,7 +31,7 @@ pub(super) type Marks = BTreeSet<(Part, Mark)>;
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Outcome {
     /// A no, or a yes that has lasted.
-    Decided(Verdict),
+    Decided(StopVerdict),
     /// Nothing is in the way so far. That must still be true after this time.
     Unconfirmed(Duration),
 }
@@ -53,7 +53,7 @@ struct Calm {
 
 impl Watch {
     /// Adds a look. `time` is when it began and ended, on a clock that never jumps.
-    pub(crate) fn add(&mut self, mut verdict: Verdict, time: Range<Duration>) -> Outcome {
+    pub(crate) fn add(&mut self, mut verdict: StopVerdict, time: Range<Duration>) -> Outcome {
         let before = self.calm.take();
         if !verdict.is_yes() {
             return Outcome::Decided(verdict);
@@ -82,13 +82,13 @@ impl Watch {
 }
 
 impl Calm {
-    fn disturbances(&self, marks: &Marks) -> Vec<Obstacle> {
+    fn disturbances(&self, marks: &Marks) -> Vec<StopObstacle> {
         let changed = self.marks.symmetric_difference(marks);
         let parts: BTreeSet<Part> = changed.map(|(part, _)| *part).collect();
         // Relative, because a large cluster always answers slowly.
         let is_slow = self.slowest > self.fastest * 2 + SLOW_LOOK;
-        let slow = is_slow.then_some(Obstacle::SlowLook(self.slowest));
-        let changes = parts.into_iter().map(Obstacle::Changed);
+        let slow = is_slow.then_some(StopObstacle::SlowLook(self.slowest));
+        let changes = parts.into_iter().map(StopObstacle::Changed);
         changes.chain(slow).collect()
     }
 }

@@ -2,7 +2,7 @@ use std::time::Duration;
 
 use super::{BY_HOST, Built, NOW};
 use crate::facts::{Bucket, HealthCheck, HealthSeverity, OsdId, Part};
-use crate::monitor::foresight::stopping::Obstacle;
+use crate::monitor::foresight::stopping::StopObstacle;
 use crate::monitor::foresight::stopping::watch::{Outcome, Watch};
 
 const SERVERS: [&str; 3] = ["node1", "node2", "node3"];
@@ -38,7 +38,7 @@ fn look(watch: &mut Watch, built: &Built, begin: u64, end: u64) -> Outcome {
 }
 
 #[track_caller]
-fn obstacles(outcome: Outcome) -> Vec<Obstacle> {
+fn obstacles(outcome: Outcome) -> Vec<StopObstacle> {
     match outcome {
         Outcome::Decided(verdict) => verdict.obstacles().cloned().collect(),
         Outcome::Unconfirmed(left) => panic!("{left:?} are left"),
@@ -117,7 +117,7 @@ fn any_change_between_two_looks_spoils_the_yes() {
         look(&mut watch, &before(), 0, 0);
         assert_eq!(
             obstacles(look(&mut watch, &after, 33, 33)),
-            [Obstacle::Changed(part)]
+            [StopObstacle::Changed(part)]
         );
         assert_eq!(look(&mut watch, &after, 36, 36), unconfirmed(33));
     }
@@ -125,7 +125,7 @@ fn any_change_between_two_looks_spoils_the_yes() {
 
 #[test]
 fn slow_look_spoils_the_yes_unless_all_are_slow() {
-    let slow = [Obstacle::SlowLook(Duration::from_secs(9))];
+    let slow = [StopObstacle::SlowLook(Duration::from_secs(9))];
     for (first, second, expected) in [(1, 9, &slow[..]), (9, 1, &slow), (9, 14, &[])] {
         let (mut watch, sound) = (Watch::default(), Built::sound());
         look(&mut watch, &sound, 0, first);
