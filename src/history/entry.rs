@@ -9,7 +9,7 @@ use super::Describe;
 use super::event::{Event, EventKind, MAX_TEXT_CHARS, MailOutcome};
 use super::impact::{ClientEffect, DataEffect, PastImpact};
 use crate::monitor::cluster::Cluster;
-use crate::monitor::harm::{Harm, Urgency};
+use crate::monitor::harm::{HarmLevel, Urgency};
 use crate::monitor::problems::incident::Incident;
 use crate::monitor::{Topic, age};
 use crate::notify::diff::ProblemRef;
@@ -68,7 +68,7 @@ struct Progress {
     /// A hash of the problems and their effect. If it changes, the timeline gets an event.
     digest: u64,
     /// How bad the moment was that `cause` describes.
-    rank: Option<(Harm, Urgency, usize)>,
+    rank: Option<(HarmLevel, Urgency, usize)>,
     /// Since when no problem has been left.
     well_since: Option<Timestamp>,
 }
@@ -140,7 +140,7 @@ impl<'a> ProblemGroup<'a> {
                 && it
                     .detail
                     .effect()
-                    .is_none_or(|effect| effect.harm() >= Harm::Waiting)
+                    .is_none_or(|effect| effect.harm() >= HarmLevel::Waiting)
         });
         let last = symptoms.map(|(_, it)| it.last_onset()).max();
         last.filter(|_| self.effect.harms_clients())

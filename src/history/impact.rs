@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::monitor::Topic;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::harm::Harm;
+use crate::monitor::harm::HarmLevel;
 use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
 use crate::stored::is_default;
 
@@ -48,9 +48,9 @@ impl PastImpact {
             ClientAccess::Unknown | ClientAccess::NoMonitor
         );
         let clients = match assessment.harm_seen_at_clients(topic) {
-            Harm::Waiting => ClientEffect::Waiting,
-            Harm::ReadOnly => ClientEffect::ReadOnly,
-            Harm::Unreachable => ClientEffect::Unreachable,
+            HarmLevel::Waiting => ClientEffect::Waiting,
+            HarmLevel::ReadOnly => ClientEffect::ReadOnly,
+            HarmLevel::Unreachable => ClientEffect::Unreachable,
             _ if is_blind && topic == Topic::Outage => ClientEffect::Unknown,
             _ => ClientEffect::None,
         };

@@ -9,7 +9,7 @@ use strum::IntoStaticStr;
 use super::assessment::Assessment;
 use super::diagnosis::Diagnosis;
 use super::diagnosis::repair::RepairProgress;
-use super::harm::{Harm, HarmHold};
+use super::harm::{HarmHold, HarmLevel};
 use super::memory::acknowledged::AcknowledgedHarms;
 use super::memory::clues::Clues;
 use super::memory::consequences::Consequences;
@@ -167,7 +167,7 @@ pub struct Cluster {
         deserialize_with = "deserialize_or_default"
     )]
     #[serde(rename = "last_known_harm")]
-    pub(super) last_seen_harm: Option<Harm>,
+    pub(super) last_seen_harm: Option<HarmLevel>,
     #[serde(
         skip_serializing_if = "is_default",
         deserialize_with = "deserialize_or_default"

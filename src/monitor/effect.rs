@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
-use super::harm::Harm;
+use super::harm::HarmLevel;
 
 /// What a problem means for clients and data.
 ///
@@ -102,14 +102,16 @@ impl Effect {
         }
     }
 
-    pub(crate) fn harm(self) -> Harm {
+    pub(crate) fn harm(self) -> HarmLevel {
         match self {
-            Effect::Unreachable | Effect::FileSystem => Harm::Unreachable,
-            Effect::ReadOnly => Harm::ReadOnly,
-            Effect::Waiting => Harm::Waiting,
-            Effect::MonitorDisk => Harm::Soon,
-            Effect::Monitors { down, all } if spare_monitors(down, all) == 0 => Harm::LastMonitor,
-            Effect::Copies => Harm::Copies,
+            Effect::Unreachable | Effect::FileSystem => HarmLevel::Unreachable,
+            Effect::ReadOnly => HarmLevel::ReadOnly,
+            Effect::Waiting => HarmLevel::Waiting,
+            Effect::MonitorDisk => HarmLevel::Soon,
+            Effect::Monitors { down, all } if spare_monitors(down, all) == 0 => {
+                HarmLevel::LastMonitor
+            }
+            Effect::Copies => HarmLevel::Copies,
             Effect::Damaged
             | Effect::LowMonitorDisk
             | Effect::Disk
@@ -118,13 +120,16 @@ impl Effect {
             | Effect::Daemon
             | Effect::Replication
             | Effect::Contact
-            | Effect::Monitors { .. } => Harm::None,
+            | Effect::Monitors { .. } => HarmLevel::None,
         }
     }
 
     /// Returns whether this describes a consequence for clients or data, and not its cause.
     pub(crate) fn is_symptom(self) -> bool {
-        !matches!(self.harm(), Harm::None | Harm::LastMonitor | Harm::Soon)
+        !matches!(
+            self.harm(),
+            HarmLevel::None | HarmLevel::LastMonitor | HarmLevel::Soon
+        )
     }
 }
 

@@ -53,7 +53,7 @@ pub enum Urgency {
     VariantNames,
 )]
 #[serde(rename_all = "snake_case")]
-pub enum Harm {
+pub enum HarmLevel {
     #[default]
     None,
     /// Copies are missing, and Ceph does not restore them.
@@ -68,7 +68,7 @@ pub enum Harm {
 }
 
 /// One way in which clients or data suffer. Mails are compared by the set of these, because a second
-/// kind would hide behind the highest [`Harm`].
+/// kind would hide behind the highest [`HarmLevel`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum HarmKind {
@@ -174,7 +174,7 @@ pub(crate) enum Witness {
 /// say.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HarmHold {
-    pub harm: Harm,
+    pub harm: HarmLevel,
     pub seen: Option<Timestamp>,
     /// When the harm last got worse. Only earlier releases read it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -182,7 +182,7 @@ pub struct HarmHold {
 }
 
 impl HarmHold {
-    pub(crate) fn update(&mut self, harm: Harm, now: Timestamp) {
+    pub(crate) fn update(&mut self, harm: HarmLevel, now: Timestamp) {
         if harm > self.harm {
             self.grew = Some(now);
         }
@@ -204,18 +204,18 @@ mod tests {
         let mut hold = HarmHold::default();
         let mut seen = Vec::new();
         for (minute, harm) in [
-            (0, Harm::None),
-            (1, Harm::Unreachable),
-            (2, Harm::None),
-            (3, Harm::Waiting),
-            (4, Harm::Waiting),
-            (5, Harm::Waiting),
-            (6, Harm::ReadOnly),
+            (0, HarmLevel::None),
+            (1, HarmLevel::Unreachable),
+            (2, HarmLevel::None),
+            (3, HarmLevel::Waiting),
+            (4, HarmLevel::Waiting),
+            (5, HarmLevel::Waiting),
+            (6, HarmLevel::ReadOnly),
         ] {
             hold.update(harm, Timestamp::from_second(minute * 60).unwrap());
             seen.push(hold.harm);
         }
-        use Harm::{None, ReadOnly, Unreachable, Waiting};
+        use HarmLevel::{None, ReadOnly, Unreachable, Waiting};
         assert_eq!(
             seen,
             [

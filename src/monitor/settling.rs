@@ -17,7 +17,7 @@ use super::codes;
 use super::diagnosis::pg_states::{
     self, STUCK, has_missing_copies, is_in_transition, missing_percent,
 };
-use super::harm::Harm;
+use super::harm::HarmLevel;
 use super::memory::impact::{DataRedundancy, Impact};
 use super::memory::spells::Spells;
 use super::memory::topology::OsdLiveness;
@@ -166,7 +166,7 @@ fn has_pause(health: &Health, ignores: impl Fn(&str) -> bool) -> bool {
     let rows = counting_rows(health, ignores);
     let mut lasting = rows.iter().filter(|(row, _)| !row.is_transient);
     rows.iter().any(|(row, _)| row.is_transient)
-        && !lasting.any(|(_, effect)| effect.is_some_and(|it| it.harm() >= Harm::Waiting))
+        && !lasting.any(|(_, effect)| effect.is_some_and(|it| it.harm() >= HarmLevel::Waiting))
         && !health.is_stale
         && !pg_states::any(health, &[&STUCK])
 }

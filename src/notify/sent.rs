@@ -13,7 +13,7 @@ use super::queue::{MailKind, QueuedMail};
 use crate::config::{Destination, Severity};
 use crate::monitor::Topic;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::harm::{Harm, HarmKinds};
+use crate::monitor::harm::{HarmKinds, HarmLevel};
 use crate::monitor::problems::incident::TopicState;
 
 impl SentMail {
@@ -42,7 +42,7 @@ impl SentMail {
         // severe.
         let worst = problems.map(|problem| (problem.is_active(), problem.severity));
         let harm = match topic {
-            Topic::Capacity => Harm::None,
+            Topic::Capacity => HarmLevel::None,
             Topic::Outage => cluster.assessment().harm(),
         };
         let diff = ProblemDiff::new(topic_state, &mail.subscription, &last_notified, mail.since);

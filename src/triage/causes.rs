@@ -20,7 +20,7 @@ use crate::monitor::codes::CodeStep;
 use crate::monitor::diagnosis::margins::PoolMargin;
 use crate::monitor::diagnosis::symptoms::CommonSuspect;
 use crate::monitor::effect::Restriction;
-use crate::monitor::harm::Harm;
+use crate::monitor::harm::HarmLevel;
 use crate::monitor::memory::unplaced::UnplacedPool;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::filling::Filling;
@@ -377,7 +377,7 @@ fn of_health_check<'a>(
 ) -> Cause<'a> {
     if finding
         .effect
-        .is_some_and(|it| it.harm() == Harm::LastMonitor)
+        .is_some_and(|it| it.harm() == HarmLevel::LastMonitor)
     {
         return Cause::LastMonitors;
     }

@@ -13,7 +13,7 @@ use crate::monitor::assessment::statement::{Clients, Data, Other, Statement};
 use crate::monitor::assessment::{Assessment, Reason};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::{Effect, Restriction};
-use crate::monitor::harm::Harm;
+use crate::monitor::harm::HarmLevel;
 use crate::monitor::problems::entity::{Entity, Name, last_week_name};
 use crate::monitor::problems::filling::Filling;
 use crate::monitor::problems::finding::Finding;
@@ -357,7 +357,7 @@ impl<'a> CauseGroup<'a> {
         let mut harms = reasons
             .filter_map(|it| match &it.statement {
                 Statement::Clients(harm)
-                    if harm.harm() >= Harm::Waiting || *harm == Clients::IscsiEnding =>
+                    if harm.harm() >= HarmLevel::Waiting || *harm == Clients::IscsiEnding =>
                 {
                     Some((harm, it.since))
                 }
@@ -555,12 +555,14 @@ pub(crate) fn pending_problems(cluster: &Cluster) -> Vec<ProblemRef<'_>> {
 /// Returns the health checks that show how clients suffer now, whether or not they have lasted long
 /// enough for a mail of their own.
 pub(crate) fn evidence_of_harm(cluster: &Cluster) -> Vec<ProblemRef<'_>> {
-    if cluster.assessment().harm() < Harm::Waiting {
+    if cluster.assessment().harm() < HarmLevel::Waiting {
         return Vec::new();
     }
     cluster
         .active(Category::Health)
-        .filter(|(_, problem)| problem.detail.effect().map(Effect::harm) >= Some(Harm::Waiting))
+        .filter(|(_, problem)| {
+            problem.detail.effect().map(Effect::harm) >= Some(HarmLevel::Waiting)
+        })
         .collect()
 }
 

@@ -9,7 +9,7 @@ use crate::monitor::assessment::Assessment;
 use crate::monitor::assessment::statement::Clients;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::{Effect, Restriction};
-use crate::monitor::harm::{Harm, HarmKind, Urgency};
+use crate::monitor::harm::{HarmKind, HarmLevel, Urgency};
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::timing::FOLLOW_UP_HOLD;
 use crate::monitor::{Category, Topic, age};
@@ -45,7 +45,7 @@ pub(crate) enum Consequence<'a> {
     NothingReachable,
     PerhapsBlocked,
     Standstill,
-    Other(Harm),
+    Other(HarmLevel),
 }
 
 impl<'a> Headline<'a> {
@@ -204,7 +204,7 @@ impl<'a> Consequence<'a> {
             self,
             Consequence::MonitorsDown { .. }
                 | Consequence::Standstill
-                | Consequence::Other(Harm::Copies)
+                | Consequence::Other(HarmLevel::Copies)
         )
     }
 
@@ -223,11 +223,11 @@ impl<'a> Consequence<'a> {
             Consequence::Paused => fault.restriction() == Some(Restriction::Paused),
             Consequence::NothingReachable
             | Consequence::PerhapsBlocked
-            | Consequence::Other(Harm::Unreachable) => fault.is_of_pools(),
+            | Consequence::Other(HarmLevel::Unreachable) => fault.is_of_pools(),
             Consequence::Standstill => fault.problem.detail.effect() == Some(Effect::Copies),
             Consequence::Other(harm) => {
                 fault.problem.detail.effect().map(Effect::harm) == Some(harm)
-                    || (harm == Harm::ReadOnly && fault.refuses_writes())
+                    || (harm == HarmLevel::ReadOnly && fault.refuses_writes())
             }
         }
     }
@@ -253,6 +253,6 @@ impl<'a> Consequence<'a> {
         let (since, now) = assessment
             .repair_stuck_since()
             .zip(cluster.last_evaluated)?;
-        (age(since, now) >= FOLLOW_UP_HOLD).then_some(Consequence::Other(Harm::Copies))
+        (age(since, now) >= FOLLOW_UP_HOLD).then_some(Consequence::Other(HarmLevel::Copies))
     }
 }

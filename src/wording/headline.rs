@@ -10,7 +10,7 @@ use super::titles::{cause_titles, iscsi_disk_lists, outage_titles};
 use crate::facts::GatewayKind;
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::harm::Harm;
+use crate::monitor::harm::HarmLevel;
 use crate::monitor::problems::finding::Fullness;
 use crate::monitor::problems::problem::ProblemDetail;
 use crate::tr;
@@ -205,8 +205,10 @@ fn abbreviate(catalog: &Catalog, consequence: Consequence<'_>) -> Option<String>
         Consequence::NoGateway(GatewayKind::Nfs) => tr!(catalog, "effect-no-nfs"),
         Consequence::NoGateway(_) => tr!(catalog, "effect-no-gateway"),
         Consequence::IscsiUnreachable(_) => tr!(catalog, "effect-no-iscsi"),
-        Consequence::Standstill | Consequence::Other(Harm::Copies) => tr!(catalog, "effect-stuck"),
-        Consequence::NothingReachable | Consequence::Other(Harm::Unreachable) => {
+        Consequence::Standstill | Consequence::Other(HarmLevel::Copies) => {
+            tr!(catalog, "effect-stuck")
+        }
+        Consequence::NothingReachable | Consequence::Other(HarmLevel::Unreachable) => {
             tr!(catalog, "effect-blocked")
         }
         _ => return None,

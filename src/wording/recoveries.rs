@@ -7,7 +7,7 @@ use crate::facts::{CheckErrorKind, GatewayKind};
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::{Effect, Restriction};
-use crate::monitor::harm::Harm;
+use crate::monitor::harm::HarmLevel;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::iscsi_fault::IscsiFault;
 use crate::monitor::problems::problem::ProblemDetail;
@@ -151,7 +151,7 @@ fn good_news_of_finding(
     let effect = match (cause.restriction(), ended) {
         (Some(Restriction::Paused | Restriction::WritesPaused), _) => Some("Paused"),
         _ if has_like_effect || row.is_some_and(|it| it.hangs_after.is_some()) => None,
-        (_, Some(it)) if it.harm() >= Harm::Waiting && is_in_doubt => None,
+        (_, Some(it)) if it.harm() >= HarmLevel::Waiting && is_in_doubt => None,
         (_, Some(it)) if it.is_symptom() || it == Effect::Damaged => Some(it.selector()),
         _ => None,
     };

@@ -5,7 +5,7 @@
 use crate::facts::{Application, Closure, DiskRole, HealthSeverity, StartFailure, Stop};
 use crate::monitor::diagnosis::symptoms::Sign;
 use crate::monitor::effect::{Effect, Outlook, Restriction};
-use crate::monitor::harm::{Harm, Urgency};
+use crate::monitor::harm::{HarmLevel, Urgency};
 use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
 use crate::triage::action::{ExitCase, StartCase};
 use crate::triage::causes::Shortfall;
@@ -39,7 +39,7 @@ selectors!(
     DiskRole,
     Effect,
     ExitCase,
-    Harm,
+    HarmLevel,
     HealthSeverity,
     Outlook,
     ProblemLabel,

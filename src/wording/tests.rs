@@ -19,7 +19,7 @@ use crate::i18n::{Catalog, builtin_source, find_mistakes, known_variables};
 use crate::monitor::codes::CodeStep;
 use crate::monitor::diagnosis::symptoms::Sign;
 use crate::monitor::effect::{Effect, Outlook, Restriction};
-use crate::monitor::harm::{Harm, Urgency};
+use crate::monitor::harm::{HarmLevel, Urgency};
 use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
 use crate::triage::action::{ExitCase, StartCase, Step};
 use crate::triage::causes::Shortfall;
@@ -81,7 +81,7 @@ fn selectors_are_the_names_that_the_code_passes() {
             "clients",
             &[ClientAccess::VARIANTS, &["NoManager"]],
         ),
-        ("clients-were-blocked", "harm", &[Harm::VARIANTS]),
+        ("clients-were-blocked", "harm", &[HarmLevel::VARIANTS]),
         ("clients-file-system", "state", &[Restriction::VARIANTS]),
         ("file-system-title", "state", &[Restriction::VARIANTS]),
         ("data", "data", &[DataRedundancy::VARIANTS]),
@@ -89,7 +89,11 @@ fn selectors_are_the_names_that_the_code_passes() {
         (
             "effect",
             "effect",
-            &[Effect::VARIANTS, Harm::VARIANTS, HealthSeverity::VARIANTS],
+            &[
+                Effect::VARIANTS,
+                HarmLevel::VARIANTS,
+                HealthSeverity::VARIANTS,
+            ],
         ),
         ("solved-effect", "effect", &[Effect::VARIANTS, &["Paused"]]),
         ("start-failure", "failure", &[StartFailure::VARIANTS]),

@@ -13,7 +13,7 @@ use crate::monitor::diagnosis::margins::{PoolList, PoolMargin};
 use crate::monitor::diagnosis::placement::Placement;
 use crate::monitor::diagnosis::room::Shortage;
 use crate::monitor::effect::Restriction;
-use crate::monitor::harm::{Harm, HarmKind, Urgency};
+use crate::monitor::harm::{HarmKind, HarmLevel, Urgency};
 use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::text::short_hash;
@@ -64,7 +64,7 @@ pub(crate) enum Clients {
     /// Ceph cannot tell, but enough OSDs are down to block these pools.
     InDoubt(PoolList),
     /// Ceph cannot tell, and this was so when it last could.
-    WereBlocked(Harm),
+    WereBlocked(HarmLevel),
     DamagedData,
     NoManager,
     Unverified,
@@ -152,7 +152,7 @@ pub(crate) enum Other {
     Problem {
         entity: Entity,
         urgency: Urgency,
-        harm: Harm,
+        harm: HarmLevel,
     },
     LastMonitor,
     /// This device class, or else the whole storage, will be full within half a day.
@@ -163,7 +163,7 @@ pub(crate) enum Other {
 
 /// A row of the table that rates statements. The name is part of `status --json`, so it must not
 /// change.
-struct Rating(&'static str, Urgency, Harm);
+struct Rating(&'static str, Urgency, HarmLevel);
 
 impl Statement {
     pub(crate) fn answer(&self) -> Answer {
@@ -182,7 +182,7 @@ impl Statement {
         self.rating().1
     }
 
-    pub(crate) fn harm(&self) -> Harm {
+    pub(crate) fn harm(&self) -> HarmLevel {
         self.rating().2
     }
 
@@ -202,8 +202,8 @@ impl Statement {
                 _ if *entity == Entity::Full => Some(HarmKind::PoolsFull),
                 (Urgency::Now, _) if entity.topic() == Topic::Capacity => Some(HarmKind::Space),
                 (Urgency::Now, _) => Some(HarmKind::Problem),
-                (_, Harm::LastMonitor) => Some(HarmKind::LastMonitor),
-                (_, Harm::Copies) => Some(HarmKind::NotRestored),
+                (_, HarmLevel::LastMonitor) => Some(HarmKind::LastMonitor),
+                (_, HarmLevel::Copies) => Some(HarmKind::NotRestored),
                 _ => None,
             },
         }
@@ -239,11 +239,13 @@ impl Statement {
                 Rating("problem", *urgency, *harm)
             }
             Statement::Other(Other::LastMonitor) => {
-                Rating("last_monitor", Urgency::Today, Harm::LastMonitor)
+                Rating("last_monitor", Urgency::Today, HarmLevel::LastMonitor)
             }
-            Statement::Other(Other::FullSoon(_)) => Rating("full_soon", Urgency::Now, Harm::None),
+            Statement::Other(Other::FullSoon(_)) => {
+                Rating("full_soon", Urgency::Now, HarmLevel::None)
+            }
             Statement::Other(Other::MachinesDown(_)) => {
-                Rating("machines_down", Urgency::Today, Harm::None)
+                Rating("machines_down", Urgency::Today, HarmLevel::None)
             }
         }
     }
@@ -257,7 +259,7 @@ impl Clients {
             Clients::ReachNothing
                 | Clients::Blocked(_)
                 | Clients::InDoubt(_)
-                | Clients::WereBlocked(Harm::Unreachable)
+                | Clients::WereBlocked(HarmLevel::Unreachable)
         )
     }
 
@@ -272,7 +274,7 @@ impl Clients {
         self.rating().1 == Urgency::Now
     }
 
-    pub(crate) fn harm(&self) -> Harm {
+    pub(crate) fn harm(&self) -> HarmLevel {
         self.rating().2
     }
 
@@ -363,7 +365,7 @@ impl Clients {
 
     #[rustfmt::skip]
     fn rating(&self) -> Rating {
-        use Harm::{None, ReadOnly, Soon, Unreachable, Waiting};
+        use HarmLevel::{None, ReadOnly, Soon, Unreachable, Waiting};
         use Restriction::FileSystemReadOnly;
         use Urgency::{No, Now, Today};
         match self {
@@ -445,7 +447,7 @@ impl Data {
 
     #[rustfmt::skip]
     fn rating(&self) -> Rating {
-        use Harm::{Copies, None};
+        use HarmLevel::{Copies, None};
         use Urgency::{No, Today};
         let is_on_last_copy = |it: &PoolMargin| it.spare_for_data() == Some(0);
         let has_no_copy = |it: &PoolMargin| it.spare_for_data().is_none();

@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
-use crate::monitor::harm::Harm;
+use crate::monitor::harm::HarmLevel;
 use crate::stored::is_default;
 
 /// Whether clients can read and write. Keep the order of the variants, because the code takes the
@@ -41,11 +41,11 @@ pub(crate) enum ClientAccess {
 
 impl ClientAccess {
     /// Returns what this harm means for clients now; `None` if it does not affect them.
-    pub(crate) fn from_harm(harm: Harm) -> Option<Self> {
+    pub(crate) fn from_harm(harm: HarmLevel) -> Option<Self> {
         match harm {
-            Harm::Waiting => Some(ClientAccess::Waiting),
-            Harm::ReadOnly => Some(ClientAccess::ReadOnly),
-            Harm::Unreachable => Some(ClientAccess::Unreachable),
+            HarmLevel::Waiting => Some(ClientAccess::Waiting),
+            HarmLevel::ReadOnly => Some(ClientAccess::ReadOnly),
+            HarmLevel::Unreachable => Some(ClientAccess::Unreachable),
             _ => None,
         }
     }

@@ -10,7 +10,7 @@ use crate::monitor::assessment::statement::{Clients, LostZone};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::codes::{self, Source};
 use crate::monitor::effect::{Effect, Restriction};
-use crate::monitor::harm::{Harm, Urgency};
+use crate::monitor::harm::{HarmLevel, Urgency};
 use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
 use crate::monitor::memory::nfs::NfsStatus;
 use crate::monitor::problems::entity::{Entity, Name};
@@ -28,7 +28,7 @@ pub(super) fn statements(cluster: &Cluster) -> Vec<Clients> {
     let is_urgent = of_pools.iter().any(Clients::is_urgent);
     let is_ending = cluster.leaderless.is_some() && !cluster.iscsi.running.is_empty();
     let is_said = |it: &Clients| {
-        it.harm() == Harm::Unreachable
+        it.harm() == HarmLevel::Unreachable
             && !matches!(it, Clients::FileSystem(_) | Clients::NoGateway { .. })
     };
     if is_ending && !of_pools.iter().chain(&services).any(is_said) {
@@ -62,7 +62,7 @@ pub(super) fn pool_access(cluster: &Cluster) -> ClientAccess {
 }
 
 /// Returns the harm of each health check that has lasted, with its code.
-fn lasting_harms(cluster: &Cluster) -> impl Iterator<Item = (&str, Harm)> {
+fn lasting_harms(cluster: &Cluster) -> impl Iterator<Item = (&str, HarmLevel)> {
     let lasting = cluster
         .active(Category::Health)
         .filter(|(_, it)| it.has_lasted());
@@ -70,7 +70,7 @@ fn lasting_harms(cluster: &Cluster) -> impl Iterator<Item = (&str, Harm)> {
 }
 
 /// Leaves out the checks that Ceph no longer updates.
-fn current_harms(cluster: &Cluster) -> impl Iterator<Item = Harm> {
+fn current_harms(cluster: &Cluster) -> impl Iterator<Item = HarmLevel> {
     let has_figures = cluster
         .impact
         .is_some_and(|it| it.data != DataRedundancy::Unknown);
@@ -115,7 +115,7 @@ fn of_harmed_pools(cluster: &Cluster, access: ClientAccess) -> Vec<Clients> {
         found.has(Restriction::Full) || (is_worst(ClientAccess::ReadOnly) && !are_writes_paused);
     let do_requests_hang = access == ClientAccess::Waiting
         || found.do_requests_hang
-        || current_harms(cluster).any(|it| it == Harm::Waiting);
+        || current_harms(cluster).any(|it| it == HarmLevel::Waiting);
     // The acknowledged OSDs behind an outage explain a hang anywhere, because their recovery loads
     // the others.
     let is_hang_unexplained = cluster.harm_counts.is_hang_wider_than_blocked_data()
@@ -143,12 +143,12 @@ fn is_monitor_outage_confirmed(cluster: &Cluster) -> bool {
         || blind.any(|(_, problem)| problem.has_lasted() && problem.detail.is_of_silent_monitors())
 }
 
-fn last_seen_harm(cluster: &Cluster) -> Option<Harm> {
+fn last_seen_harm(cluster: &Cluster) -> Option<HarmLevel> {
     let harms = lasting_harms(cluster).map(|(_, harm)| harm);
     harms
         .chain(cluster.last_seen_harm)
         .max()
-        .filter(|it| *it >= Harm::Waiting)
+        .filter(|it| *it >= HarmLevel::Waiting)
 }
 
 /// Not knowing never lowers an urgency that was known. That old harm must not hide what the maps show.

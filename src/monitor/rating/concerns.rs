@@ -6,7 +6,7 @@ use crate::monitor::Category;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::codes::Concern;
 use crate::monitor::effect::Restriction;
-use crate::monitor::harm::{Harm, Urgency};
+use crate::monitor::harm::{HarmLevel, Urgency};
 use crate::monitor::memory::impact::{ClientAccess, DataRedundancy, Impact};
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::problem::Problem;
@@ -19,8 +19,8 @@ impl Cluster {
         let harm = self
             .impact
             .filter(|_| !is_attended)
-            .map_or(Harm::None, Impact::harm);
-        harm.max(self.harm_hold.harm) >= Harm::Waiting
+            .map_or(HarmLevel::None, Impact::harm);
+        harm.max(self.harm_hold.harm) >= HarmLevel::Waiting
     }
 
     pub(in crate::monitor) fn concerns(&self) -> BTreeSet<Concern> {
@@ -36,7 +36,7 @@ impl Cluster {
             problem
                 .detail
                 .effect()
-                .is_some_and(|it| it.harm() >= Harm::Waiting)
+                .is_some_and(|it| it.harm() >= HarmLevel::Waiting)
         };
         let concerns = [
             (
@@ -51,7 +51,7 @@ impl Cluster {
             ),
             (
                 Concern::Clients,
-                impact.harm() >= Harm::Waiting
+                impact.harm() >= HarmLevel::Waiting
                     || self.consequences.has(Restriction::SlowRequests)
                     || self.active(Category::Health).any(is_waiting),
             ),

@@ -12,7 +12,7 @@ use crate::monitor::codes::{self, PG_AVAILABILITY, SLOW_OPS, subjects};
 use crate::monitor::diagnosis::pg_states::{self, UNKNOWN};
 use crate::monitor::diagnosis::repair::RepairProgress;
 use crate::monitor::effect::{Outlook, Restriction};
-use crate::monitor::harm::Harm;
+use crate::monitor::harm::HarmLevel;
 use crate::monitor::memory::consequences::Consequences;
 use crate::monitor::memory::impact::{ClientAccess, DataRedundancy, Impact};
 use crate::monitor::memory::topology::is_too_much_down_to_recover;
@@ -132,8 +132,10 @@ impl Cluster {
             // A mere doubt shows no harm, and administrators mute it where it is unfounded.
             clients != shown.clients && clients != ClientAccess::Unknown
         };
-        found.is_harm_muted =
-            is_any_unwanted && shown.harm() == Harm::None && !is_only_own && is_harm_hidden(true);
+        found.is_harm_muted = is_any_unwanted
+            && shown.harm() == HarmLevel::None
+            && !is_only_own
+            && is_harm_hidden(true);
         found.is_harm_only_ignored = found.is_harm_muted && !is_harm_hidden(false);
         let is_unreported = found.pools.in_doubt.count > 0 && !health.is_stale;
         let is_stuck = found.outlook().is_some_and(Outlook::is_certainly_stuck);
@@ -196,11 +198,11 @@ impl Cluster {
             is_unknown && (self.clients_were_fine || was.is_some_and(ClientAccess::seems_fine));
         // Monitors that answer know by themselves whether any other harm has ended.
         let seen = match was {
-            Some(ClientAccess::Waiting) => Some(Harm::Waiting),
+            Some(ClientAccess::Waiting) => Some(HarmLevel::Waiting),
             Some(ClientAccess::Unreachable) if had.has(Restriction::Pools) || health.is_none() => {
-                Some(Harm::Unreachable)
+                Some(HarmLevel::Unreachable)
             }
-            Some(ClientAccess::ReadOnly) if health.is_none() => Some(Harm::ReadOnly),
+            Some(ClientAccess::ReadOnly) if health.is_none() => Some(HarmLevel::ReadOnly),
             _ => None,
         };
         let lacks_reports = health.is_none_or(|it| it.is_stale || pg_states::any(it, &[&UNKNOWN]));

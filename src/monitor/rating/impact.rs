@@ -8,7 +8,7 @@ use crate::monitor::diagnosis::pg_states::{
     has_missing_copies, is_peering, missing_percent,
 };
 use crate::monitor::effect::{Effect, Restriction};
-use crate::monitor::harm::Harm;
+use crate::monitor::harm::HarmLevel;
 use crate::monitor::memory::impact::{ClientAccess, DataRedundancy, Impact};
 
 impl Impact {
@@ -59,12 +59,12 @@ impl Impact {
         }
     }
 
-    pub(super) fn harm(self) -> Harm {
+    pub(super) fn harm(self) -> HarmLevel {
         match self.clients {
-            ClientAccess::Waiting => Harm::Waiting,
-            ClientAccess::ReadOnly => Harm::ReadOnly,
-            ClientAccess::Unreachable | ClientAccess::NoMonitor => Harm::Unreachable,
-            _ => Harm::None,
+            ClientAccess::Waiting => HarmLevel::Waiting,
+            ClientAccess::ReadOnly => HarmLevel::ReadOnly,
+            ClientAccess::Unreachable | ClientAccess::NoMonitor => HarmLevel::Unreachable,
+            _ => HarmLevel::None,
         }
     }
 }

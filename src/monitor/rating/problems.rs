@@ -6,7 +6,7 @@ use crate::config::{CheckName, Severity};
 use crate::monitor::assessment::statement::Other;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::{Effect, spare_monitors};
-use crate::monitor::harm::{Harm, Urgency};
+use crate::monitor::harm::{HarmLevel, Urgency};
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::problem::{Problem, ProblemDetail};
@@ -32,7 +32,7 @@ pub(super) fn statements(cluster: &Cluster) -> Vec<Other> {
         found.push(Other::Problem {
             entity: health,
             urgency: Urgency::Now,
-            harm: Harm::None,
+            harm: HarmLevel::None,
         });
     }
     let gone = cluster.situation().monitors_on_dead_machines().len();
@@ -41,7 +41,7 @@ pub(super) fn statements(cluster: &Cluster) -> Vec<Other> {
         matches!(
             it,
             Other::Problem {
-                harm: Harm::LastMonitor,
+                harm: HarmLevel::LastMonitor,
                 ..
             }
         )
@@ -90,18 +90,21 @@ fn is_blindness_urgent(cluster: &Cluster, check: &Problem) -> bool {
 }
 
 fn of_problem(cluster: &Cluster, entity: &Entity, problem: &Problem) -> Option<Other> {
-    let harm = problem.detail.effect().map_or(Harm::None, Effect::harm);
+    let harm = problem
+        .detail
+        .effect()
+        .map_or(HarmLevel::None, Effect::harm);
     let urgency = match &problem.detail {
         // "Clients" leaves out what is muted.
         ProblemDetail::Health(_) if problem.is_muted => {
             return Some(Other::Problem {
                 entity: entity.clone(),
                 urgency: Urgency::Now,
-                harm: Harm::None,
+                harm: HarmLevel::None,
             });
         }
         // "Clients" says these.
-        ProblemDetail::Health(_) if harm >= Harm::Waiting => return None,
+        ProblemDetail::Health(_) if harm >= HarmLevel::Waiting => return None,
         ProblemDetail::Iscsi(_) => return None,
         ProblemDetail::Health(finding) => finding.urgency(),
         ProblemDetail::CheckFailed(_) => Urgency::Today,

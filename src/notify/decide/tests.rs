@@ -10,7 +10,7 @@ use crate::monitor::Topic;
 use crate::monitor::assessment::statement::Clients;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::{Effect, Restriction};
-use crate::monitor::harm::Harm;
+use crate::monitor::harm::HarmLevel;
 use crate::monitor::memory::topology::{KnownHost, Topology};
 use crate::monitor::problems::finding::Finding;
 use crate::monitor::problems::incident::CategoryObservation;
@@ -93,7 +93,7 @@ impl Reader {
     }
 
     /// Runs a pass that finds these problems, and this harm to the clients of pools.
-    fn decide(&mut self, minute: i64, names: &str, harm: Harm) -> Decision {
+    fn decide(&mut self, minute: i64, names: &str, harm: HarmLevel) -> Decision {
         let now = at(minute);
         let (cluster, topic) = (&mut self.cluster, Topic::Outage);
         let revision = cluster.next_revision(now);
@@ -112,9 +112,9 @@ impl Reader {
         }
         cluster.topology = topology(names);
         let of_pools = match harm {
-            Harm::Waiting => Some(Clients::Waiting),
-            Harm::ReadOnly => Some(Clients::PoolsFull),
-            Harm::Unreachable => Some(Clients::Blocked(Default::default())),
+            HarmLevel::Waiting => Some(Clients::Waiting),
+            HarmLevel::ReadOnly => Some(Clients::PoolsFull),
+            HarmLevel::Unreachable => Some(Clients::Blocked(Default::default())),
             _ => None,
         };
         let offline = Clients::FileSystem(Restriction::FileSystemOffline);
@@ -163,7 +163,7 @@ impl Reader {
         decision
     }
 
-    fn pass(&mut self, minute: i64, names: &str, harm: Harm) -> &'static str {
+    fn pass(&mut self, minute: i64, names: &str, harm: HarmLevel) -> &'static str {
         match self.decide(minute, names, harm) {
             Decision::Send(kind, _) => kind.as_str(),
             Decision::Wait(wait) => in_short(&wait.reason),
@@ -195,7 +195,7 @@ fn in_short(wait: &WaitReason) -> &'static str {
 /// Runs one check per tuple: at this minute, with these problems and this harm to clients.
 /// Expects the decision at the end of the tuple.
 #[track_caller]
-fn assert_decisions(passes: &[(i64, &str, Harm, &str)]) {
+fn assert_decisions(passes: &[(i64, &str, HarmLevel, &str)]) {
     let mut reader = Reader::new();
     for (minute, names, harm, expected) in passes {
         let decision = reader.pass(*minute, names, *harm);
@@ -206,94 +206,99 @@ fn assert_decisions(passes: &[(i64, &str, Harm, &str)]) {
 #[test]
 fn all_clear_follows_three_minutes_of_calm() {
     assert_decisions(&[
-        (0, "osd.11", Harm::None, "raised"),
-        (5, "", Harm::None, "calm"),
+        (0, "osd.11", HarmLevel::None, "raised"),
+        (5, "", HarmLevel::None, "calm"),
         // The OSD was up for less than three minutes, so the problem did not end. The recipient
         // needs no new mail about it.
-        (7, "osd.11", Harm::None, "notified"),
-        (9, "", Harm::None, "calm"),
-        (11, "", Harm::None, "calm"),
-        (12, "", Harm::None, "cleared"),
-        (13, "", Harm::None, "all well"),
+        (7, "osd.11", HarmLevel::None, "notified"),
+        (9, "", HarmLevel::None, "calm"),
+        (11, "", HarmLevel::None, "calm"),
+        (12, "", HarmLevel::None, "cleared"),
+        (13, "", HarmLevel::None, "all well"),
     ]);
 }
 
 #[test]
 fn problem_that_flaps_resolves_after_an_hour() {
     assert_decisions(&[
-        (0, "osd.11", Harm::None, "raised"),
-        (2, "", Harm::None, "calm"),
-        (4, "osd.11", Harm::None, "notified"),
-        (6, "", Harm::None, "calm"),
-        (8, "osd.11", Harm::None, "notified"),
-        (10, "", Harm::None, "calm"),
-        (69, "", Harm::None, "calm"),
-        (70, "", Harm::None, "cleared"),
+        (0, "osd.11", HarmLevel::None, "raised"),
+        (2, "", HarmLevel::None, "calm"),
+        (4, "osd.11", HarmLevel::None, "notified"),
+        (6, "", HarmLevel::None, "calm"),
+        (8, "osd.11", HarmLevel::None, "notified"),
+        (10, "", HarmLevel::None, "calm"),
+        (69, "", HarmLevel::None, "calm"),
+        (70, "", HarmLevel::None, "cleared"),
     ]);
 }
 
 #[test]
 fn long_outage_after_flapping_resolves_after_three_minutes() {
     assert_decisions(&[
-        (0, "osd.11", Harm::None, "raised"),
-        (2, "", Harm::None, "calm"),
-        (4, "osd.11", Harm::None, "notified"),
-        (6, "", Harm::None, "calm"),
-        (8, "osd.11", Harm::None, "notified"),
-        (4 * DAY, "", Harm::None, "calm"),
-        (4 * DAY + 3, "", Harm::None, "cleared"),
+        (0, "osd.11", HarmLevel::None, "raised"),
+        (2, "", HarmLevel::None, "calm"),
+        (4, "osd.11", HarmLevel::None, "notified"),
+        (6, "", HarmLevel::None, "calm"),
+        (8, "osd.11", HarmLevel::None, "notified"),
+        (4 * DAY, "", HarmLevel::None, "calm"),
+        (4 * DAY + 3, "", HarmLevel::None, "cleared"),
     ]);
 }
 
 #[test]
 fn third_outage_in_two_hours_ends_after_an_hour_of_calm() {
     assert_decisions(&[
-        (0, "node1", Harm::None, "raised"),
-        (5, "", Harm::None, "calm"),
-        (8, "", Harm::None, "cleared"),
-        (20, "node2", Harm::None, "raised"),
-        (25, "", Harm::None, "calm"),
-        (28, "", Harm::None, "cleared"),
-        (40, "node3", Harm::None, "raised"),
-        (45, "", Harm::None, "calm"),
-        (104, "", Harm::None, "calm"),
-        (105, "", Harm::None, "cleared"),
+        (0, "node1", HarmLevel::None, "raised"),
+        (5, "", HarmLevel::None, "calm"),
+        (8, "", HarmLevel::None, "cleared"),
+        (20, "node2", HarmLevel::None, "raised"),
+        (25, "", HarmLevel::None, "calm"),
+        (28, "", HarmLevel::None, "cleared"),
+        (40, "node3", HarmLevel::None, "raised"),
+        (45, "", HarmLevel::None, "calm"),
+        (104, "", HarmLevel::None, "calm"),
+        (105, "", HarmLevel::None, "cleared"),
     ]);
 }
 
 #[test]
 fn all_clear_waits_until_clients_are_well() {
     assert_decisions(&[
-        (0, "node1", Harm::Unreachable, "raised"),
-        (5, "", Harm::Unreachable, "calm"),
-        (8, "", Harm::Waiting, "unsettled"),
-        (9, "", Harm::None, "cleared"),
+        (0, "node1", HarmLevel::Unreachable, "raised"),
+        (5, "", HarmLevel::Unreachable, "calm"),
+        (8, "", HarmLevel::Waiting, "unsettled"),
+        (9, "", HarmLevel::None, "cleared"),
     ]);
 }
 
 #[test]
 fn more_harm_is_mailed_at_once_and_symptoms_alone_are_not() {
     assert_decisions(&[
-        (0, "node1", Harm::None, "raised"),
-        (1, "node1", Harm::Waiting, "updated"),
-        (2, "node1 SLOW_OPS", Harm::Waiting, "notified"),
-        (20, "node1 SLOW_OPS", Harm::Waiting, "notified"),
-        (21, "node1 SLOW_OPS", Harm::Unreachable, "updated"),
-        (30, "node1", Harm::None, "calm"),
-        (31, "node1", Harm::Unreachable, "calm"),
+        (0, "node1", HarmLevel::None, "raised"),
+        (1, "node1", HarmLevel::Waiting, "updated"),
+        (2, "node1 SLOW_OPS", HarmLevel::Waiting, "notified"),
+        (20, "node1 SLOW_OPS", HarmLevel::Waiting, "notified"),
+        (21, "node1 SLOW_OPS", HarmLevel::Unreachable, "updated"),
+        (30, "node1", HarmLevel::None, "calm"),
+        (31, "node1", HarmLevel::Unreachable, "calm"),
     ]);
 }
 
 #[test]
 fn returning_harm_is_mailed_an_hour_after_the_last_mail() {
     assert_decisions(&[
-        (0, "node1", Harm::None, "raised"),
-        (10, "node1", Harm::Unreachable, "updated"),
-        (20, "node1", Harm::None, "notified"),
-        (30, "node1 SLOW_OPS", Harm::Unreachable, "notified"),
-        (40, "node1", Harm::None, "calm"),
-        (3 * DAY, "node1 SLOW_OPS", Harm::Unreachable, "updated"),
-        (3 * DAY + 1, "node1 SLOW_OPS", Harm::Unreachable, "notified"),
+        (0, "node1", HarmLevel::None, "raised"),
+        (10, "node1", HarmLevel::Unreachable, "updated"),
+        (20, "node1", HarmLevel::None, "notified"),
+        (30, "node1 SLOW_OPS", HarmLevel::Unreachable, "notified"),
+        (40, "node1", HarmLevel::None, "calm"),
+        (3 * DAY, "node1 SLOW_OPS", HarmLevel::Unreachable, "updated"),
+        (
+            3 * DAY + 1,
+            "node1 SLOW_OPS",
+            HarmLevel::Unreachable,
+            "notified",
+        ),
     ]);
 }
 
@@ -302,50 +307,55 @@ fn node_and_its_osds_are_one_failure_for_16_minutes() {
     for (first, then) in [("node1", "osd.11"), ("osd.11 osd.12 osd.13", "node1")] {
         let both = format!("{first} {then}");
         assert_decisions(&[
-            (0, first, Harm::None, "raised"),
-            (15, &both, Harm::None, "notified"),
-            (40, &both, Harm::None, "notified"),
+            (0, first, HarmLevel::None, "raised"),
+            (15, &both, HarmLevel::None, "notified"),
+            (40, &both, HarmLevel::None, "notified"),
         ]);
     }
     assert_decisions(&[
-        (0, "node1", Harm::None, "raised"),
-        (16, "node1 osd.11", Harm::None, "early"),
-        (26, "node1 osd.11", Harm::None, "updated"),
+        (0, "node1", HarmLevel::None, "raised"),
+        (16, "node1 osd.11", HarmLevel::None, "early"),
+        (26, "node1 osd.11", HarmLevel::None, "updated"),
     ]);
     assert_decisions(&[
-        (0, "osd.11 osd.12 osd.13", Harm::None, "raised"),
-        (16, "osd.11 osd.12 osd.13 node1", Harm::None, "updated"),
+        (0, "osd.11 osd.12 osd.13", HarmLevel::None, "raised"),
+        (16, "osd.11 osd.12 osd.13 node1", HarmLevel::None, "updated"),
     ]);
     // Two failed disks of one host are two failures, so a mail also reports the second one.
     assert_decisions(&[
-        (0, "osd.11", Harm::None, "raised"),
-        (5, "osd.11 osd.12", Harm::None, "early"),
-        (15, "osd.11 osd.12", Harm::None, "updated"),
+        (0, "osd.11", HarmLevel::None, "raised"),
+        (5, "osd.11 osd.12", HarmLevel::None, "early"),
+        (15, "osd.11 osd.12", HarmLevel::None, "updated"),
     ]);
     // If a disk fails weeks before its node, a mail reports the failure of the node, too.
     assert_decisions(&[
-        (0, "osd.11", Harm::None, "raised"),
-        (20 * DAY, "osd.11 node1", Harm::None, "updated"),
+        (0, "osd.11", HarmLevel::None, "raised"),
+        (20 * DAY, "osd.11 node1", HarmLevel::None, "updated"),
     ]);
 }
 
 #[test]
 fn repeated_failure_is_mailed_weeks_later() {
     assert_decisions(&[
-        (0, "osd.11 PG_DAMAGED", Harm::None, "raised"),
-        (10, "osd.11", Harm::None, "calm"),
-        (27 * DAY, "osd.11 PG_DAMAGED", Harm::None, "updated"),
+        (0, "osd.11 PG_DAMAGED", HarmLevel::None, "raised"),
+        (10, "osd.11", HarmLevel::None, "calm"),
+        (27 * DAY, "osd.11 PG_DAMAGED", HarmLevel::None, "updated"),
     ]);
 }
 
 #[test]
 fn growing_outage_is_reported_in_the_pass_that_finds_it() {
     assert_decisions(&[
-        (0, "osd.11", Harm::None, "raised"),
-        (1, "osd.11 osd.21", Harm::None, "updated"),
-        (2, "osd.11 osd.21 node3", Harm::None, "updated"),
-        (3, "osd.11 osd.21 node3 osd.31", Harm::None, "notified"),
-        (4, "osd.11 osd.21 node3 node4 node5", Harm::None, "updated"),
+        (0, "osd.11", HarmLevel::None, "raised"),
+        (1, "osd.11 osd.21", HarmLevel::None, "updated"),
+        (2, "osd.11 osd.21 node3", HarmLevel::None, "updated"),
+        (3, "osd.11 osd.21 node3 osd.31", HarmLevel::None, "notified"),
+        (
+            4,
+            "osd.11 osd.21 node3 node4 node5",
+            HarmLevel::None,
+            "updated",
+        ),
     ]);
 }
 
@@ -353,9 +363,9 @@ fn growing_outage_is_reported_in_the_pass_that_finds_it() {
 fn whole_machine_after_some_of_its_osds_is_reported_at_once() {
     for whole in ["osd.11 node1", "osd.11 osd.12 osd.13"] {
         assert_decisions(&[
-            (0, "osd.11", Harm::None, "raised"),
-            (1, whole, Harm::None, "updated"),
-            (2, "osd.11 osd.12 osd.13 node1", Harm::None, "notified"),
+            (0, "osd.11", HarmLevel::None, "raised"),
+            (1, whole, HarmLevel::None, "updated"),
+            (2, "osd.11 osd.12 osd.13 node1", HarmLevel::None, "notified"),
         ]);
     }
 }
@@ -363,49 +373,54 @@ fn whole_machine_after_some_of_its_osds_is_reported_at_once() {
 #[test]
 fn failure_that_moves_on_has_to_last() {
     assert_decisions(&[
-        (0, "node1", Harm::None, "raised"),
-        (2, "node2", Harm::None, "early"),
-        (4, "node3", Harm::None, "early"),
-        (14, "node3", Harm::None, "updated"),
+        (0, "node1", HarmLevel::None, "raised"),
+        (2, "node2", HarmLevel::None, "early"),
+        (4, "node3", HarmLevel::None, "early"),
+        (14, "node3", HarmLevel::None, "updated"),
     ]);
 }
 
 #[test]
 fn outage_no_larger_than_an_earlier_mail_said_has_to_last() {
     assert_decisions(&[
-        (0, "node1 node2 osd.31", Harm::None, "raised"),
-        (5, "osd.31 osd.32", Harm::None, "early"),
-        (15, "osd.31 osd.32", Harm::None, "updated"),
-        (16, "osd.31 osd.32 node3", Harm::None, "early"),
-        (26, "osd.31 osd.32 node3", Harm::None, "updated"),
+        (0, "node1 node2 osd.31", HarmLevel::None, "raised"),
+        (5, "osd.31 osd.32", HarmLevel::None, "early"),
+        (15, "osd.31 osd.32", HarmLevel::None, "updated"),
+        (16, "osd.31 osd.32 node3", HarmLevel::None, "early"),
+        (26, "osd.31 osd.32 node3", HarmLevel::None, "updated"),
     ]);
 }
 
 #[test]
 fn large_outage_weeks_ago_does_not_delay_the_next() {
     assert_decisions(&[
-        (0, "osd.11 node2 node3", Harm::None, "raised"),
-        (10, "osd.11", Harm::None, "calm"),
-        (70, "osd.11", Harm::None, "updated"),
-        (20 * DAY, "osd.11 node4", Harm::None, "updated"),
-        (20 * DAY + 1, "osd.11 node4 node5", Harm::None, "updated"),
+        (0, "osd.11 node2 node3", HarmLevel::None, "raised"),
+        (10, "osd.11", HarmLevel::None, "calm"),
+        (70, "osd.11", HarmLevel::None, "updated"),
+        (20 * DAY, "osd.11 node4", HarmLevel::None, "updated"),
+        (
+            20 * DAY + 1,
+            "osd.11 node4 node5",
+            HarmLevel::None,
+            "updated",
+        ),
     ]);
 }
 
 #[test]
 fn known_failures_are_mailed_when_they_first_coincide() {
     assert_decisions(&[
-        (0, "node1", Harm::None, "raised"),
-        (2, "node2", Harm::None, "early"),
-        (11, "node2 node1", Harm::None, "updated"),
-        (12, "node2", Harm::None, "calm"),
-        (13, "node2 node1", Harm::None, "notified"),
+        (0, "node1", HarmLevel::None, "raised"),
+        (2, "node2", HarmLevel::None, "early"),
+        (11, "node2 node1", HarmLevel::None, "updated"),
+        (12, "node2", HarmLevel::None, "calm"),
+        (13, "node2 node1", HarmLevel::None, "notified"),
     ]);
 }
 
 #[test]
 fn another_service_out_of_reach_is_reported_at_once() {
-    let harm = Harm::Unreachable;
+    let harm = HarmLevel::Unreachable;
     assert_decisions(&[
         (0, "node1", harm, "raised"),
         (2, "node1 PG_AVAILABILITY", harm, "notified"),
@@ -413,7 +428,7 @@ fn another_service_out_of_reach_is_reported_at_once() {
         (4, "node1 PG_AVAILABILITY MDS_ALL_DOWN", harm, "notified"),
     ]);
     assert_decisions(&[
-        (0, "MDS_ALL_DOWN", Harm::None, "raised"),
+        (0, "MDS_ALL_DOWN", HarmLevel::None, "raised"),
         (3, "MDS_ALL_DOWN PG_AVAILABILITY", harm, "updated"),
     ]);
 }
@@ -422,21 +437,26 @@ fn another_service_out_of_reach_is_reported_at_once() {
 fn earlier_mails_delay_no_news() {
     let four = "osd.11 osd.21 osd.31 osd.41";
     assert_decisions(&[
-        (0, "osd.11", Harm::None, "raised"),
-        (15, "osd.11 osd.21", Harm::None, "updated"),
-        (30, "osd.11 osd.21 osd.31", Harm::None, "updated"),
-        (40, four, Harm::None, "updated"),
-        (41, &format!("{four} PG_DAMAGED"), Harm::None, "updated"),
+        (0, "osd.11", HarmLevel::None, "raised"),
+        (15, "osd.11 osd.21", HarmLevel::None, "updated"),
+        (30, "osd.11 osd.21 osd.31", HarmLevel::None, "updated"),
+        (40, four, HarmLevel::None, "updated"),
+        (
+            41,
+            &format!("{four} PG_DAMAGED"),
+            HarmLevel::None,
+            "updated",
+        ),
         (
             42,
             &format!("{four} PG_DAMAGED osd.12"),
-            Harm::None,
+            HarmLevel::None,
             "early",
         ),
         (
             52,
             &format!("{four} PG_DAMAGED osd.12"),
-            Harm::None,
+            HarmLevel::None,
             "updated",
         ),
     ]);
@@ -445,9 +465,9 @@ fn earlier_mails_delay_no_news() {
 /// Promise 1.
 #[test]
 fn lesser_kind_of_harm_is_news_beside_a_worse_one() {
-    for lesser in [Harm::Waiting, Harm::ReadOnly] {
+    for lesser in [HarmLevel::Waiting, HarmLevel::ReadOnly] {
         assert_decisions(&[
-            (0, "MDS_ALL_DOWN", Harm::None, "raised"),
+            (0, "MDS_ALL_DOWN", HarmLevel::None, "raised"),
             (5, "MDS_ALL_DOWN", lesser, "updated"),
             (6, "MDS_ALL_DOWN", lesser, "notified"),
         ]);
@@ -457,9 +477,9 @@ fn lesser_kind_of_harm_is_news_beside_a_worse_one() {
 #[test]
 fn harm_that_eases_is_no_news_however_late() {
     assert_decisions(&[
-        (0, "node1", Harm::Unreachable, "raised"),
-        (DAY, "node1", Harm::Unreachable, "notified"),
-        (DAY + 1, "node1", Harm::Waiting, "notified"),
+        (0, "node1", HarmLevel::Unreachable, "raised"),
+        (DAY, "node1", HarmLevel::Unreachable, "notified"),
+        (DAY + 1, "node1", HarmLevel::Waiting, "notified"),
     ]);
 }
 
@@ -467,14 +487,14 @@ fn harm_that_eases_is_no_news_however_late() {
 #[test]
 fn what_came_and_went_is_mailed_once_when_it_stays_down() {
     assert_decisions(&[
-        (0, "osd.11", Harm::None, "raised"),
-        (1, "", Harm::None, "calm"),
-        (2, "osd.11", Harm::None, "notified"),
-        (11, "osd.11", Harm::None, "notified"),
-        (12, "osd.11", Harm::None, "updated"),
-        (13, "", Harm::None, "calm"),
-        (14, "osd.11", Harm::None, "notified"),
-        (40, "osd.11", Harm::None, "notified"),
+        (0, "osd.11", HarmLevel::None, "raised"),
+        (1, "", HarmLevel::None, "calm"),
+        (2, "osd.11", HarmLevel::None, "notified"),
+        (11, "osd.11", HarmLevel::None, "notified"),
+        (12, "osd.11", HarmLevel::None, "updated"),
+        (13, "", HarmLevel::None, "calm"),
+        (14, "osd.11", HarmLevel::None, "notified"),
+        (40, "osd.11", HarmLevel::None, "notified"),
     ]);
 }
 
@@ -482,13 +502,13 @@ fn what_came_and_went_is_mailed_once_when_it_stays_down() {
 #[test]
 fn what_a_mail_called_solved_for_now_is_news_when_it_stays_down() {
     assert_decisions(&[
-        (0, "osd.11", Harm::None, "raised"),
-        (1, "", Harm::None, "calm"),
-        (2, "osd.11", Harm::None, "notified"),
-        (12, "osd.11", Harm::None, "updated"),
-        (30, "PG_DAMAGED", Harm::None, "updated"),
-        (31, "PG_DAMAGED osd.11", Harm::None, "notified"),
-        (41, "PG_DAMAGED osd.11", Harm::None, "updated"),
+        (0, "osd.11", HarmLevel::None, "raised"),
+        (1, "", HarmLevel::None, "calm"),
+        (2, "osd.11", HarmLevel::None, "notified"),
+        (12, "osd.11", HarmLevel::None, "updated"),
+        (30, "PG_DAMAGED", HarmLevel::None, "updated"),
+        (31, "PG_DAMAGED osd.11", HarmLevel::None, "notified"),
+        (41, "PG_DAMAGED osd.11", HarmLevel::None, "updated"),
     ]);
 }
 
@@ -499,7 +519,7 @@ fn osd_that_is_down_every_half_hour_stays_down_only_once() {
     let mails = (0..12 * 60).filter(|minute| {
         let names = if minute % 30 < 28 { "osd.11" } else { "" };
         matches!(
-            reader.decide(*minute, names, Harm::None),
+            reader.decide(*minute, names, HarmLevel::None),
             Decision::Send(..)
         )
     });
@@ -513,11 +533,15 @@ fn harms_that_take_turns_are_news_until_they_keep_returning() {
     reader.is_awake = true;
     let mails = (0..50).filter(|minute| {
         let harm = if *minute < 30 && minute % 4 < 2 {
-            Harm::Waiting
+            HarmLevel::Waiting
         } else {
-            Harm::ReadOnly
+            HarmLevel::ReadOnly
         };
-        let harm = if *minute >= 36 { Harm::Waiting } else { harm };
+        let harm = if *minute >= 36 {
+            HarmLevel::Waiting
+        } else {
+            harm
+        };
         matches!(reader.decide(*minute, "osd.11", harm), Decision::Send(..))
     });
     assert_eq!(mails.collect::<Vec<_>>(), [0, 2, 4, 6, 8, 10, 46]);
@@ -527,29 +551,29 @@ fn harms_that_take_turns_are_news_until_they_keep_returning() {
 #[test]
 fn failure_is_the_first_while_an_earlier_one_only_rests() {
     assert_decisions(&[
-        (0, "osd.11", Harm::None, "raised"),
-        (1, "", Harm::None, "calm"),
-        (4, "", Harm::None, "cleared"),
-        (115, "osd.11", Harm::None, "raised"),
-        (116, "", Harm::None, "calm"),
-        (130, "osd.21", Harm::None, "updated"),
+        (0, "osd.11", HarmLevel::None, "raised"),
+        (1, "", HarmLevel::None, "calm"),
+        (4, "", HarmLevel::None, "cleared"),
+        (115, "osd.11", HarmLevel::None, "raised"),
+        (116, "", HarmLevel::None, "calm"),
+        (130, "osd.21", HarmLevel::None, "updated"),
     ]);
 }
 
 #[test]
 fn good_news_does_not_postpone_the_next_failure() {
     assert_decisions(&[
-        (0, "osd.11 osd.12", Harm::None, "raised"),
-        (10, "osd.11", Harm::None, "calm"),
-        (70, "osd.11", Harm::None, "updated"),
-        (71, "osd.11 osd.13", Harm::None, "updated"),
+        (0, "osd.11 osd.12", HarmLevel::None, "raised"),
+        (10, "osd.11", HarmLevel::None, "calm"),
+        (70, "osd.11", HarmLevel::None, "updated"),
+        (71, "osd.11 osd.13", HarmLevel::None, "updated"),
     ]);
 }
 
 #[test]
 fn decision_names_its_send_reason_or_the_earliest_deadline() {
     let mut reader = Reader::new();
-    let mut decide = |minute, names| match reader.decide(minute, names, Harm::None) {
+    let mut decide = |minute, names| match reader.decide(minute, names, HarmLevel::None) {
         Decision::Send(_, send_reason) => (send_reason, None),
         Decision::Wait(Wait { next, .. }) => {
             (next.unwrap().send_reason, Some(next.unwrap().deadline))
@@ -575,14 +599,14 @@ fn decision_names_its_send_reason_or_the_earliest_deadline() {
 #[test]
 fn partial_recovery_is_mailed_after_an_hour_or_at_once_beside_old_problems() {
     assert_decisions(&[
-        (0, "node1 node2", Harm::None, "raised"),
-        (10, "node1", Harm::None, "calm"),
-        (13, "node1", Harm::None, "notified"),
-        (69, "node1", Harm::None, "notified"),
-        (70, "node1", Harm::None, "updated"),
-        (2 * DAY, "node1 node2", Harm::None, "updated"),
-        (2 * DAY + 10, "node1", Harm::None, "calm"),
-        (2 * DAY + 13, "node1", Harm::None, "updated"),
+        (0, "node1 node2", HarmLevel::None, "raised"),
+        (10, "node1", HarmLevel::None, "calm"),
+        (13, "node1", HarmLevel::None, "notified"),
+        (69, "node1", HarmLevel::None, "notified"),
+        (70, "node1", HarmLevel::None, "updated"),
+        (2 * DAY, "node1 node2", HarmLevel::None, "updated"),
+        (2 * DAY + 10, "node1", HarmLevel::None, "calm"),
+        (2 * DAY + 13, "node1", HarmLevel::None, "updated"),
     ]);
 }
 
@@ -591,7 +615,7 @@ fn reminders_come_after_twice_the_time_each() {
     let mut reader = Reader::new();
     reader.notify.remind_every = Some(Duration::from_secs(24 * 3600));
     let decisions: Vec<&str> = (0..8)
-        .map(|day| reader.pass(day * DAY, "node1", Harm::None))
+        .map(|day| reader.pass(day * DAY, "node1", HarmLevel::None))
         .collect();
     let wait = "notified";
     let remind = "reminder";
@@ -605,17 +629,17 @@ fn reminders_come_after_twice_the_time_each() {
 fn no_reminder_leaves_while_all_is_well_for_the_moment() {
     let mut reader = Reader::new();
     reader.notify.remind_every = Some(Duration::from_secs(300));
-    assert_eq!(reader.pass(0, "osd.11", Harm::None), "raised");
-    assert_eq!(reader.pass(5, "", Harm::None), "calm");
+    assert_eq!(reader.pass(0, "osd.11", HarmLevel::None), "raised");
+    assert_eq!(reader.pass(5, "", HarmLevel::None), "calm");
 }
 
 #[test]
 fn short_problem_between_two_mails_causes_none() {
     assert_decisions(&[
-        (0, "osd.11", Harm::None, "raised"),
-        (20, "osd.11 osd.12", Harm::None, "early"),
-        (25, "osd.11", Harm::None, "calm"),
-        (28, "osd.11", Harm::None, "notified"),
-        (90, "osd.11", Harm::None, "notified"),
+        (0, "osd.11", HarmLevel::None, "raised"),
+        (20, "osd.11 osd.12", HarmLevel::None, "early"),
+        (25, "osd.11", HarmLevel::None, "calm"),
+        (28, "osd.11", HarmLevel::None, "notified"),
+        (90, "osd.11", HarmLevel::None, "notified"),
     ]);
 }
