@@ -40,7 +40,7 @@ pub(crate) fn status(context: &Context, format: OutputFormat) -> Result<Completi
         now: context.now,
         file: context.store.file().to_owned(),
         is_timer_off: is_late && is_timer_off(),
-        ignores_flapping: !context.settings.notify.flapping,
+        damps_flapping: context.settings.notify.flapping,
         unshared: context.reason_for_not_sharing(&state),
         standby: describe_standby(context, &state),
         planned: silence::planned::describe(context, &state),

@@ -174,15 +174,15 @@ impl Evaluation<'_> {
         let revision = self.cluster.revision;
         let topic = category.topic();
         let mut topic_state = self.cluster.topics.remove(&topic).unwrap_or_default();
-        let ignores_flapping = !self.rules.notify.flapping;
+        let damps_flapping = self.rules.notify.flapping;
 
-        topic_state.observe(category, seen, ignores_flapping, revision, now);
+        topic_state.observe(category, seen, damps_flapping, revision, now);
         topic_state.confirm(category, |entity, problem| {
             self.is_confirmed(entity, problem)
         });
         topic_state.announce(
             category,
-            ignores_flapping,
+            damps_flapping,
             revision,
             now,
             |entity, problem| self.suppression(entity, problem),

@@ -78,8 +78,8 @@ pub struct ScreenView {
     pub file: PathBuf,
     /// Set if the timer is off, so that petanotify does not run by itself.
     pub is_timer_off: bool,
-    /// Set if `notify.flapping.enabled` is off, so that every problem ends after the same time.
-    pub ignores_flapping: bool,
+    /// `notify.flapping.enabled`. Without it, every problem ends after the same time.
+    pub damps_flapping: bool,
     /// Why this node does not share the state with other nodes, although it should.
     pub unshared: Option<String>,
     /// What this node does as a standby.
@@ -509,7 +509,7 @@ impl<'a> Screen<'a> {
         let is_silenced = active.iter().all(|it| it.is_silenced());
         let topic_state = cluster.topic(category.topic());
         let end =
-            topic_state.and_then(|it| it.recovery_end(category, self.view.ignores_flapping, *now));
+            topic_state.and_then(|it| it.recovery_end(category, self.view.damps_flapping, *now));
         let is_any_down = [Category::Nodes, Category::Osds]
             .into_iter()
             .any(|it| cluster.active(it).next().is_some());

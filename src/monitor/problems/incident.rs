@@ -113,13 +113,13 @@ pub(crate) struct CategoryObservation<'a> {
 
 impl TopicState {
     /// Updates the problems that belong to `category`. Problems that often return usually stay open
-    /// for longer. If `ignores_flapping` is set, because `notify.flapping.enabled` is off, they end
+    /// for longer. Without `damps_flapping`, which is `notify.flapping.enabled`, they end
     /// as early as all others.
     pub(crate) fn observe(
         &mut self,
         category: Category,
         seen: CategoryObservation<'_>,
-        ignores_flapping: bool,
+        damps_flapping: bool,
         revision: u64,
         now: Timestamp,
     ) {
@@ -134,7 +134,7 @@ impl TopicState {
             }
             // First end the problem if it has been gone for long enough. Otherwise, a failure weeks
             // later would continue the old problem.
-            let hold = problem.recovery_hold(is_flapping, ignores_flapping);
+            let hold = problem.recovery_hold(is_flapping, damps_flapping);
             problem.resolve_if_stable(hold, revision, now);
             match problems.remove(entity) {
                 Some(detail) if entity.is_event() => {
@@ -209,7 +209,7 @@ impl TopicState {
     pub(crate) fn announce(
         &mut self,
         category: Category,
-        ignores_flapping: bool,
+        damps_flapping: bool,
         revision: u64,
         now: Timestamp,
         suppressed: impl Fn(&Entity, &Problem) -> Option<Suppression>,
@@ -223,7 +223,7 @@ impl TopicState {
             .any(|p| matches!(p.state, ProblemState::Firing(_)) && !p.predates(now));
         let was_open = is_open;
         let ended = self.ended.filter(|_| self.incident.is_none());
-        let may_continue = !ignores_flapping && ended.is_none_or(|it| age(it, now) <= FLAP_WINDOW);
+        let may_continue = damps_flapping && ended.is_none_or(|it| age(it, now) <= FLAP_WINDOW);
         let (previous, mut is_back) = (self.current_thread(), false);
         for (entity, problem) in &mut self.problems {
             if entity.category() != category || problem.is_resolved() {
@@ -281,12 +281,12 @@ impl TopicState {
     pub(crate) fn recovery_end(
         &self,
         category: Category,
-        ignores_flapping: bool,
+        damps_flapping: bool,
         now: Timestamp,
     ) -> Option<Timestamp> {
         let problems = self.announced().filter(|(it, _)| it.category() == category);
         let ends = problems.filter_map(|(_, problem)| {
-            let hold = problem.recovery_hold(self.is_flapping(now), ignores_flapping);
+            let hold = problem.recovery_hold(self.is_flapping(now), damps_flapping);
             problem.recovered_at()?.checked_add(hold).ok()
         });
         ends.max()

@@ -107,8 +107,8 @@ impl Reader {
                 is_unobserved: &|_| false,
                 is_removed: &|_| false,
             };
-            outage.observe(category, seen, false, revision, now);
-            outage.announce(category, false, revision, now, |_, _| None);
+            outage.observe(category, seen, true, revision, now);
+            outage.announce(category, true, revision, now, |_, _| None);
         }
         cluster.topology = topology(names);
         let of_pools = match harm {

@@ -33,7 +33,7 @@ fn view(width: usize, unicode: bool, color: bool) -> ScreenView {
         now: at(NOW),
         file: "/var/lib/petanotify/state.json".into(),
         is_timer_off: false,
-        ignores_flapping: false,
+        damps_flapping: true,
     }
 }
 

@@ -231,7 +231,7 @@ pub(super) fn render_screen(state: &State, now: Timestamp) -> Text {
         now,
         file: PathBuf::new(),
         is_timer_off: false,
-        ignores_flapping: false,
+        damps_flapping: true,
         unshared: None,
         standby: None,
         planned: Vec::new(),
