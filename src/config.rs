@@ -3,6 +3,7 @@
 
 pub(crate) mod access;
 pub(crate) mod admin_file;
+pub(crate) mod ceph_files;
 mod checks;
 mod destination;
 mod doubt;

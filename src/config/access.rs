@@ -8,9 +8,9 @@ use std::path::Path;
 use rustix::fs::{Access, access};
 use rustix::io::Errno;
 
+use super::ceph_files::{BorrowedKeyring, KeyringFault};
 use super::environment::Environment;
 use super::proxmox;
-use super::secret::{USE_OWN_KEY, is_borrowed_keyring};
 use crate::text::shell_quote;
 
 const PACKAGED_UNIT: &str = "/usr/lib/systemd/system/petanotify.service";
@@ -44,11 +44,8 @@ pub(super) fn explain_refusal(what: &str, file: &Path, environment: &Environment
 /// Returns a warning with advice if everybody may read this file, which contains a secret.
 pub(crate) fn warn_if_world_readable(file: &Path) -> Option<String> {
     is_world_readable(file).then(|| {
-        let advice = if is_borrowed_keyring(file) {
-            let word = shell_quote(&file.to_string_lossy());
-            format!(
-                "once neither ceph.keyring nor another client depends on that, run: chmod o= {word}"
-            )
+        let advice = if let Some(keyring) = BorrowedKeyring::by_content(file) {
+            keyring.advise(KeyringFault::WorldReadable)
         } else {
             format!("run: {}", command_to_restrict(file, has_service_group()))
         };
@@ -90,8 +87,8 @@ fn permission_advice(file: &Path) -> String {
     if let Some(advice) = proxmox::advise_copy(file) {
         return advice;
     }
-    if is_borrowed_keyring(file) {
-        return USE_OWN_KEY.to_owned();
+    if let Some(keyring) = BorrowedKeyring::by_content(file) {
+        return keyring.advise(KeyringFault::Unusable);
     }
     let word = shell_quote(&file.to_string_lossy());
     let Ok(data) = fs::metadata(file) else {
@@ -115,6 +112,7 @@ mod tests {
     use std::os::unix::fs::{PermissionsExt as _, chown};
 
     use super::*;
+    use crate::config::ceph_files::USE_OWN_KEY;
 
     #[test]
     fn command_names_the_group_only_where_it_exists() {

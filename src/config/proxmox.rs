@@ -4,7 +4,7 @@
 use std::fs;
 use std::path::{Component, Path, PathBuf};
 
-use super::secret::{CEPH_CONF, USE_OWN_KEY, has_name_of_borrowed_keyring};
+use super::ceph_files::{BorrowedKeyring, CEPH_CONF, KeyringFault};
 use crate::text::{one_line, shell_quote};
 
 const MOUNT: &str = "/etc/pve";
@@ -83,20 +83,14 @@ pub(super) fn advise_copy(file: &Path) -> Option<String> {
         && file
             .parent()
             .is_some_and(|it| target_in_mount(it).is_none());
-    // The key of another user, such as the administrator, is not for our group.
-    let is_borrowed = has_name_of_borrowed_keyring(file);
-    Some(if is_own_link {
-        let [target, link] = [&target, file].map(|it| shell_quote(&it.to_string_lossy()));
-        let access = if is_borrowed {
-            "-m 600"
-        } else {
-            "-m 640 -g petanotify"
-        };
-        format!("replace the link with a copy: install {access} {target} {link}")
-    } else if is_borrowed {
-        USE_OWN_KEY.to_owned()
-    } else {
-        format!("use a copy outside {MOUNT}, with the group petanotify and mode 640")
+    Some(match BorrowedKeyring::by_name(file) {
+        Some(keyring) if is_own_link => keyring.advise(KeyringFault::LinksTo(&target)),
+        Some(keyring) => keyring.advise(KeyringFault::Unusable),
+        None if is_own_link => {
+            let [target, link] = [&target, file].map(|it| shell_quote(&it.to_string_lossy()));
+            format!("replace the link with a copy: install -m 640 -g petanotify {target} {link}")
+        }
+        None => format!("use a copy outside {MOUNT}, with the group petanotify and mode 640"),
     })
 }
 
@@ -107,6 +101,7 @@ mod tests {
     use std::os::unix::fs::symlink;
 
     use super::*;
+    use crate::config::ceph_files::USE_OWN_KEY;
 
     #[test]
     fn admin_keyring_is_not_handed_to_our_group() {

@@ -8,25 +8,14 @@ use std::path::{Path, PathBuf};
 use serde_json::json;
 
 pub(crate) use self::audit::audit;
+use super::ceph_files::{CEPH_CONF, CEPH_NAME, OWN_KEYRING, users_in_keyring};
 use super::environment::{Environment, ServiceSecrets};
 use super::raw::RawSettings;
 use super::{KeyName, KeyRenewal, key};
 use super::{Origin, Secret, access, admin_file, login, proxmox};
-use crate::safe_fs;
 
-/// The Ceph user that the manual recommends. If this user has a keyring, systemd passes it to the
-/// service.
-pub(crate) const CEPH_NAME: &str = "client.petanotify";
-pub(crate) const OWN_KEYRING: &str = "/etc/ceph/ceph.client.petanotify.keyring";
-/// The advice for a borrowed key. New rights for its user, or for its file, could stop other
-/// clients.
-pub(crate) const USE_OWN_KEY: &str = "give petanotify a key of its own, and set ceph.name to client.petanotify. \
-    For this machine's cluster, remove the setting ceph.keyring, and run \
-    `(umask 077 && ceph auth get-or-create client.petanotify mon 'allow r' mgr 'allow r' -o /etc/ceph/ceph.client.petanotify.keyring)`";
 /// The Ceph user that the `ceph` command uses by default.
 const CEPH_ADMIN: &str = "client.admin";
-
-pub(crate) const CEPH_CONF: &str = "/etc/ceph/ceph.conf";
 
 /// The variable that contains the folder with the credentials of this process (systemd.exec(5)).
 pub(crate) const CREDENTIALS: &str = "CREDENTIALS_DIRECTORY";
@@ -146,30 +135,6 @@ fn find_name_in_keyring(raw: &mut RawSettings) {
 /// Returns `None` if `ceph.keyring` cannot be read.
 fn configured_users(raw: &RawSettings) -> Option<Vec<String>> {
     users_in_keyring(&raw.value::<Option<PathBuf>>(key!("ceph.keyring"))?)
-}
-
-/// Returns whether the file is a keyring that other clients of Ceph may need. If it cannot be read,
-/// its name decides.
-pub(super) fn is_borrowed_keyring(file: &Path) -> bool {
-    match users_in_keyring(file) {
-        Some(users) => (users.iter()).any(|it| it.starts_with("client.") && it != CEPH_NAME),
-        None => has_name_of_borrowed_keyring(file),
-    }
-}
-
-pub(super) fn has_name_of_borrowed_keyring(file: &Path) -> bool {
-    let name = file.file_name().unwrap_or_default().to_string_lossy();
-    name.contains("client.") && name.ends_with(".keyring") && !name.contains(CEPH_NAME)
-}
-
-fn users_in_keyring(file: &Path) -> Option<Vec<String>> {
-    const MAX_BYTES: u64 = 64 * 1024;
-    let bytes = safe_fs::read_prefix(Some(file).filter(|it| it.is_file())?, MAX_BYTES).ok()?;
-    let text = String::from_utf8_lossy(&bytes);
-    let sections = text
-        .lines()
-        .filter_map(|it| it.trim().strip_prefix('[')?.strip_suffix(']'));
-    Some(sections.map(str::to_owned).collect())
 }
 
 /// `ceph -o` empties its file, so that must be missing, or be known to have no other user's key.

@@ -12,7 +12,7 @@ use rustix::io::Errno;
 
 use super::question::{Question, last_line};
 use crate::clients::process::Stream;
-use crate::config::secret::{CEPH_NAME, OWN_KEYRING, USE_OWN_KEY};
+use crate::config::ceph_files::{CEPH_NAME, OWN_KEYRING, USE_OWN_KEY};
 use crate::config::{self, KeyRenewal, Via};
 use crate::error::ClientError;
 use crate::facts::NO_MONITOR;

@@ -4,7 +4,7 @@ use std::time::Duration;
 use super::diagnostic::{Diagnostic, Grade, Subject, split_advice};
 use super::{hosts, ports, standby};
 use crate::clients::ceph::{self, Answers, Session, Wanted, disks};
-use crate::config::secret::CEPH_CONF;
+use crate::config::ceph_files::CEPH_CONF;
 use crate::config::{PoolRules, proxmox};
 use crate::error::from_anyhow;
 use crate::logging::Log;

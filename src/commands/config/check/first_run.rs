@@ -6,8 +6,8 @@ use std::path::Path;
 
 use super::diagnostic::{Diagnostic, Grade, Subject};
 use crate::config::Settings;
+use crate::config::ceph_files::{CEPH_CONF, OWN_KEYRING};
 use crate::config::proxmox;
-use crate::config::secret::{CEPH_CONF, OWN_KEYRING};
 use crate::runtime::as_service::SERVICE_CONFIG;
 
 const KIND: Subject = Subject("setup", "cluster");
