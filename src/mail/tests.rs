@@ -3,9 +3,9 @@
 #![allow(clippy::unwrap_used)]
 
 mod agenda;
+mod hostile_input;
 pub(crate) mod mixtures;
 mod order;
-mod outside;
 mod overlaps;
 pub(crate) mod play;
 pub(crate) mod stories;

@@ -12,6 +12,7 @@
     clippy::cast_sign_loss
 )]
 
+mod concurrent_passes;
 mod disk;
 mod huge_answers;
 mod kills;
@@ -24,7 +25,6 @@ mod slow_servers;
 #[allow(dead_code, reason = "the integration tests use more of it")]
 #[path = "../support/mod.rs"]
 mod support;
-mod together;
 mod transports;
 
 /// Returns a number from the environment, or `otherwise`.

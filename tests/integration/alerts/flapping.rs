@@ -1,5 +1,6 @@
 //! A failure that comes and goes is one alert, which ends after it stayed away for a while.
 
+use super::warning_story::{Look, Story, minutes_of, times};
 use crate::support::ceph::tree_of;
 use crate::support::cluster::{Cluster, matches_wildcard};
 use crate::support::in_process::end_to_end;
@@ -134,4 +135,49 @@ fn silencing_a_reported_disk_does_not_delay_the_next_host() {
     cluster.ceph.osds(osds(&[4, 7]));
     let subjects = cluster.run_minutes(1);
     assert!(subjects.concat().contains("osd.7"), "{subjects:?}");
+}
+
+#[test]
+fn flapping_problem_stays_open_until_it_is_stable() {
+    let flaps = [times(30, &["4", ""]), times(99, &[""])].concat();
+    let told = Story::of(&["ops"]).play(1, &flaps);
+    assert_eq!(told, ["1 ops raised +4", "120 ops cleared -4"]);
+
+    // This holds even if each failure is shorter than the hold.
+    let mut story = Story::of(&["ops"]);
+    story.hold = 6;
+    assert_eq!(story.play(1, &times(30, &["4", ""])), ["5 ops raised +4"]);
+}
+
+/// This happens in an upgrade that restarts one host after the other.
+#[test]
+fn failures_that_follow_each_other_are_few_mails() {
+    let looks = (1..=20).flat_map(|number| {
+        let down: Look = number.to_string().leak();
+        [vec![down; 3], vec![""; 5]].concat()
+    });
+    let looks = [looks.collect(), times(60, &[""])].concat();
+    let told = Story::of(&["ops"]).play(1, &looks);
+    // The first two failures are reported one by one, and of the others the first after each hour.
+    assert_eq!(
+        minutes_of(&told),
+        ["1", "7", "9", "15", "17", "81", "145", "216"],
+        "{told:?}"
+    );
+}
+
+#[test]
+fn storm_is_a_few_mails_an_hour() {
+    let mut story = Story::of(&["ops"]);
+    let mut wrong = String::new();
+    let told: Vec<i64> = (1..300_i64)
+        .filter(|minute| {
+            wrong += &format!("{minute} ");
+            !story.minute(*minute, wrong.clone().leak()).is_empty()
+        })
+        .collect();
+    // Promise 2 leaves no room for fewer.
+    assert!(told.windows(2).all(|it| it[1] - it[0] <= 15), "{told:?}");
+    assert!(told.windows(13).all(|it| it[12] - it[0] >= 60), "{told:?}");
+    assert!(told.len() < 35, "{told:?}");
 }

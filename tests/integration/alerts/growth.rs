@@ -1,8 +1,11 @@
 //! The usage of the storage, of each device class and of each pool, and how fast it grows.
 
+use std::sync::atomic::{AtomicU64, Ordering};
+
 use jiff::SignedDuration;
 use serde_json::{Value, json};
 
+use super::site::Site;
 use crate::support::ceph::{Behaviour, Query, status_used};
 use crate::support::cluster::Cluster;
 use crate::support::in_process::end_to_end;
@@ -158,4 +161,26 @@ fn status_without_class_and_pool_figures_is_no_all_clear() {
         .exits(1)
         .logs(&["check capacity: ceph df detail: "]);
     assert!(cluster.relay.take_mails().is_empty());
+}
+
+#[test]
+fn growth_alert_is_at_most_as_urgent_as_configured() {
+    static WRITTEN: AtomicU64 = AtomicU64::new(0);
+    for (growth, urgency) in [("now", "now"), ("today", "today"), ("off", "no")] {
+        let mut site = Site::new();
+        site.cluster
+            .set("checks.capacity.growth", &format!("{growth:?}"));
+        site.play(0, |it| it.edit = |question, answer| if question == "df detail" {
+            let stored = WRITTEN.load(Ordering::Relaxed);
+            let stats = json!({"stored": stored, "objects": stored >> 22, "max_avail": 1_u64 << 45, "percent_used": 0.1, "quota_bytes": 1_u64 << 40});
+            answer["pools"] = json!([{"name": "vms", "stats": stats}]);
+        });
+        for minute in 1..45 {
+            site.play(1, |_| WRITTEN.store(minute << 34, Ordering::Relaxed));
+        }
+        assert_eq!(
+            site.cluster.run(&["status", "--json"]).json()["urgency"],
+            urgency
+        );
+    }
 }

@@ -1,7 +1,10 @@
 //! `repeat`, `after`, and the message about an acknowledgement.
 
 use jiff::SignedDuration;
+use petanotify::facts::OsdId;
+use petanotify::simulator::FailureCause;
 
+use super::site::{Site, assert_says};
 use crate::support::ceph::status_with;
 use crate::support::cluster::Cluster;
 use crate::support::in_process::end_to_end;
@@ -212,4 +215,35 @@ fn stale_address_beside_a_first_person_wakes_no_second() {
         matches!(&later[..], [only] if only.ends_with("ops")),
         "{later:?}"
     );
+}
+
+#[test]
+fn second_person_hears_that_a_host_is_back_with_a_dead_osd() {
+    let mut site = Site::new();
+    site.cluster.recipients(&[]);
+    site.cluster
+        .recipient_with("second@example.org", "after = \"2m\"\nwake = \"today\"");
+
+    let alert = site.play(4, |it| {
+        for id in [6, 7] {
+            it.cluster.stop_osd(OsdId(id), FailureCause::Silence);
+        }
+    });
+    assert_says(&alert, &["but today"], &[]);
+    let end = site.play(5, |it| {
+        it.cluster.osds.get_mut(&OsdId(6)).unwrap().failure = None
+    });
+    assert_says(
+        &end,
+        &["nobody has to get up", "osd.7"],
+        &["all OSDs are up"],
+    );
+}
+
+#[test]
+fn config_check_warns_if_a_dead_host_wakes_only_the_second_person() {
+    let mut cluster = Cluster::new();
+    cluster.recipient_with("second@example.org", "after = \"2m\"\nwake = \"today\"");
+    let check = cluster.run(&["config", "check", "--offline"]);
+    assert_says(&check.exits(0).stdout, &["only recipients with after"], &[]);
 }

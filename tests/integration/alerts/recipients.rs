@@ -2,8 +2,11 @@
 //! during an incident.
 
 use jiff::SignedDuration;
+use petanotify::monitor::Topic;
 use serde_json::json;
 
+use super::warning_story::{Look, Story, somebody, times};
+use crate::delivery::headers::is_for;
 use crate::support::ceph::status_with;
 use crate::support::cluster::Cluster;
 use crate::support::consul::Fault as ConsulFault;
@@ -300,4 +303,109 @@ fn recipients_stay_while_petasan_users_are_unreadable() {
     cluster.consul.put_user("admin", "admin@example.org", false);
     cluster.ceph.healthy();
     assert_eq!(cluster.run_minutes(4), ["[petasan] all OSDs are up again"]);
+}
+
+#[test]
+fn each_recipient_gets_a_separate_mail_for_subscribed_checks() {
+    let mut cluster = Cluster::for_story();
+    cluster.recipient_for("disks@example.org", "[\"osds\"]");
+    cluster.recipient_for("rooms@example.org", "[\"capacity\", \"nodes\"]");
+    cluster.ceph.situation("18.2.7", "one-osd-down");
+    cluster.consul.recorded_members(include_str!(
+        "../../fixtures/consul/members.node5-failed.json"
+    ));
+    let mails = cluster.pass(0);
+    let mut received: Vec<(String, String)> = mails
+        .iter()
+        .map(|mail| (mail.to.join(","), mail.subject()))
+        .collect();
+    received.sort();
+    let expected = [
+        (
+            "disks@example.org",
+            "[prod] Today: 1 OSD down on node2: osd.1",
+        ),
+        (
+            "ops@example.org",
+            "[prod] Today: node down: node5; 1 OSD down on node2: osd.1",
+        ),
+        ("rooms@example.org", "[prod] Today: node down: node5"),
+    ];
+    assert_eq!(
+        received,
+        expected.map(|(to, subject)| (to.to_owned(), subject.to_owned()))
+    );
+    for mail in &mails {
+        is_for(mail, &mail.to[0]);
+        for other in ["disks@", "ops@", "rooms@"] {
+            assert!(
+                mail.to[0].starts_with(other)
+                    || !String::from_utf8_lossy(&mail.raw).contains(other)
+            );
+        }
+    }
+}
+
+#[test]
+fn problem_is_mailed_to_recipients_who_do_not_know_it() {
+    let few = |minutes: usize, look: Look| vec![look; minutes];
+    for (name, who, looks, told) in [
+        (
+            "blindness changes nothing",
+            "ops",
+            [few(1, "4"), few(1, "?"), few(12, "4 7"), few(4, "")],
+            &[
+                "1 ops raised +4",
+                "13 ops updated +7 =4",
+                "18 ops cleared -4 -7",
+            ][..],
+        ),
+        (
+            "worse, and as bad again",
+            "ops",
+            [few(1, "4"), few(1, "4!"), few(1, "4"), few(1, "4!")],
+            &["1 ops raised +4", "2 ops updated +4"],
+        ),
+        (
+            "only what is critical, and its end",
+            "boss",
+            [few(1, "4"), few(1, "4!"), few(1, "4! 7"), few(4, "7")],
+            &["2 boss raised +4", "7 boss cleared -4"],
+        ),
+        (
+            "critical again and again",
+            "boss",
+            [few(1, "4!"), few(9, "4"), few(1, "4!"), few(99, "4")],
+            &[
+                "1 boss raised +4",
+                "5 boss cleared ~4",
+                "11 boss raised +4",
+                "15 boss cleared ~4",
+            ],
+        ),
+    ] {
+        assert_eq!(Story::of(&[who]).play(1, &looks.concat()), told, "{name}");
+    }
+}
+
+#[test]
+fn new_recipient_gets_the_current_status() {
+    let mut story = Story::of(&["ops"]);
+    story.play(1, &["4"]);
+    story.recipients = vec![somebody("boss"), somebody("new")];
+    assert_eq!(story.play(2, &["4", "4"]), ["2 new raised +4"]);
+}
+
+#[test]
+fn recipient_who_was_missing_by_mistake_gets_the_all_clear_later() {
+    let mut story = Story::of(&["ops", "ann"]);
+    assert_eq!(story.play(1, &["4"]).len(), 2);
+    let ann = story.recipients.pop();
+    story.is_complete = false;
+    assert_eq!(story.play(2, &times(4, &[""])), ["5 ops cleared -4"]);
+    story.recipients.extend(ann);
+    story.is_complete = true;
+    assert_eq!(story.play(6, &["", ""]), ["6 ann cleared -4"]);
+    let outage = &story.state.cluster.topics[&Topic::Outage];
+    assert!(outage.incident.is_none());
 }

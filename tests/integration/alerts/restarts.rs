@@ -194,3 +194,17 @@ fn machine_is_said_to_be_on_only_if_something_on_it_answers() {
         }
     }
 }
+
+#[test]
+fn upgrade_is_not_finished_while_an_osd_is_down() {
+    let site = Site::new();
+    site.play(3, |it| {
+        it.cluster.stop_osd(OsdId(5), FailureCause::Silence);
+        let line = "all OSDs are running squid or later but require_osd_release < squid";
+        it.warnings
+            .insert("OSD_UPGRADE_FINISHED", (line.into(), vec![line.into()]));
+    });
+    site.cluster.advance_time(SignedDuration::from_hours(12));
+    let said = ["Do not finish the upgrade", "ceph osd tree down"];
+    assert_says(&site.play(3, |_| {}), &said, &["require-osd-release"]);
+}

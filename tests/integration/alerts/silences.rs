@@ -5,6 +5,7 @@ use std::fs;
 use jiff::SignedDuration;
 use serde_json::{Value, json};
 
+use super::warning_story::{Story, times};
 use crate::support::ceph::{Behaviour, Query, Status, recorded, status_used, tree, tree_of};
 use crate::support::cluster::{Cluster, chmod};
 use crate::support::consul::{Consul, Member};
@@ -683,4 +684,29 @@ fn machine_with_another_domain_in_consul_than_in_crush_is_one() {
         );
         assert_eq!(cluster.run_minutes(5), expected);
     }
+}
+
+#[test]
+fn silence_applies_to_all_recipients_and_ends_with_a_mail() {
+    let mut story = Story::of(&["ops", "boss"]);
+    story.silent = 1..9;
+    let looks = [vec!["4", "4 7"], times(9, &["4!"])].concat();
+    let told = story.play(1, &looks);
+    assert_eq!(told, ["9 ops raised +4", "9 boss raised +4"]);
+}
+
+#[test]
+fn silenced_problem_that_was_resolved_neither_lasts_nor_returns() {
+    let mut story = Story::of(&["ops"]);
+    let told = story.play(1, &["4 9", "9"]);
+    assert_eq!(told, ["1 ops raised +4 +9"]);
+    assert_eq!(
+        story.play(3, &times(70, &["9"])),
+        ["62 ops updated =9 -4"],
+        "a part is back"
+    );
+    story.silent = 80..90;
+    let looks = [vec!["4 9"], times(4, &["4"])].concat();
+    assert_eq!(story.play(80, &looks), ["84 ops cleared -9"]);
+    assert!(story.play(85, &times(100, &[""])).is_empty());
 }

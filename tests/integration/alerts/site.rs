@@ -9,16 +9,16 @@ use std::sync::{Arc, Mutex};
 use jiff::{SignedDuration, Timestamp};
 use petanotify::clients::ceph::SimulatedCeph;
 use petanotify::facts::{NfsReply, OsdId};
-use petanotify::simulator::{Machine, Pool, SimulatedCluster};
+use petanotify::simulator::{FailureCause, Machine, Pool, SimulatedCluster};
 use serde_json::{Value, json};
 
 use crate::support::cluster::Cluster;
 
 /// Changes the answer to a question. It is null if the simulator has none.
-pub(super) type Edit = fn(&str, &mut Value);
+pub(crate) type Edit = fn(&str, &mut Value);
 
 #[derive(Debug)]
-pub(super) struct World {
+pub(crate) struct World {
     pub cluster: SimulatedCluster,
     /// The OSDs that neither report nor greet.
     pub dead: Vec<i64>,
@@ -64,7 +64,7 @@ impl World {
 }
 
 #[derive(Debug)]
-pub(super) struct Ceph(pub Mutex<World>);
+pub(crate) struct Ceph(pub Mutex<World>);
 
 impl SimulatedCeph for Ceph {
     fn run(&self, question: &str) -> Output {
@@ -116,22 +116,22 @@ impl SimulatedCeph for Ceph {
 }
 
 /// Four hosts with two OSDs each, and the pool vms.
-pub(super) struct Site {
+pub(crate) struct Site {
     pub cluster: Cluster,
     pub ceph: Arc<Ceph>,
 }
 
 impl Site {
-    pub(super) fn new() -> Site {
+    pub(crate) fn new() -> Site {
         Site::with_edit(|_, _| {})
     }
 
-    pub(super) fn with_edit(edit: Edit) -> Site {
+    pub(crate) fn with_edit(edit: Edit) -> Site {
         Site::set_up(|it| it.edit = edit)
     }
 
     /// Makes a change before petanotify's first pass.
-    pub(super) fn set_up(change: impl FnOnce(&mut World)) -> Site {
+    pub(crate) fn set_up(change: impl FnOnce(&mut World)) -> Site {
         let machines = (1..=4).map(|it| Machine {
             is_server: it <= 3,
             ..Machine::named(&format!("node{it}"))
@@ -164,7 +164,7 @@ impl Site {
     }
 
     /// Makes a change, and returns the mails of the next passes in one line.
-    pub(super) fn play(&self, passes: usize, change: impl FnOnce(&mut World)) -> String {
+    pub(crate) fn play(&self, passes: usize, change: impl FnOnce(&mut World)) -> String {
         let known = self.cluster.relay.mails().len();
         change(&mut self.ceph.0.lock().unwrap());
         for _ in 0..passes {
@@ -186,8 +186,51 @@ impl Site {
 }
 
 #[track_caller]
-pub(super) fn assert_says(mails: &str, wanted: &[&str], unwanted: &[&str]) {
+pub(crate) fn assert_says(mails: &str, wanted: &[&str], unwanted: &[&str]) {
     let is_right =
         wanted.iter().all(|it| mails.contains(it)) && !unwanted.iter().any(|it| mails.contains(it));
     assert!(is_right, "{mails}");
+}
+
+pub(crate) fn warn(
+    question: &str,
+    answer: &mut Value,
+    code: &str,
+    summary: &str,
+    details: &[&str],
+) {
+    let details: Value = details.iter().map(|it| json!({"message": it})).collect();
+    let check =
+        json!({"severity": "HEALTH_WARN", "summary": {"message": summary}, "detail": details});
+    match question {
+        "status" => answer["health"]["checks"][code] = check,
+        "health detail" => answer["checks"][code] = check,
+        _ => {}
+    }
+}
+
+pub(crate) fn add_group(question: &str, answer: &mut Value, state: &str, acting: &[i64]) {
+    match question {
+        "status" => answer["pgmap"]["pgs_by_state"]
+            .as_array_mut()
+            .unwrap()
+            .push(json!({"state_name": state, "count": 1})),
+        "pg dump pgs_brief" => answer["pg_stats"]
+            .as_array_mut()
+            .unwrap()
+            .push(json!({"pgid": "1.99", "state": state, "acting": acting})),
+        _ => {}
+    }
+}
+
+pub(crate) fn block_groups(question: &str, answer: &mut Value, groups: usize) {
+    (0..groups).for_each(|_| add_group(question, answer, "down", &[0]));
+    if question == "status" {
+        let states = answer["pgmap"]["pgs_by_state"].as_array_mut().unwrap();
+        states.push(json!({"state_name": "down", "count": groups}));
+    }
+}
+
+pub(crate) fn stop_osd(world: &mut World) {
+    world.cluster.stop_osd(OsdId(5), FailureCause::Silence);
 }

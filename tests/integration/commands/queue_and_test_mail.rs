@@ -6,6 +6,7 @@ use std::process::Stdio;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
+use crate::alerts::site::{Site, stop_osd};
 use crate::support::certificates::Authority;
 use crate::support::cluster::{Cluster, Run};
 use crate::support::petasan::{PASSWORD, mail_settings, petasan};
@@ -718,4 +719,17 @@ fn test_mail_uses_tls_and_login_from_petasan_settings() {
     assert!(cluster.relay.connections().last().unwrap().secured);
     // No import is kept, but the valid certificate is remembered.
     assert_eq!(cluster.state_names(), ["verified-servers.json"]);
+}
+
+#[test]
+fn columns_of_the_queue_fit_hours_and_minutes() {
+    let mut site = Site::new();
+    site.cluster.recipients(&["desk@example.org"]);
+    site.cluster.relay.fault(Stage::Greeting, Fault::Drop);
+    site.play(1, stop_osd);
+    site.cluster
+        .advance_time(SignedDuration::from_mins(23 * 60 + 14));
+    let table = site.cluster.run(&["queue", "list"]).stdout;
+    let column = |word| table.lines().find_map(|it| it.find(word)).unwrap();
+    assert_eq!(column("TO,"), column("desk@"), "{table}");
 }

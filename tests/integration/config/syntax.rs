@@ -8,6 +8,7 @@ use petanotify::config::environment::Environment;
 use petanotify::config::{self, Origin, Settings, petasan};
 use serde_json::json;
 
+use crate::alerts::site::assert_says;
 use crate::support::cluster::Cluster;
 use crate::support::random::Random;
 use crate::support::toml_writer::Node::{self, Date, Flag, List, Tables, Tenths, Text, Whole};
@@ -280,4 +281,19 @@ fn likely_mistake_is_a_warning_and_the_alert_arrives() {
     run.exits(0)
         .logs(&["warning", "smtp.relay[0]: left out, because it has no host"]);
     assert!(!cluster.relay.mails().is_empty());
+}
+
+#[test]
+fn misplaced_key_is_sent_to_its_section() {
+    let mut cluster = Cluster::new();
+    cluster.recipient_with(
+        "desk@example.org",
+        "heartbeat.url = \"https://example.org/1\"\ncommand = \"notify\"",
+    );
+    let run = cluster.run(&["config", "check", "--offline", "--json"]);
+    assert_says(
+        &run.stdout,
+        &["below the heading [heartbeat]"],
+        &["you mean"],
+    );
 }

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use rustix::fs::{CWD, FileType, Mode, mknodat};
 
+use crate::alerts::osds::RELEASES;
 use crate::support::ceph::{Behaviour, Query, recorded, status_used};
 use crate::support::cluster::{Cluster, chmod, mode};
 use crate::support::consul::MEMBERS;
@@ -526,4 +527,20 @@ fn terminated_pass_reaches_a_safe_point_first() {
     assert!(sent < 40);
     assert_eq!(cluster.queue().len(), 40 - sent, "all of it is saved");
     assert_eq!(cluster.pass(0).len(), 40 - sent, "and nothing is repeated");
+}
+
+#[test]
+fn healthy_pass_is_silent_and_leaves_a_state() {
+    for release in RELEASES {
+        let cluster = Cluster::new();
+        cluster.ceph.situation(release, "healthy");
+        cluster.check().exits(0).is_silent();
+        cluster.check().exits(0).is_silent();
+        // Only the first pass tests the mail server.
+        assert_eq!(cluster.relay.connections().len(), 1);
+        assert!(cluster.relay.take_mails().is_empty());
+        assert_eq!(cluster.state()["version"], petanotify::state::VERSION);
+        assert_eq!(mode(&cluster.state_file()), 0o600);
+        assert!(cluster.queue().is_empty());
+    }
 }

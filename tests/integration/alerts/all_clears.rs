@@ -1,0 +1,67 @@
+//! Who hears that a problem is solved.
+
+use jiff::SignedDuration;
+
+use super::site::{Site, stop_osd};
+use super::warning_story::{Story, times};
+use crate::support::ceph::status_used;
+use crate::support::cluster::Cluster;
+
+impl Cluster {
+    /// Runs the first pass after a recovery, and lets three minutes pass. The next pass sends the
+    /// all-clear.
+    #[track_caller]
+    pub(crate) fn calms_down(&self) {
+        assert!(self.pass(0).is_empty(), "it may fail again");
+        self.advance_time(SignedDuration::from_mins(3));
+    }
+}
+
+#[test]
+fn recovery_mails_can_be_turned_off() {
+    let mut cluster = Cluster::for_story();
+    cluster.set("notify.recovery", "false");
+    cluster.ceph.situation("18.2.7", "one-osd-down");
+    cluster.ceph.capacity(status_used(61.0));
+    assert_eq!(cluster.pass(0).len(), 2);
+    cluster.ceph.healthy();
+    cluster.calms_down();
+    assert!(cluster.pass(0).is_empty());
+    cluster.ceph.situation("18.2.7", "one-osd-down");
+    assert_eq!(
+        cluster.pass(0).len(),
+        1,
+        "the incident before is over all the same"
+    );
+}
+
+#[test]
+fn partial_recovery_is_reported_once() {
+    let looks = [vec!["4 7"], times(99, &["4"])].concat();
+    let told = Story::of(&["ops"]).play(1, &looks);
+    assert_eq!(told, ["1 ops raised +4 +7", "62 ops updated =4 -7"]);
+}
+
+#[test]
+fn no_recipient_gets_an_all_clear_for_what_was_never_reported_to_them() {
+    let mut story = Story::of(&["boss"]);
+    assert_eq!(story.play(1, &["4!"]), ["1 boss raised +4"]);
+    assert!(story.play(2, &["4! 5", "4! 5"]).is_empty());
+    assert!(story.play(4, &times(200, &["4!"])).is_empty());
+}
+
+#[test]
+fn recipient_without_recovery_gets_each_alert_and_no_all_clear() {
+    let mut site = Site::new();
+    site.cluster
+        .recipient_with("desk@example.org", "recovery = false");
+    assert_eq!(site.play(1, stop_osd).matches("Urgent:").count(), 2);
+    let end = site.play(6, |it| {
+        it.cluster
+            .osds
+            .values_mut()
+            .for_each(|osd| osd.failure = None)
+    });
+    assert_eq!(end.matches("Urgent:").count(), 1);
+    assert_eq!(site.play(1, stop_osd).matches("Urgent:").count(), 2);
+}
