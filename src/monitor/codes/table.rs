@@ -171,7 +171,8 @@ pub(super) static TABLE: &[Row] = &[
         .after(CEPHADM_LAG),
     mail(&["CEPHADM_CERT_ERROR"], Today, Step::Certificate).when(Form::Error)
         .only_title("health-certificate-invalid"),
-    mail(&["CEPHADM_CERT_ERROR"], No, Step::Certificate).only_title("health-certificate"),
+    mail(&["CEPHADM_CERT_ERROR", "CEPHADM_CERT_WARNING"], No, Step::Certificate)
+        .only_title("health-certificate"),
     mail(&["UPGRADE_*"], No, Step::Upgrade).title("health-upgrade").counts_as_failure(),
     mail(&["DAEMON_OLD_VERSION"], No, Step::Versions).when(Form::Error).only_title("health-versions"),
     mail(&["OSD_UPGRADE_FINISHED"], No, Step::RequireOsdRelease).only_title("health-upgrade-unfinished")
