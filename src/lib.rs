@@ -82,8 +82,15 @@
 //! commands in a simulation too, through [`app::run_simulated`].
 //!
 //! # Why did a recipient get a mail, or none?
-//! [`notify::decide`] decides this for one recipient and one [`Topic`](monitor::Topic), and returns
-//! the reason. `status`, `check --dry-run` and the log show this reason.
+//! Three places can keep a mail back, in this order. `status`, `check --dry-run` and the log show
+//! their reason.
+//!
+//! 1. [`monitor::checks::hold`] holds a problem back for all recipients: until it has lasted, during
+//!    an upgrade, under `hold_while_noout`, or while it is [silenced](monitor::checks::silenced).
+//! 2. [`notify::decide`] decides whether a mail is due, for one recipient and one
+//!    [`Topic`](monitor::Topic).
+//! 3. [`notify::plan`] keeps a due mail in the queue during the recipient's quiet hours, unless it
+//!    may pass them.
 //!
 //! [`notify::news`] finds each difference between the recipient's last mail and this pass, and the
 //! table in [`notify::deadlines`] gives it a deadline. [`monitor::timing`] has the durations of
