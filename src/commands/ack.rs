@@ -43,7 +43,8 @@ pub(crate) fn ack(context: &Context, options: &cli::Ack) -> Result<Completion, C
             lines.push("nothing".to_owned());
         }
         context.log.error(format!(
-            "nothing was acknowledged: no open incident is called {}; open: {}",
+            "nothing was acknowledged: \"{}\" matches no open incident or problem \
+             (give a check, an incident's id, a node, a health code, or an OSD as osd.N); open: {}",
             sanitize_name(unknown),
             lines.join("; ")
         ));

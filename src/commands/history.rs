@@ -28,10 +28,18 @@ pub(crate) fn history(
             id => entries.into_iter().filter(|it| it.has_id(id)).collect(),
         };
         if entries.is_empty() {
-            context.log.error(format!(
-                "the history has no incident {}; see which it has with: petanotify history",
-                sanitize_name(wanted)
-            ));
+            let period = if options.since.is_some() {
+                " within --since"
+            } else {
+                ""
+            };
+            context.log.error(match wanted.as_str() {
+                "last" => format!("no incident is recorded{period}"),
+                id => format!(
+                    "no incident with the id \"{}\" is recorded{period}; list the ids with: petanotify history",
+                    sanitize_name(id)
+                ),
+            });
             return Ok(Completion::Incomplete);
         }
     }

@@ -93,7 +93,7 @@ fn permission_advice(file: &Path) -> String {
     let word = shell_quote(&file.to_string_lossy());
     let Ok(data) = fs::metadata(file) else {
         return format!(
-            "put it below /etc/petanotify, for the service sees no /home and no /root; what else is in the way shows: namei -l {word}"
+            "put it below /etc/petanotify, because the service sees no /home and no /root; what else is in the way shows: namei -l {word}"
         );
     };
     // If the group of the file may read it, advise to add petanotify to this group. If the file got

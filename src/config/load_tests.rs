@@ -237,7 +237,7 @@ checks.osds.hosts = { ceph-a = node1 } => checks.osds.hosts."ceph-a" = "node1"
 
 const MISTAKES: &str = r#"
 checks.capacity.pools = { vms = 75, rbd } => line 1: this is no setting and left out; write NAME = "VALUE", or # in front of a comment
-[[recipient]] / address = "None" => line 1, recipient[0]: left out, for it has no address
+[[recipient]] / address = "None" => line 1, recipient[0]: left out, because it has no address
 mail.url = "https://a" => line 1, mail.url: unknown key, ignored; did you mean mail.link?
 [smtp] / host mail => line 2: this is no setting and left out; write NAME = "VALUE", or # in front of a comment
 [smtp] / ] / host = "mail" => line 2: this is no setting and left out; write NAME = "VALUE", or # in front of a comment
@@ -271,9 +271,9 @@ mail.time_zone = "Shanghai" => line 1, mail.time_zone: there is a time zone "Asi
 [[recipient]] / address = ["a@b.c", "ops"] => line 2, recipient[0].address: "ops" is no mail address; write a list, with a mail address such as "ops@example.org" in each place
 [[recipient]] / address = "a@b.c" / checks = ["osds", "disks"] => line 3, recipient[0].checks: "disks" cannot be used; write a list, with one of "capacity", "nodes", "osds", "health" in each place
 [[recipient]] / address = "a@b.c" / quiet_hours = "7-7" => line 3, recipient[0].quiet_hours: "7-7" begins when it ends (for quiet all day, set severity = "critical"); write hours such as "22:00-07:00"
-[[recipient]] / address = => line 1, recipient[0]: left out, for it has no address
-[[recipient]] / address = [] / webhook = "" => line 1, recipient[0]: left out, for it has no address
-[[recipient]] / checks = "osds" => line 1, recipient[0]: left out, for it has no address
+[[recipient]] / address = => line 1, recipient[0]: left out, because it has no address
+[[recipient]] / address = [] / webhook = "" => line 1, recipient[0]: left out, because it has no address
+[[recipient]] / checks = "osds" => line 1, recipient[0]: left out, because it has no address
 [[recipient]] / webhook = "https://h/sendMessage" / format = "telegram" => line 2, recipient[0].webhook: Telegram needs a URL that ends with /sendMessage?chat_id=CHAT; until then nobody is notified there
 [[recipient]] / webhook = "https://events.pagerduty.com/v2/enqueue" => line 2, recipient[0].webhook: PagerDuty needs key_file, a file with the routing key; until then nobody is notified there
 
@@ -297,10 +297,10 @@ const LIKELY_MISTAKES: &str = r#"
 [checks.capacity.pools] / a = 70 / a = 80 => line 3, checks.capacity.pools: this name is there twice; the last one counts
 mail.link = https://a/b # ours => none
 [[recipient]] / address = "a@b.c" / quiet_hours = false / webhook = false / mention = "off" => none
-[[maintenance]] / hours = "sat 2-4" / nodes = false => line 1, maintenance[0]: silences nothing, for its list of nodes is empty
+[[maintenance]] / hours = "sat 2-4" / nodes = false => line 1, maintenance[0]: silences nothing, because its list of nodes is empty
 ha.mode = "" => line 1, ha.mode: the value is empty, so the default counts; write "off" to switch it off, or remove the line
 checks.capacity.pools = { vms 75 } => line 1: these braces are not valid TOML, so their entries are read one by one; write { NAME = "VALUE", NAME = 75 }
-[[recipient]] / address = false => line 1, recipient[0]: left out, for it has no address
+[[recipient]] / address = false => line 1, recipient[0]: left out, because it has no address
 fallback.command = false => line 1, fallback.command: this cannot be switched on or off, so "false" is taken as a name; remove the line for the default
 checks.osds.enabled = "" => line 1, checks.osds.enabled: the value is empty, so it stays on; write true or false
 consul.address = false => line 1, consul.address: this cannot be switched on or off, so "false" is taken as a name; remove the line for the default
@@ -348,7 +348,7 @@ fallback.after = "1h" => line 1, fallback.after: has no effect without fallback.
 heartbeat.fail = true => line 1, heartbeat.fail: has no effect without heartbeat.url_file
 consul.client_key_file = "k" => line 1, consul.client_key_file: has no effect without consul.client_certificate_file
 consul.address = "https://a" / consul.verify = false => line 2, consul.verify: Consul's certificate is not verified
-[[recipient]] / address = "" => line 1, recipient[0]: left out, for it has no address
+[[recipient]] / address = "" => line 1, recipient[0]: left out, because it has no address
 [[recipient]] / address = "a@b.c" / format = "teams" => line 3, recipient[0].format: has no effect without recipient[0].webhook
 [[recipient]] / address = "a@b.c" / [[recipient]] / address = "A@b.c" => line 3, recipient[1]: A@b.c is listed twice, and gets what either entry asks for
 checks.osds.enabled = false / [[recipient]] / address = "a@b.c" / checks = "osds" => line 2, recipient[0]: gets no alerts, because all of its checks are off

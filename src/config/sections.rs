@@ -192,7 +192,7 @@ fn build_recipients(raw: &mut RawSettings) -> Vec<Recipient> {
         ];
         if chat.is_none() && !names.iter().any(|name| raw.is_configured(name)) {
             let origin = Origin::File { line };
-            let message = "left out, for it has no address";
+            let message = "left out, because it has no address";
             // A template may leave a recipient blank or switch it off. But `None` is what a
             // template writes for a variable that is missing.
             let is_on_purpose = |given: &&RawValue| {
@@ -289,7 +289,7 @@ fn build_maintenance(raw: &mut RawSettings) -> Vec<MaintenanceWindow> {
                 raw.warn_at(
                     &section,
                     &Origin::File { line },
-                    &format!("silences nothing, for {cause}"),
+                    &format!("silences nothing, because {cause}"),
                 );
             }
         }

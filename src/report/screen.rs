@@ -144,7 +144,7 @@ pub fn render_status(
     screen.text.push('\n');
     screen.write_silences();
     for text in describe_maintenance(catalog, &state.cluster, &view.zone) {
-        screen.write_line("in Ceph", Style::yellow, &text);
+        screen.write_line("note", Style::yellow, &text);
     }
     screen.write_upgrade();
     screen.write_risks();
@@ -233,7 +233,7 @@ impl<'a> Screen<'a> {
         if cluster.active(Category::Osds).any(waits) {
             let grace = format_duration(UPGRADE_GRACE);
             let text = format!("an upgrade has begun, so an OSD is reported after {grace}");
-            self.write_line("in Ceph", Style::yellow, &text);
+            self.write_line("note", Style::yellow, &text);
         }
     }
 

@@ -162,7 +162,7 @@ fn describe_outcome(outcome: &MailOutcome) -> String {
         MailOutcome::Held => "held until the quiet hours end".to_owned(),
         MailOutcome::Unaddressed => "waits until a recipient is configured".to_owned(),
         MailOutcome::Dropped => "dropped with petanotify queue drop".to_owned(),
-        MailOutcome::Withdrawn => "never sent, for it was no longer needed".to_owned(),
+        MailOutcome::Withdrawn => "never sent, because it was no longer needed".to_owned(),
     }
 }
 

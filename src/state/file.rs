@@ -290,7 +290,7 @@ impl StateStore {
         state.next_serial();
         let text = serialize(state).context("cannot write the state as JSON")?;
         let home = if lock.is_state_file_unreadable {
-            Err(anyhow!("it is left as it is, for it could not be read"))
+            Err(anyhow!("it is left as it is, because it could not be read"))
         } else if self.is_temporary {
             safe_fs::replace_without_sync(&self.regular_file, &text, None).map(drop)
         } else {

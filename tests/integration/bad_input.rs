@@ -126,7 +126,7 @@ fn bad_config_is_reported() {
             "a recipient without address",
             "",
             "\n[[recipient]]\nchecks = [\"osds\"]\n",
-            &["left out, for it has no address"],
+            &["left out, because it has no address"],
         ),
         case(
             "an unknown check of a recipient",

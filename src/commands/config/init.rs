@@ -84,7 +84,7 @@ fn next_steps(path: &Path, needs_flag: bool) -> String {
     };
     format!(
         "Wrote {path}. Every line in it is a comment that shows a default, so nothing has changed yet.\n\
-         Next, set what is to differ (on a PetaSAN node that may be nothing), then see whether it works:\n  \
+         Next, edit the settings that you want to change (a PetaSAN node may need none), then test them:\n  \
          petanotify{option} config check\n  \
          petanotify{option} test-mail\n{timer}"
     )

@@ -94,7 +94,7 @@ pub fn check_plausible(usage: Usage) -> Result<(), CheckError> {
         ),
         (true, 0, 0) => (
             CheckErrorKind::NoOsdUp,
-            format!("{NO_SIZE}, for no OSD is up; look with: ceph osd stat"),
+            format!("{NO_SIZE}, because no OSD is up; look with: ceph osd stat"),
         ),
         (true, 0, up) => (
             CheckErrorKind::DeafManager,

@@ -61,7 +61,7 @@ impl Context {
     pub(crate) fn warn_if_unshared(&self) {
         if self.settings.shares_state() && !self.is_nodes_own_state() {
             self.log.notice(format_args!(
-                "this run shares nothing with other nodes, for {} is not this node's regular state: see petanotify-ha(7)",
+                "this run shares nothing with other nodes, because {} is not this node's regular state: see petanotify-ha(7)",
                 self.store.file().display()
             ));
         }

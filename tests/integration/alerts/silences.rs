@@ -273,7 +273,7 @@ fn unknown_silence_or_incident_cannot_be_ended_or_acknowledged() {
     assert_eq!(end.stdout, "");
     cluster.run(&["ack", "osds", "nodes"]).exits(1).logs(&[
         "nothing was acknowledged",
-        "no open incident is called nodes",
+        "\"nodes\" matches no open incident",
         "open: osds",
     ]);
     cluster.run(&["ack", "osd"]).exits(1);

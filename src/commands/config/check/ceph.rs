@@ -25,9 +25,8 @@ const BY_HAND: &str = "Look by hand:\n  ceph status";
 
 /// Advice if `ceph.command` is `cephadm`. Only root may run `cephadm`, so the service needs the
 /// `ceph` command and its own key instead.
-const WITHOUT_CEPHADM: &str = "cephadm is for root alone. Give the service a ceph and a key of its own, and take ceph.command \
-                               out of the configuration:\n  \
-                               apt install ceph-common\n  \
+const WITHOUT_CEPHADM: &str = "cephadm is for root alone. Install the package ceph-common, take ceph.command \
+                               out of the configuration, and give the service a key of its own:\n  \
                                (umask 077; cephadm shell -- ceph auth get-or-create client.petanotify mon 'allow r' mgr 'allow r' \
                                >/etc/ceph/ceph.client.petanotify.keyring)";
 
@@ -137,7 +136,7 @@ fn summarize_answers(answers: Answers, wants_usage: bool) -> Diagnostic {
     match (read(), unknown) {
         (Err(error), _) => CLUSTER.failed(from_anyhow(&error), BY_HAND),
         (Ok(()), Some(why)) => CLUSTER.warning(split_advice(why.message()), BY_HAND),
-        (Ok(()), None) if notified.is_empty() => CLUSTER.ok("not asked, for no check needs it"),
+        (Ok(()), None) if notified.is_empty() => CLUSTER.ok("not asked, because no check needs it"),
         (Ok(()), None) => CLUSTER.ok(notified.join(", ")),
     }
 }

@@ -49,7 +49,7 @@ fn diagnose_nodes(context: &Context, log: &Log) -> Vec<Diagnostic> {
     // Without the check of nodes, there is nothing to test here. Consul also contains PetaSAN's
     // mail settings, but `mail.rs` tests whether petanotify can read them.
     if context.settings.checks.nodes.is_none() {
-        return vec![AGENT.ok("not asked, for nodes are not checked")];
+        return vec![AGENT.ok("not asked, because nodes are not checked")];
     }
     let agent = context.consul();
     let found = agent.and_then(|agent| check_nodes(context, &agent, log));

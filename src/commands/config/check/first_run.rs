@@ -130,7 +130,7 @@ pub(super) fn put_off_the_timer(found: &mut [Diagnostic]) {
             .filter(|it| it.section == "timer" && it.outcome != Grade::Ok)
         {
             timer.outcome = Grade::Warning;
-            timer.advice = Some("That comes last.".to_owned());
+            timer.advice = Some("Start the timer only after the other checks pass.".to_owned());
         }
     }
 }
