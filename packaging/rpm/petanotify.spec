@@ -29,7 +29,12 @@ are queued on disk. A cluster that does not answer is reported too.
 cp --recursive --preserve=mode,timestamps "%{staged}/." %{buildroot}
 mv %{buildroot}/usr/share/zsh/vendor-completions %{buildroot}/usr/share/zsh/site-functions
 install -D -m 644 "%{sources}/LICENSE" %{buildroot}/usr/share/licenses/petanotify/LICENSE
+# An installation without documentation must keep them.
+mv %{buildroot}/usr/share/doc/petanotify/*-notices* %{buildroot}/usr/share/licenses/petanotify
 find %{buildroot} -type f -printf '/%%P\n' | sort | sed 's#^/etc/#%%config(noreplace) &#' >%{_topdir}/files
+# rpm removes only the folders that a package owns. Those of a shell may have no other owner.
+find %{buildroot} -type d -printf '%%%%dir /%%P\n' | grep -E '/(petanotify|bash-completion|fish|zsh)(/|$)' |
+    sort >>%{_topdir}/files
 
 %files -f %{_topdir}/files
 %defattr(-,root,root)

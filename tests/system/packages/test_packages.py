@@ -110,6 +110,7 @@ FILES = [
 ]
 LICENCE_OF_DEB = "/usr/share/doc/petanotify/copyright"
 LICENCE_OF_RPM = "/usr/share/licenses/petanotify/LICENSE"
+NOTICES = ["third-party-notices", "rust-library-notices.html"]
 
 stage = contextlib.ExitStack()
 folder = None
@@ -201,7 +202,8 @@ class Contents(unittest.TestCase):
         result = subprocess.run(["dpkg-deb", "--fsys-tarfile", deb()], capture_output=True, check=True)
         with tarfile.open(fileobj=io.BytesIO(result.stdout)) as archive:
             members = {member.name.removeprefix("."): member for member in archive if member.isfile()}
-        self.assertEqual(sorted(members), sorted([*FILES, LICENCE_OF_DEB, "/usr/share/lintian/overrides/petanotify"]))
+        licences = [LICENCE_OF_DEB, *(f"/usr/share/doc/petanotify/{name}" for name in NOTICES)]
+        self.assertEqual(sorted(members), sorted([*FILES, *licences, "/usr/share/lintian/overrides/petanotify"]))
         for name, member in members.items():
             mode = 0o755 if name in PROGRAMS else 0o644
             self.assertEqual((oct(member.mode), member.uid, member.gid), (oct(mode), 0, 0), name)
@@ -210,7 +212,11 @@ class Contents(unittest.TestCase):
     def test_rpm(self):
         """the .rpm holds the same, installs whole, and goes again"""
         listed = [name.replace("vendor-completions/_", "site-functions/_") for name in FILES]
-        self.assertEqual(run(["rpm", "-qpl", rpm()]).split(), sorted([*listed, LICENCE_OF_RPM]))
+        listed += [LICENCE_OF_RPM, *(f"/usr/share/licenses/petanotify/{name}" for name in NOTICES)]
+        entries = run(["rpm", "-qp", "--queryformat", r"[%{FILEMODES:perms} %{FILENAMES}\n]", rpm()]).splitlines()
+        self.assertEqual([it.split()[1] for it in entries if not it.startswith("drwxr-xr-x")], sorted(listed))
+        # Its mode differs between distributions, so owning it would be a conflict.
+        self.assertNotIn("drwxr-xr-x /usr/bin", entries)
         self.assertEqual(run(["rpm", "-qpc", rpm()]).split(), [CONFIG])
         root = folder / "rpm"
         root.mkdir()
@@ -219,7 +225,41 @@ class Contents(unittest.TestCase):
         self.assertEqual(run(["rpm", "--root", root, "--verify", "--nodeps", "petanotify"]), "")
         self.assertIn(field("Version"), run([root / "usr/bin/petanotify", "--version"]))
         run([*at, "--erase", "petanotify"])
-        self.assertFalse((root / "usr/bin/petanotify").exists())
+        self.assertEqual(list(root.rglob("*petanotify*")), [])
+        self.assertEqual(sorted(os.listdir(root / "usr/share")), ["doc", "licenses", "man"])
+
+    def test_notices(self):
+        """the .deb, the .rpm and the tarball have the licence notices of what is linked into the program"""
+        root = folder / "notices"
+        (tarball,) = DIST.glob("*.tar.gz")
+        run(["dpkg-deb", "--extract", deb(), root])
+        run(["rpm", "--root", root / "rpm", "--nodeps", "--noscripts", "--excludedocs", "--install", rpm()])
+        run(["tar", "-xf", tarball, "--strip-components=1", "-C", root])
+        of_deb = root / "usr/share/doc/petanotify"
+        for other in ("rpm/usr/share/licenses/petanotify", "share/doc/petanotify"):
+            for name in NOTICES:
+                self.assertEqual(digest(root / other / name), digest(of_deb / name), f"{other}/{name}")
+        self.assertIn(f"/usr/share/doc/petanotify/{NOTICES[0]}", (of_deb / "copyright").read_text())
+        text, of_rust = ((of_deb / name).read_text() for name in NOTICES)
+        self.assertIn("The Rust Project Developers", of_rust)
+        for place in (REPOSITORY, BUILD, Path.home() / ".cargo", Path.home() / ".rustup"):
+            self.assertFalse(str(place) in text, place)
+
+        sections = dict(it.split("\n", 1) for it in text.split("\n======== ")[1:])
+        crates = {title.replace(" ", "-"): body for title, body in sections.items() if "crates.io/crates/" in body}
+        # The paths in panic messages show, independently of cargo, some of what is linked.
+        linked = re.findall(rb"cargo/registry/src/[^/]+/([^/]+)/", packaged_program().read_bytes())
+        self.assertGreater(len(set(linked)), 30)
+        self.assertEqual({it.decode() for it in linked} - set(crates), set())
+        by_name = {title.split()[0]: body for title, body in sections.items()}
+        self.assertEqual({"petanotify", "rcgen", "cc", "syn", "windows-sys"} & set(by_name), set())
+        for crate, body in crates.items():
+            self.assertRegex(body, rf"-------- {re.escape(crate)}/|(?s:Author: .*has no license file)")
+        for label in re.findall(r"The same text as (\S+) above", text):
+            self.assertTrue(re.search(rf"-------- {re.escape(label)}\n(?!The same text)", text), label)
+        self.assertIn("/third_party/fiat/LICENSE\n", by_name["ring"])
+        self.assertRegex(by_name["ring"], "Copyright .* The OpenSSL Project Authors")
+        self.assertIn("END OF TERMS AND CONDITIONS", sections["The Apache License"])
 
     def test_lintian(self):
         """lintian finds neither errors nor warnings"""
@@ -1362,6 +1402,19 @@ class Removal(OnMachine):
         self.assertNotIn("PetaSAN", self.senders())
         self.assertIn("its leader", self.remove("rpm", "--nodeps", "--erase", "petanotify"))
         self.assertEqual(self.senders(), ["PetaSAN"])
+
+    def test_rpm_folders(self):
+        """after a run of the service, the .rpm leaves no empty folder and no drop-in, and keeps the state"""
+        machine = self.machine
+        machine.run("rpm", "--nodeps", "--install", rpm())
+        machine.run("systemctl", "start", SERVICE, check=False)
+        machine.run("test", "-f", f"/run/systemd/generator/{SERVICE}.d/zz-rescue.conf")
+        machine.run("rm", "/run/petanotify/verdict.json")
+        machine.write(f"{STATE}/state.json", "{}")
+        machine.run("rpm", "--nodeps", "--erase", "petanotify")
+        places = ["/etc", "/run", "/usr/share", "/usr/lib/systemd", "/var/cache", "/var/lib"]
+        left = machine.run("find", *places, "-maxdepth", "3", "-type", "d", "-name", "petanotify*").stdout
+        self.assertEqual(left.split(), [STATE])
 
     def test_other_nodes(self):
         """PetaSAN's service is started unless another node leads, and one that is masked is named"""
