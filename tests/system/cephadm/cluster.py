@@ -154,6 +154,16 @@ class Host(Machine):
         """The systemd units of its daemons of a kind such as `osd`."""
         return [it.name for it in self.root.glob(f"etc/systemd/system/ceph-*.target.wants/ceph-*@{kind}.*")]
 
+    def kill_until_given_up(self, kind):
+        """Kills its daemon of this kind until systemd no longer restarts it."""
+        (unit,) = self.units(kind)
+
+        def is_given_up():
+            self.run("systemctl", "kill", "--signal=KILL", unit, check=False)
+            return self.run("systemctl", "is-failed", unit, check=False).returncode == 0
+
+        wait_until(is_given_up, f"systemd to give up {unit}", limit=150)
+
     def have_all_daemons_failed(self):
         return set(self.run("systemctl", "is-active", *self.units("*"), check=False).stdout.split()) == {"failed"}
 

@@ -2,7 +2,7 @@
 
 n1 is set up with the commands and settings of the guide's quick start, and n2 as its standby. Both run under the
 package's timer, and send by SMTP. Each advised command is typed on the host that the mail names, except those in
-NOT_TYPED, and a real client judges the result.
+scenario.NOT_TYPED, and a real client judges the result.
 
 To save time, a drop-in makes the timer fire every 15 s, except during the upgrade. Each test begins without a state,
 and three tests shorten a setting: `maintenance_mode` and `blind_after`.
@@ -15,58 +15,31 @@ Needs root, tests/system/cephadm/template and the deb.
 that of packaging/build-release. With PETANOTIFY_SHOW_MAILS set, all mails and typed commands are printed.
 """
 
-import argparse
-import os
 import re
 import sys
 import time
-import unittest
 
 from tests.system.cephadm.client import POOL
-from tests.system.cephadm.cluster import GATEWAY_HOSTS, MANAGER_HOSTS, Cluster, Host, in_parallel
+from tests.system.cephadm.cluster import GATEWAY_HOSTS, MANAGER_HOSTS, Host, in_parallel
+from tests.system.cephadm.scenario import ALL_CLEAR_WITHIN_S, Scenario, main
 from tests.system.cephadm.steps import commands_of, steps_of
-from tests.system.cephadm.watchers import PASS_S, MailServer, Watcher
-from tests.system.cluster.common import run_cases
-from tests.system.packages.test_packages import deb
+from tests.system.cephadm.watchers import PASS_S, Watcher
 from tests.system.parts.processes import PartFailed, end_orderly_on_signals, wait_until
 
 # A client that works needs about a second, but daemons that were just started need up to a minute.
 BLOCKED_S, WORKS_WITHIN_S = 6, 150
-MAIL_WITHIN_S = 180
-# An all-clear follows the recovery by 3 minutes, however often the timer fires.
-ALL_CLEAR_WITHIN_S = 300
 UPGRADE_WITHIN_S = 900
 
 STARTS_DAEMON = r"orch (daemon )?(re)?start|unit (re)?start|systemctl (re)?start"
-NOT_TYPED = (
-    # The hosts may not read the log of the kernel that they share with this machine.
-    "dmesg ",
-    # These are advised only for an OSD that will not return, and for gateways that were removed on purpose.
-    "ceph osd out ",
-    "petanotify ack ",
-)
 
 # With this drop-in, each daemon fails at once, until systemd gives up.
 FAILING_START = "[Service]\nExecStartPre=\nExecStartPre=/bin/false\nExecStopPost=\nRestartSec=100ms\n"
-# An empty OSD starts within seconds, and a pass that waits for Ceph's figures would find it up again.
-SLOW_START = "[Service]\nExecStartPre=/bin/sleep 30\n"
 
 
-class Scenarios(unittest.TestCase):
-    # `main` sets these.
-    cluster = None
-    server = None
+class Scenarios(Scenario):
+    # `follow_quick_start` sets these.
     primary = None
     standby = None
-
-    def setUp(self):
-        self.hosts = self.cluster.hosts
-        self.typed = []
-        # The mails that have been acted on.
-        self.read = []
-
-    def report(self):
-        return "\n".join(map(str, [*self.server.mails, *self.typed]))
 
     def begin(self, **notify):
         """Starts both watchers on a healthy cluster, with these settings of the section [notify]."""
@@ -77,38 +50,6 @@ class Scenarios(unittest.TestCase):
         self.server.mails.clear()
         in_parallel(lambda it: it.start_anew(**notify), watchers)
         self.expect_no_mail()
-
-    def expect_no_mail(self):
-        self.assertEqual([it.subject for it in self.server.mails], [])
-
-    def wait_for_mail(self, pattern, sender="n1", limit=MAIL_WITHIN_S):
-        """The first unread mail from this host that matches."""
-
-        def find():
-            unread = (it for it in self.server.mails if it not in self.read and it.sender == sender)
-            return next((it for it in unread if re.search(pattern, it.words)), None)
-
-        self.read.append(wait_until(find, f"a mail from {sender} with {pattern!r}", limit=limit))
-        return self.read[-1]
-
-    def follow(self, mail, steps=None):
-        """Types the commands of these steps, or of all, in their order. Each must succeed."""
-        self.assertTrue(commands_of(mail), "the mail has no command")
-        for step in steps or steps_of(mail):
-            for command, comment in step.commands:
-                if not command.startswith(NOT_TYPED):
-                    for name in step.hosts_for(command, comment, mail.sender):
-                        self.type(self.hosts[name], command, step)
-
-    def type(self, host, command, step):
-        if step.cephadm_script and host.shell("command -v cephadm", check=False).returncode != 0:
-            # The shell completes the two placeholders, as the tab key would.
-            script = step.cephadm_script.replace("FSID", "*").replace("HASH", "*")
-            command = re.sub(r"\bcephadm (?=unit|logs|ceph-volume)", f"{script} ", command)
-        self.typed.append(f"{host.name}# {command}")
-        if os.environ.get("PETANOTIFY_SHOW_MAILS"):
-            print(self.typed[-1], flush=True)
-        host.run("timeout", "90", "bash", "-ec", command)
 
     def expect_working(self, *kinds):
         for kind in kinds:
@@ -125,9 +66,6 @@ class Scenarios(unittest.TestCase):
             self.expect_working("rados")
         finally:
             self.cluster.ceph(f"osd pool set {POOL} min_size 2")
-
-    def stop_daemons(self, kind, names):
-        in_parallel(lambda it: self.hosts[it].run("systemctl", "stop", *self.hosts[it].units(kind)), names)
 
     def expect_silence(self, watcher, name):
         self.assertRegex(watcher.ask("silence list"), rf"(?is)(?=.*\b{name}\b).*maintenance")
@@ -189,14 +127,7 @@ class Scenarios(unittest.TestCase):
         self.begin()
         self.addCleanup(self.cluster.ceph, "orch resume")
         self.cluster.ceph("orch pause")
-        host = self.hosts["n3"]
-        (unit,) = host.units("osd")
-
-        def is_given_up():
-            host.shell(f"pkill -KILL -x ceph-osd; systemctl kill --signal=KILL {unit}", check=False)
-            return host.run("systemctl", "is-failed", unit, check=False).returncode == 0
-
-        wait_until(is_given_up, "systemd to give up the OSD", limit=150)
+        self.hosts["n3"].kill_until_given_up("osd")
         self.follow(self.wait_for_mail("OSD down on n3"))
         self.expect_serving(2)
 
@@ -265,9 +196,7 @@ class Scenarios(unittest.TestCase):
             self.addCleanup(watcher.set_interval, PASS_S)
             watcher.set_interval(60)
         for host in self.hosts.values():
-            drop_in = f"etc/systemd/system/{host.units('osd')[0]}.d/slow.conf"
-            self.addCleanup(host.shell, f"rm /{drop_in} && systemctl daemon-reload")
-            host.write(f"/{drop_in}", SLOW_START)
+            self.delay_start(host, "osd")
         image = self.cluster.make_newer_image()
         self.cluster.ceph(f"orch upgrade start --image {image}")
         held = set()
@@ -290,6 +219,8 @@ class Scenarios(unittest.TestCase):
 
 
 def follow_quick_start(package):
+    Scenarios.primary = Watcher(Scenarios.cluster.hosts["n1"])
+    Scenarios.standby = Watcher(Scenarios.cluster.hosts["n2"], standby_for="n1")
     Scenarios.cluster.heal()
     for watcher in (Scenarios.primary, Scenarios.standby):
         Scenarios.server.mails.clear()
@@ -299,29 +230,6 @@ def follow_quick_start(package):
         wait_until(lambda it=watcher: it.status()["last_pass"], f"the timer of {watcher.host.name}", limit=60)
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--keep", action="store_true")
-    parser.add_argument("--remove", action="store_true")
-    parser.add_argument("words", nargs="*")
-    options = parser.parse_args()
-    with Cluster().locked() as cluster:
-        if options.remove:
-            return cluster.remove()
-        package = os.environ.get("PETANOTIFY_DEB") or deb()
-        try:
-            if not (options.keep and cluster.join()):
-                cluster.create()
-            Scenarios.cluster, Scenarios.server = cluster, MailServer()
-            Scenarios.primary = Watcher(cluster.hosts["n1"])
-            Scenarios.standby = Watcher(cluster.hosts["n2"], standby_for="n1")
-            follow_quick_start(package)
-            return run_cases([Scenarios], options.words)
-        finally:
-            if not options.keep:
-                cluster.remove()
-
-
 if __name__ == "__main__":
     end_orderly_on_signals()
-    sys.exit(main())
+    sys.exit(main(__doc__, Scenarios, follow_quick_start))

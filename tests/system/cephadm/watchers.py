@@ -55,6 +55,15 @@ class Watcher:
         section = "\n[notify]\n"
         self.host.path(CONFIG).write_text(self.config.replace(section, "".join([section, *lines])))
 
+    def withhold_admin_key(self):
+        example = "/usr/share/doc/petanotify/examples/own-key-only.conf"
+        self.host.shell(f"install -D -m 644 -t /etc/systemd/system/petanotify.service.d {example}")
+        self.host.shell("systemctl daemon-reload")
+
+    def start(self):
+        """Returns after one pass. The timer counts its interval from that pass."""
+        self.host.shell("systemctl start petanotify.service petanotify.timer")
+
     def stop(self):
         self.host.shell("systemctl stop petanotify.timer petanotify.service")
 
@@ -62,7 +71,7 @@ class Watcher:
         """Starts without a state. Otherwise a failure within an hour of the last would be held for 10 minutes."""
         self.host.shell("rm -rf /var/lib/petanotify/* /run/petanotify/*")
         self.configure(**notify)
-        self.host.shell("systemctl start petanotify.service petanotify.timer")
+        self.start()
 
     def ask(self, words):
         return self.host.shell(f"petanotify {words}", check=False).stdout
