@@ -42,8 +42,13 @@ pub(crate) fn ack(context: &Context, options: &cli::Ack) -> Result<Completion, C
         if lines.is_empty() {
             lines.push("nothing".to_owned());
         }
+        let done = if options.undo {
+            "withdrawn"
+        } else {
+            "acknowledged"
+        };
         context.log.error(format!(
-            "nothing was acknowledged: \"{}\" matches no open incident or problem \
+            "nothing was {done}: \"{}\" matches no open incident or problem \
              (give a check, an incident's id, a node, a health code, or an OSD as osd.N); open: {}",
             sanitize_name(unknown),
             lines.join("; ")

@@ -4,7 +4,8 @@ use super::*;
 use crate::monitor::timing;
 
 const MANUAL: &str = include_str!("../../../man/petanotify-alerts.7");
-const GUIDE: [&str; 4] = [
+const GUIDE: [&str; 5] = [
+    include_str!("../../../man/petanotify.1"),
     include_str!("../../../man/alerts.md"),
     include_str!("../../../man/monitoring.md"),
     include_str!("../../../man/reports.md"),

@@ -442,7 +442,7 @@ fn command_is_given_only_where_it_is_certain() {
         (
             "ceph:v18",
             Some(cephadm),
-            "cephadm unit restart --name osd.0",
+            "systemctl start --all 'ceph-*@osd.'0.service",
         ),
         // Rook, for example.
         ("ceph:v18", None, "Start osd.0. If that fails"),

@@ -260,23 +260,17 @@ fn end_of_a_reboot_is_no_end_of_a_stuck_recovery() {
 
 #[test]
 fn subject_does_not_calm_while_an_acknowledged_full_osd_blocks_writes() {
-    let site = Site::new();
-    let full = site.play(3, |world| {
-        world.edit = |question, answer| {
-            if question == "status" {
-                answer["health"]["checks"]["OSD_FULL"] = serde_json::json!(
-                    {"severity": "HEALTH_ERR", "summary": {"message": "1 full osd(s)"}}
-                );
-            }
-        }
-    });
-    assert_says(&full, &["URGENT"], &[]);
-    site.cluster.run(&["ack"]).exits(0);
-    site.play(1, |it| it.cluster.stop_osd(OsdId(7), FailureCause::Silence));
-    assert_says(&site.play(3, warn(HANG)), &["URGENT"], &[]);
-    site.cluster.relay.take_mails();
-    site.play(8, |it| _ = it.warnings.remove(HANG.0));
-    let relief = site.cluster.relay.take_mails().remove(0).subject();
+    let full = ("OSD_FULL", "1 full osd(s)");
+    let cluster = lab_for_story();
+    suffer(&cluster, &[full]);
+    assert_says(&cluster.run_minutes(3).concat(), &["URGENT"], &[]);
+    cluster.run(&["ack"]).exits(0);
+    cluster.run_minutes(1);
+    cluster.ceph.osds(osds(&[7]));
+    suffer(&cluster, &[full, HANG]);
+    assert_says(&cluster.run_minutes(3).concat(), &["URGENT"], &[]);
+    suffer(&cluster, &[full]);
+    let relief = cluster.run_minutes(8).concat();
     assert_says(&relief, &["taken over"], &["no longer urgent"]);
 }
 

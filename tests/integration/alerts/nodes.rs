@@ -2,7 +2,6 @@
 
 use serde_json::json;
 
-use crate::support::ceph::status;
 use crate::support::cluster::Cluster;
 use crate::support::consul::Member;
 

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::json;
 
-use crate::support::ceph::{Behaviour, Query, recorded, status, status_used, tree};
+use crate::support::ceph::{Behaviour, Query, recorded, status_used, tree};
 use crate::support::cluster::Cluster;
 use crate::support::consul::{Fault, MEMBERS, NODES};
 

@@ -84,7 +84,7 @@ fn timeline_has_each_mail_with_its_fate_and_each_step_of_an_administrator() {
     cluster
         .run(&["history", "outage-1"])
         .exits(1)
-        .logs(&["no incident outage-1"]);
+        .logs(&["no incident with the id \"outage-1\""]);
 }
 
 #[test]

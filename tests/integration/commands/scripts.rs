@@ -71,7 +71,7 @@ fn name_of_an_osd_or_a_node_acknowledges_no_other() {
     cluster
         .run(&["ack", "osd.2"])
         .exits(1)
-        .logs(&["is called osd.2"]);
+        .logs(&["\"osd.2\" matches no"]);
 }
 
 #[test]
@@ -82,7 +82,7 @@ fn error_is_json_too() {
     cluster.env("PETANOTIFY_CONFIG", config.to_str().unwrap());
     cluster.env("PETANOTIFY_STATE", state.to_str().unwrap());
     for (words, status, error) in [
-        (&["ack", "osd.9"][..], 1, "is called osd.9"),
+        (&["ack", "osd.9"][..], 1, "\"osd.9\" matches no"),
         (&["silence", "add", "--for", "soon"], 2, "soon"),
         (&["status", "--nonsense"], 2, "--nonsense"),
         (

@@ -2,7 +2,6 @@
 
 use jiff::{SignedDuration, Timestamp};
 
-use crate::support::ceph::status;
 use crate::support::cluster::{Cluster, matches_wildcard};
 use crate::support::relay::Mail;
 
