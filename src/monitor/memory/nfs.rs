@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -21,6 +22,9 @@ use crate::text::is_same_machine;
 
 /// A move takes a service away for 15 s. A removed one is silent, but listed, for up to 62 s.
 const CONFIRMING_PASSES: u32 = 3;
+
+/// Ends between the second and the third pass in which a server is silent.
+const RESTART: Duration = Duration::from_secs(90);
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -94,11 +98,13 @@ impl NfsService {
         }
         let entrances = self.entrances();
         let is_answering = entrances.iter().any(answers);
-        let servers: Vec<_> = self.servers().collect();
-        let is_silent = |it: &&NfsEndpoint| {
-            self.answered.contains(&it.address) && calls.reply(it) == NfsReply::Silent
+        let is_dead = |server: &NfsEndpoint| {
+            calls.reply(server) == NfsReply::Silent
+                && self.missing.iter().any(|it| {
+                    it.address == Some(server.address) && age(it.since, pass.now) >= RESTART
+                })
         };
-        let may_be_firewall = !servers.iter().all(is_silent)
+        let may_be_firewall = !self.servers().all(is_dead)
             && entrances
                 .iter()
                 .all(|it| calls.reply(it) == NfsReply::Unreachable)

@@ -74,6 +74,29 @@ fn subject_names_up_to_two_osds_with_faulty_disks() {
 }
 
 #[test]
+fn subject_names_no_osd_if_another_device_fails_too() {
+    let details = [
+        "A (node3:sdc); daemons osd.4",
+        "B (node1:sda); daemons mon.node1",
+    ]
+    .map(str::to_owned);
+    let site = Site::new();
+    site.play(4, |it| {
+        warn(
+            it,
+            "DEVICE_HEALTH",
+            "2 device(s) expected to fail soon",
+            details,
+        )
+    });
+    assert_says(
+        &site.cluster.relay.mails()[0].subject(),
+        &["2 device"],
+        &["osd.4"],
+    );
+}
+
+#[test]
 fn step_names_each_monitor() {
     for code in ["MON_DISK_LOW", "MON_CLOCK_SKEW"] {
         let site = Site::new();

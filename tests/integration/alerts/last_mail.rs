@@ -5,7 +5,7 @@ use petanotify::facts::OsdId;
 use petanotify::simulator::FailureCause;
 
 use super::answers::{assert_says, degraded, running};
-use super::on_call::{HANG, suffer};
+use super::on_call::{HANG, OFFLINE, suffer};
 use super::site::{Site, World};
 use crate::support::ceph::{Status, tree, tree_of};
 use crate::support::cluster::Cluster;
@@ -267,7 +267,7 @@ fn subject_does_not_calm_while_an_acknowledged_full_osd_blocks_writes() {
     cluster.run(&["ack"]).exits(0);
     cluster.run_minutes(1);
     cluster.ceph.osds(osds(&[7]));
-    suffer(&cluster, &[full, HANG]);
+    suffer(&cluster, &[full, OFFLINE]);
     assert_says(&cluster.run_minutes(3).concat(), &["URGENT"], &[]);
     suffer(&cluster, &[full]);
     let relief = cluster.run_minutes(8).concat();

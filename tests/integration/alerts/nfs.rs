@@ -199,6 +199,28 @@ fn failed_move_of_one_server_of_two_is_no_all_clear() {
 }
 
 #[test]
+fn restart_behind_a_firewall_wakes_nobody() {
+    let site = Site::set_up(export);
+    assert_says(
+        &third_pass(&site, port(INGRESS, Unreachable)),
+        &["firewall"],
+        &[],
+    );
+    let all = |reply| move |it: &mut World| it.nfs_faults.extend(BACKUP.map(|port| (port, reply)));
+    let mails = site.play(2, all(Silent)) + &site.play(5, all(Answered));
+    assert_says(&mails, &[], &[URGENT]);
+}
+
+#[test]
+fn restart_leaves_no_trace_in_later_mails() {
+    let site = Site::set_up(export);
+    site.play(1, port(HOMES, Silent));
+    site.play(5, port(HOMES, Answered));
+    let mail = site.play(2, super::site::stop_osd);
+    assert_says(&mail, &["can read and write"], &["NFS"]);
+}
+
+#[test]
 fn failed_move_is_urgent() {
     for (servers, step) in [
         (json!([]), "ceph log last cephadm"),

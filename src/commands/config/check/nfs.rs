@@ -54,7 +54,7 @@ fn describe((name, service): (&Name, &NfsService)) -> Diagnostic {
         _ if service.hosts().next().is_none() => "has no server".to_owned(),
         _ => format!(
             "does not answer at {}",
-            list_first(Vec::from_iter(silent).into_iter(), MAX_ADDRESSES)
+            list_first(silent.collect::<Vec<_>>().into_iter(), MAX_ADDRESSES)
         ),
     };
     NFS.warning(format!("service {name} {found}"), OPEN_PORTS)

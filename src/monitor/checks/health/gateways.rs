@@ -6,7 +6,7 @@ use crate::facts::{GatewayKind, Health, NfsCalls};
 use crate::monitor::Category;
 use crate::monitor::checks::Evaluation;
 use crate::monitor::memory::gateways::{self, GATEWAYS, GatewayService};
-use crate::monitor::memory::nfs::{Circumstances, NfsStatus};
+use crate::monitor::memory::nfs::Circumstances;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::finding::Finding;
 use crate::monitor::problems::problem::{Problem, ProblemDetail};
@@ -36,22 +36,10 @@ impl Evaluation<'_> {
             is_announced: cluster.problem(&entity).is_some_and(Problem::is_announced),
             is_storage_blocked: &|since| cluster.assessment.is_storage_blocked_at(since),
         };
-        let lost_before: Vec<_> = cluster
+        cluster
             .nfs
-            .with_status(NfsStatus::Lost)
-            .into_iter()
-            .cloned()
-            .collect();
-        let is_unlisted = cluster.nfs.observe(&calls, &circumstances);
-        let lost = cluster.nfs.with_status(NfsStatus::Lost);
-        // Nobody attends to a service that failed after the acknowledgement.
-        if lost.iter().any(|it| !lost_before.contains(it))
-            && let Some(topic_state) = cluster.topics.get_mut(&Category::Health.topic())
-            && let Some(problem) = topic_state.problems.get_mut(&entity)
-        {
-            problem.acknowledged = None;
-        }
-        is_unlisted.then_some(entity)
+            .observe(&calls, &circumstances)
+            .then_some(entity)
     }
 
     /// Updates the known gateways. Returns the kinds that are no longer expected, because an
