@@ -30,7 +30,7 @@
 //! 6. If no mail was sent, [`pass::damage`], [`pass::risks`] and [`pass::weekly_report`] send what
 //!    is due. They write from the [`history`], which steps 4 and 5 keep.
 //! 7. The state is saved again. [`report::metrics`] are written, and [`clients::heartbeat`] reports
-//!    that the pass was complete. On every node, [`pass::addresses`] then renews the addresses that
+//!    that the pass was complete. On every node, `pass::addresses` then renews the addresses that
 //!    stand in while no name server answers.
 //!
 //! # Terms
