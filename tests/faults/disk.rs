@@ -804,7 +804,8 @@ fn quiet_pass_writes_once_and_syncs_once() {
     // The second pass would have to write anything that the first one left undone.
     assert_eq!([count(0), count(0)], [(1, 1); 2]);
     bench.osds(&[0]);
-    // The queue, a mark before each of the two mails, the server's last answer, and the end.
-    assert_eq!(count(2), (5, 5));
+    // The queue, a mark before each of the two mails, the server's last answer, the end, and the
+    // server's address, which the mails have had looked up.
+    assert_eq!(count(2), (6, 6));
     assert_eq!(count(0), (1, 1), "a failure that was reported is no news");
 }

@@ -348,6 +348,18 @@ impl TimeJudge<'_> {
                 .then_some(())
                 .ok_or("this test cannot read the line");
         };
+        let length = match length.split_once(" times in ") {
+            Some((how_often, span)) => {
+                let number = words(how_often).last().and_then(|it| it.parse().ok());
+                let number: usize = number.ok_or("this test cannot read the line")?;
+                // Fewer is no fault, because a spell that was held back is not counted.
+                if number > self.begins(spells).len() {
+                    return Err("it has not come and gone so often");
+                }
+                span
+            }
+            None => length,
+        };
         let least = length.strip_prefix("at least ");
         let said = duration(least.unwrap_or(length)).ok_or("this test cannot read the line")?;
         // Both the begin and the end may be those of a neighbour in the line.

@@ -1341,7 +1341,7 @@ class Proxmox(OnMachine):
         self.assertEqual(self.start(), "")
         self.machine.shell(f"rm -r /etc/systemd/system/{SERVICE}.d")
         self.machine.shell("ln -sf /etc/ceph/ceph.conf.other /etc/ceph/ceph.conf; systemctl daemon-reload")
-        self.assertEqual(self.show(SERVICE, "DropInPaths"), "")
+        self.assertEqual(self.show(SERVICE, "DropInPaths"), f"/run/systemd/generator/{SERVICE}.d/zz-rescue.conf")
         self.assertEqual(self.start(), "")
 
     def test_linked_files(self):

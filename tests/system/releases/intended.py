@@ -22,7 +22,13 @@ class Row(NamedTuple):
     reason: str
 
 
-INTENDED = []
+INTENDED = [
+    Row(
+        r"extra: \S+ gets the (notice|all-clear) «[^»]*» after «CEPHADM_CERT_WARNING ",
+        8,
+        "CEPHADM_CERT_WARNING is mailed as an expiring certificate.",
+    ),
+]
 
 # For test_settings.py. The count is that of its files.
 INTENDED_SETTINGS = []
