@@ -145,6 +145,14 @@ impl NfsService {
         self.endpoints.iter().filter(|it| it.host.is_some())
     }
 
+    /// If none has, a firewall may let this node reach only the virtual address.
+    fn has_server_answered(&self) -> bool {
+        let ingresses = || self.endpoints.iter().filter(|it| it.host.is_none());
+        self.answered
+            .iter()
+            .any(|address| ingresses().all(|it| it.address != *address))
+    }
+
     /// Returns the endpoints that clients use: the virtual address if it has answered before, and
     /// otherwise all.
     fn entrances(&self) -> Vec<&NfsEndpoint> {
@@ -183,8 +191,12 @@ impl NfsService {
             self.answered.contains(&it.address) && calls.reply(it) != NfsReply::Answered
         });
         let servers: Vec<_> = self.servers().collect();
+        let has_failed = |server: &&NfsEndpoint| {
+            silent.contains(server)
+                || (calls.reply(server) == NfsReply::Silent && self.has_server_answered())
+        };
         // Without a server, the ingress cannot answer. After a failed move, no address is known.
-        if !is_answering && (silent.is_empty() || servers.iter().all(|it| silent.contains(it))) {
+        if !is_answering && (silent.is_empty() || servers.iter().all(has_failed)) {
             if servers.is_empty() {
                 return vec![daemon(None)];
             }
@@ -199,6 +211,16 @@ impl NfsService {
 
     pub(crate) fn last_failure(&self) -> Option<Timestamp> {
         self.missing.iter().map(|it| it.since).max()
+    }
+
+    /// A higher number is mailed at once, and ends an acknowledgement. So a daemon that may be
+    /// restarting does not count, and a failed service always counts with all of its servers.
+    fn count_out_of_use(&self, now: Timestamp) -> usize {
+        if self.status > NfsStatus::InDoubt {
+            return self.servers().count().max(1);
+        }
+        let missing = self.missing.iter();
+        missing.filter(|it| age(it.since, now) >= REBOOT).count()
     }
 
     fn is_problem(&self) -> bool {
@@ -305,15 +327,9 @@ impl NfsServices {
             NfsStatus::Unreachable => Urgency::Today,
             NfsStatus::InDoubt | NfsStatus::Answering | NfsStatus::Unwatched => Urgency::No,
         };
-        // A higher number is mailed at once, so a daemon that may be restarting does not count.
-        let lasting = self.problems().flat_map(|(_, service)| {
-            let is_confirmed = service.status > NfsStatus::InDoubt;
-            service
-                .missing
-                .iter()
-                .filter(move |it| is_confirmed || age(it.since, now) >= REBOOT)
-        });
-        let summary = format!("{} nfs daemons stay silent", lasting.count());
+        let services = self.leading_problems();
+        let number: usize = services.map(|(_, it)| it.count_out_of_use(now)).sum();
+        let summary = format!("{number} nfs daemons are out of use");
         Some(Finding {
             urgency: Some(urgency),
             ..Finding::error(summary, Effect::Daemon)

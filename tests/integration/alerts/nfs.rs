@@ -208,7 +208,40 @@ fn restart_behind_a_firewall_wakes_nobody() {
     );
     let all = |reply| move |it: &mut World| it.nfs_faults.extend(BACKUP.map(|port| (port, reply)));
     let mails = site.play(2, all(Silent)) + &site.play(5, all(Answered));
-    assert_says(&mails, &[], &[URGENT]);
+    assert_eq!(mails, "");
+}
+
+#[test]
+fn failed_move_behind_an_unreachable_address_is_urgent() {
+    let site = Site::set_up(export);
+    let mail = third_pass(&site, |world| {
+        world
+            .nfs_faults
+            .extend([(INGRESS, Unreachable), (5, Silent)]);
+        world.answers.get_mut(LIST).unwrap()["backup"]["backend"] = json!([server("node1", 5)]);
+    });
+    assert_says(&mail, &[URGENT, "# node1"], &["firewall"]);
+}
+
+#[test]
+fn servers_that_have_always_refused_are_not_blamed_for_the_ingress() {
+    let site = Site::set_up(|world| {
+        export(world);
+        world.nfs_faults.extend(BACKUP.map(|port| (port, Silent)));
+    });
+    let mail = third_pass(&site, port(INGRESS, Silent));
+    assert_says(&mail, &[URGENT, "restart ingress"], &["systemctl"]);
+}
+
+#[test]
+fn acknowledgement_holds_until_another_service_loses_its_last_server() {
+    let site = with_dead_homes();
+    site.cluster.run(&["ack"]).exits(0);
+    site.play(1, |_| {});
+    assert_eq!(site.play(20, port(BACKUP[0], Silent)), "");
+    let rest = [(BACKUP[1], Silent), (INGRESS, Silent)];
+    let mail = third_pass(&site, |it| it.nfs_faults.extend(rest));
+    assert_says(&mail, &[URGENT, "nfs.backup"], &[]);
 }
 
 #[test]
