@@ -238,6 +238,15 @@ class Debian12(SickHost):
             self.machine.shell(f"systemctl reset-failed; systemctl start {SERVICE}; systemctl start {SERVICE}; true")
             self.assertEqual(len(self.probed()), 1, key)
 
+    def test_allowed_programs(self):
+        """a drop-in that allows only some programs stops neither the service nor its rescue run"""
+        self.probe("NoExecPaths=/\nExecPaths=/usr/local/bin/probe /bin/sh /usr/lib")
+        self.start()
+        self.assertEqual(len(self.probed()), 1)
+        self.break_credential()
+        self.fail_to_start()
+        self.assertEqual(len(self.probed()), 1)
+
     def test_masked_or_failing(self):
         """the service runs while the rescue fails or is masked, and a mask turns the rescue off"""
         self.machine.write(f"/etc/systemd/system/{RESCUE}.d/test.conf", "[Service]\nExecStartPre=false\n")
