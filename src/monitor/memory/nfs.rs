@@ -214,13 +214,16 @@ impl NfsService {
     }
 
     /// A higher number is mailed at once, and ends an acknowledgement. So a daemon that may be
-    /// restarting does not count, and a failed service always counts with all of its servers.
-    fn count_out_of_use(&self, now: Timestamp) -> usize {
-        if self.status > NfsStatus::InDoubt {
-            return self.servers().count().max(1);
+    /// restarting does not count, and a lost service counts once, whatever is tried to repair it.
+    fn count_faults(&self, now: Timestamp) -> usize {
+        if self.status == NfsStatus::Lost {
+            return 1;
         }
-        let missing = self.missing.iter();
-        missing.filter(|it| age(it.since, now) >= REBOOT).count()
+        let is_confirmed = |it: &&MissingDaemon| {
+            (self.status == NfsStatus::Unreachable && it.is_unreachable)
+                || age(it.since, now) >= REBOOT
+        };
+        self.missing.iter().filter(is_confirmed).count()
     }
 
     fn is_problem(&self) -> bool {
@@ -328,8 +331,8 @@ impl NfsServices {
             NfsStatus::InDoubt | NfsStatus::Answering | NfsStatus::Unwatched => Urgency::No,
         };
         let services = self.leading_problems();
-        let number: usize = services.map(|(_, it)| it.count_out_of_use(now)).sum();
-        let summary = format!("{number} nfs daemons are out of use");
+        let number: usize = services.map(|(_, it)| it.count_faults(now)).sum();
+        let summary = format!("{number} nfs daemons or services stay silent");
         Some(Finding {
             urgency: Some(urgency),
             ..Finding::error(summary, Effect::Daemon)

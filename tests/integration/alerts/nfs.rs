@@ -234,6 +234,15 @@ fn servers_that_have_always_refused_are_not_blamed_for_the_ingress() {
 }
 
 #[test]
+fn acknowledgement_holds_while_a_server_is_added() {
+    let site = with_dead_homes();
+    site.cluster.run(&["ack"]).exits(0);
+    site.play(1, port(5, Silent));
+    let both = json!([server("node2", HOMES), server("node1", 5)]);
+    assert_eq!(site.play(20, place_homes(both)), "");
+}
+
+#[test]
 fn acknowledgement_holds_until_another_service_loses_its_last_server() {
     let site = with_dead_homes();
     site.cluster.run(&["ack"]).exits(0);
