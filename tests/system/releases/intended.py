@@ -22,13 +22,7 @@ class Row(NamedTuple):
     reason: str
 
 
-INTENDED = [
-    Row(
-        r"extra: \S+ gets the (notice|all-clear) «[^»]*» after «CEPHADM_CERT_WARNING ",
-        8,
-        "CEPHADM_CERT_WARNING is mailed as an expiring certificate.",
-    ),
-]
+INTENDED = []
 
 # For test_settings.py. The count is that of its files.
 INTENDED_SETTINGS = []
