@@ -401,8 +401,8 @@ pub const KEYS: &[Key] = keys! {
     "heartbeat.fail" = false, Flag,
         "Whether a failed run is reported to the service. Uptime Kuma, Cronitor and Dead Man's Snitch get the failure in the query of \
         the URL. All other services get it at /fail.";
-    "heartbeat.timeout" = "5s", Length("30s"),
-        "How long petanotify waits for the whole answer.";
+    "heartbeat.timeout" = "15s", Length("30s"),
+        "How long petanotify waits for the whole answer. The name lookup gets half of it; a dead first name server takes 5 seconds.";
 
     "state.file" = "/var/lib/petanotify/state.json", File,
         "The state file. See FILES in petanotify(1).";

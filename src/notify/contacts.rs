@@ -135,6 +135,11 @@ impl Contacts {
         self.failure(name).is_some()
     }
 
+    /// A channel whose lookup has failed still delivers to its remembered address.
+    pub(crate) fn can_deliver(&self, channel: &str) -> bool {
+        self.failure(channel).is_none_or(|it| it.has_stand_in)
+    }
+
     pub(crate) fn last_success(&self, name: &str) -> Option<Timestamp> {
         self.0.get(name)?.worked
     }

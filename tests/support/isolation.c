@@ -31,8 +31,12 @@ static const char *const HIDDEN[] = {
     "/var/lib/petanotify",
 };
 
-// Replaces a hidden path by the empty path, for which every call fails with ENOENT.
+// Replaces a hidden path by the empty path, for which every call fails with ENOENT. $NSSWITCH names
+// a replacement for /etc/nsswitch.conf.
 static const char *visible(const char *path) {
+    if (path && strcmp(path, "/etc/nsswitch.conf") == 0) {
+        return getenv("NSSWITCH") ? getenv("NSSWITCH") : "";
+    }
     for (size_t i = 0; path && i < sizeof HIDDEN / sizeof *HIDDEN; i++) {
         size_t length = strlen(HIDDEN[i]);
         if (strncmp(path, HIDDEN[i], length) == 0 && (path[length] == '/' || !path[length])) {

@@ -34,7 +34,7 @@ fn outage(cluster: &mut Cluster, name_server: &str) -> Run {
 }
 
 #[test]
-fn mail_and_heartbeat_go_to_remembered_addresses() {
+fn mail_goes_to_a_remembered_address_but_the_heartbeat_stops() {
     for name_server in ["fails", "hangs"] {
         let mut cluster = with_named_relay(Cluster::new());
         let server = cluster
@@ -49,7 +49,40 @@ fn mail_and_heartbeat_go_to_remembered_addresses() {
             .logs(&["no name server answered", "relay.example.test"]);
         assert_eq!(cluster.relay.mails().len(), 1);
         let requests = cluster.consul.requests();
-        assert_eq!(requests.iter().filter(|it| it.path == "/ping").count(), 2);
+        assert_eq!(requests.iter().filter(|it| it.path == "/ping").count(), 1);
+    }
+}
+
+#[test]
+fn broken_name_server_is_mailed_through_the_only_mail_server() {
+    let mut cluster = with_named_relay(Cluster::new());
+    cluster.check().exits(0);
+    cluster.env("NAME_SERVER", "fails");
+    for minutes in [25 * 60, 1, 8, 8] {
+        cluster.advance_time(SignedDuration::from_mins(minutes));
+        cluster.check();
+    }
+    let mails = cluster.relay.mails();
+    assert_eq!(mails.len(), 1);
+    assert!(mails[0].text().contains("lookup"), "{}", mails[0].text());
+}
+
+#[test]
+fn config_check_warns_if_a_failed_name_server_would_look_like_a_deleted_name() {
+    for (sources, server, warns) in [
+        ("files dns myhostname", "relay.example.test", true),
+        ("files resolve dns", "relay.example.test", true),
+        ("files myhostname dns", "relay.example.test", false),
+        ("files dns myhostname", "localhost", false),
+        ("files dns myhostname", "127.0.0.1", false),
+    ] {
+        let mut cluster = with_named_relay(Cluster::new());
+        cluster.set("smtp.host", &format!("{server:?}"));
+        let file = cluster.file("nsswitch.conf", &format!("hosts: {sources}\n"), 0o644);
+        cluster.env("NSSWITCH", file.to_str().unwrap());
+        let run = cluster.run(&["config", "check"]);
+        let screen = &run.exits(0).stdout;
+        assert_eq!(screen.contains("nsswitch.conf"), warns, "{screen}");
     }
 }
 
