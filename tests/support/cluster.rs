@@ -204,11 +204,14 @@ impl Cluster {
     /// Like [`Self::new`], but runs the commands in this process, which is much faster. The clock
     /// begins at a fixed time.
     pub(crate) fn for_story() -> Self {
-        let mut cluster = Self::new();
+        Self::new().into_story()
+    }
+
+    pub(crate) fn into_story(mut self) -> Self {
         if !is_end_to_end() {
-            cluster.in_process = Some(InProcess::new(cluster.ceph.in_process()));
+            self.in_process = Some(InProcess::new(self.ceph.in_process()));
         }
-        cluster
+        self
     }
 
     /// Like [`Self::for_story`], with a Ceph that computes its answers.

@@ -7,6 +7,7 @@ use petanotify::facts::OsdId;
 use petanotify::simulator::{FailureCause, Machine, Pool, SimulatedCluster};
 use serde_json::{Value, json};
 
+use crate::state::sharing::{LEADER, nodes};
 use crate::support::ceph::{Behaviour, Query, Status};
 use crate::support::cluster::Cluster;
 use crate::support::relay::{Fault, Stage};
@@ -362,20 +363,52 @@ fn subject_counts_the_risks_as_the_mail_lists_them() {
     );
 }
 
+fn set_flags(cluster: &Cluster, ceph: &SimulatedCluster) {
+    answer_as(cluster, ceph);
+    let mut status = ceph.ask_ceph("status").unwrap();
+    let summary = json!({"message": "noout,noin,norebalance flag(s) set"});
+    status["health"]["checks"]["OSDMAP_FLAGS"] =
+        json!({"severity": "HEALTH_WARN", "summary": summary});
+    cluster.ceph.capacity(status.to_string().into_bytes());
+}
+
+#[test]
+fn noout_ends_with_its_flag_on_both_nodes_and_is_mailed_after_the_next_patch_day() {
+    let mut nodes = nodes::<2>().map(Cluster::into_story);
+    for node in &mut nodes {
+        node.set("checks.nodes.enabled", "false");
+    }
+    let play = |answer: fn(&Cluster, &SimulatedCluster), pauses: &[i64]| {
+        let mut subjects = Vec::new();
+        for minutes in pauses {
+            for node in &nodes {
+                answer(node, &three_hosts());
+                node.advance_time(SignedDuration::from_mins(*minutes));
+                subjects.extend(node.subjects());
+            }
+        }
+        subjects
+    };
+    for leader in ["node1", "node2", "node1"] {
+        nodes[0].consul.servers().give_lock(LEADER, leader);
+        assert_eq!(
+            play(set_flags, &[1, 1, 1, 25 * 60, 1, 1, 1]),
+            ["[prod] new risk: noout is still set"]
+        );
+        assert_eq!(play(answer_as, &[1, 1]), [""; 0]);
+        for node in &nodes {
+            let status = node.run(&["status"]).stdout;
+            assert!(!status.contains("noout"), "{status}");
+        }
+    }
+}
+
 #[test]
 fn noout_is_a_risk_after_a_day_unless_an_osd_is_down() {
     let mut ceph = three_hosts();
     let cluster = cluster_of(&ceph);
-    let set_flags = |simulated: &SimulatedCluster| {
-        answer_as(&cluster, simulated);
-        let mut status = simulated.ask_ceph("status").unwrap();
-        let summary = json!({"message": "noout,noin,norebalance flag(s) set"});
-        status["health"]["checks"]["OSDMAP_FLAGS"] =
-            json!({"severity": "HEALTH_WARN", "summary": summary});
-        cluster.ceph.capacity(status.to_string().into_bytes());
-    };
     let has_risk = || cluster.run(&["risks"]).stdout.contains("noout");
-    set_flags(&ceph);
+    set_flags(&cluster, &ceph);
     assert_eq!(
         [cluster.subjects(), after_hours(&cluster, 23)].concat(),
         [""; 0]
@@ -398,9 +431,9 @@ fn noout_is_a_risk_after_a_day_unless_an_osd_is_down() {
     );
 
     ceph.stop_osd(OsdId(0), FailureCause::Silence);
-    set_flags(&ceph);
+    set_flags(&cluster, &ceph);
     assert!(!has_risk());
-    set_flags(&three_hosts());
+    set_flags(&cluster, &three_hosts());
     assert!(has_risk());
     cluster.run(&["risks", "accept", "noout"]).exits(0);
     cluster.run(&["risks"]).exits(0);

@@ -9,7 +9,7 @@ use crate::support::relay::{self, Mail, Stage};
 use crate::support::short_timeout::with_short_timeout;
 use crate::support::waiting::wait_for_next_second;
 
-const LEADER: &str = "PetaSAN/Services/ClusterLeader";
+pub(crate) const LEADER: &str = "PetaSAN/Services/ClusterLeader";
 
 const DOWN: &str = "[prod] 1 OSD down on node2: osd.1";
 
