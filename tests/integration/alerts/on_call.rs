@@ -3,9 +3,10 @@
 use jiff::SignedDuration;
 use petanotify::facts::OsdId;
 use petanotify::simulator::FailureCause;
+use serde_json::{Value, json};
 
 use super::site::{Site, assert_says};
-use crate::support::ceph::status_with;
+use crate::support::ceph::{Status, status_with};
 use crate::support::cluster::Cluster;
 use crate::support::in_process::end_to_end;
 use crate::support::lab::{lab_for_story, osds};
@@ -246,4 +247,22 @@ fn config_check_warns_if_a_dead_host_wakes_only_the_second_person() {
     cluster.recipient_with("second@example.org", "after = \"2m\"\nwake = \"today\"");
     let check = cluster.run(&["config", "check", "--offline"]);
     assert_says(&check.exits(0).stdout, &["only recipients with after"], &[]);
+}
+
+#[test]
+fn repeat_rings_beside_a_recovery() {
+    let cluster = team(&[("ops", "repeat = \"15m\"")]);
+    let list = |services: Value| {
+        let status = Status::healthy().with("servicemap", json!({"services": services}));
+        cluster.ceph.capacity(status.into());
+    };
+    list(json!({"rgw": {"daemons": {"1": {"metadata": {"id": "a", "hostname": "node1"}}}}}));
+    cluster.ceph.osds(osds(&[4]));
+    cluster.mails_of_minutes(10);
+    list(json!({}));
+    cluster.mails_of_minutes(3);
+    cluster.ceph.osds(osds(&[]));
+    let mails = cluster.mails_of_minutes(31);
+    let rings = |it: &&Mail| it.header("X-Priority").as_deref() == Some("1");
+    assert_eq!(mails.iter().filter(rings).count(), 2);
 }
