@@ -133,12 +133,12 @@ fn unreachable_service_is_urgent_only_if_its_host_is_offline() {
 }
 
 #[test]
-fn one_silent_server_of_two_can_wait_and_hides_no_outage() {
+fn one_silent_server_of_two_is_for_today_and_hides_no_outage() {
     let site = Site::set_up(export);
     assert_eq!(site.play(15, port(BACKUP[0], Silent)), "");
     assert_says(
         &site.play(1, |_| {}),
-        &["1 of 2 NFS servers", "node3", "nobody has to get up"],
+        &["1 of 2 NFS servers", "node3", "Today:"],
         &[],
     );
     assert_says(
@@ -146,6 +146,24 @@ fn one_silent_server_of_two_can_wait_and_hides_no_outage() {
         &[URGENT, "service homes"],
         &[],
     );
+}
+
+#[test]
+fn one_unreachable_server_of_two_can_wait_also_while_it_starts() {
+    let site = Site::set_up(export);
+    let said = ["1 of 2 NFS servers", "nobody has to get up"];
+    assert_says(&site.play(20, port(BACKUP[0], Unreachable)), &said, &[]);
+    assert_eq!(site.play(5, port(BACKUP[0], Silent)), "");
+}
+
+#[test]
+fn single_answers_in_a_crash_loop_end_no_urgency() {
+    let site = with_dead_homes();
+    for _ in 0..6 {
+        let mails = site.play(1, port(HOMES, Answered)) + &site.play(2, port(HOMES, Silent));
+        assert_says(&mails, &[], &["no longer urgent"]);
+        site.cluster.run(&["status", "--nagios"]).exits(2);
+    }
 }
 
 #[test]
@@ -297,6 +315,8 @@ fn silence_behind_blocked_storage_counts_only_afterwards() {
     let site = Site::set_up(export);
     site.play(0, port(HOMES, Silent));
     assert_says(&site.play(20, block), &[URGENT], &["nfs.homes"]);
+    let status = site.cluster.run(&["status"]).stdout;
+    assert_says(&status, &["nfs.homes on node2"], &["backup"]);
     site.cluster.run(&["ack"]).exits(0);
     assert_eq!(site.play(5, |_| {}), "");
     let later = site.play(10, |it| it.warnings.clear());
@@ -305,17 +325,21 @@ fn silence_behind_blocked_storage_counts_only_afterwards() {
 }
 
 #[test]
-fn old_acknowledged_block_hides_no_outage() {
-    let site = Site::set_up(export);
-    site.play(3, block);
-    site.cluster.run(&["ack"]).exits(0);
-    site.cluster.advance_time(SignedDuration::from_hours(2));
-    site.play(2, |_| {});
-    assert_says(
-        &third_pass(&site, port(HOMES, Silent)),
-        &[URGENT, "nfs.homes"],
-        &[],
-    );
+fn old_block_hides_no_outage() {
+    for is_acknowledged in [true, false] {
+        let site = Site::set_up(export);
+        site.play(3, block);
+        if is_acknowledged {
+            site.cluster.run(&["ack"]).exits(0);
+        }
+        site.cluster.advance_time(SignedDuration::from_hours(2));
+        site.play(2, |_| {});
+        assert_says(
+            &third_pass(&site, port(HOMES, Silent)),
+            &[URGENT, "nfs.homes"],
+            &[],
+        );
+    }
 }
 
 #[test]
@@ -331,11 +355,14 @@ fn silence_of_a_host_covers_one_server_but_not_the_last() {
 }
 
 #[test]
-fn later_report_of_cephadm_is_no_news() {
+fn report_of_cephadm_is_no_news_before_or_after_the_cure() {
     let line = "daemon nfs.homes.0.0.node2.abc on node2 is in error state".to_owned();
     let report = ("1 failed cephadm daemon(s)".to_owned(), vec![line]);
     let fail = |it: &mut World| _ = it.warnings.insert("CEPHADM_FAILED_DAEMON", report);
-    assert_eq!(with_dead_homes().play(30, fail), "");
+    let site = with_dead_homes();
+    assert_eq!(site.play(30, fail), "");
+    let cured = site.play(9, port(HOMES, Answered));
+    assert_says(&cured, &["NFS answers again"], &["problem left", "failed"]);
 }
 
 #[test]

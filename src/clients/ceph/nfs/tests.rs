@@ -75,3 +75,19 @@ fn frozen_server_and_closed_port_are_silent() {
     assert_eq!(call(address, CALL_TIME), NfsReply::Silent);
     assert_eq!(call((address.ip(), 1).into(), CALL_TIME), NfsReply::Silent);
 }
+
+#[test]
+fn ingress_mode_decides_whether_there_is_a_haproxy() {
+    for (mode, expected) in [
+        ("keepalive-only", &["127.0.0.9:2049"][..]),
+        ("haproxy-standard", &["127.0.0.2:2049", "127.0.0.9:9049"]),
+    ] {
+        let answer = serde_json::json!({"a": {
+            "backend": [{"hostname": "n2", "ip": "127.0.0.2", "port": 2049}],
+            "virtual_ip": "127.0.0.9", "port": 9049, "monitor_port": 1024, "ingress_mode": mode,
+        }});
+        let services = parse_services(answer.to_string().as_bytes(), &NfsList::new()).unwrap();
+        let addresses = services["a"].iter().map(|it| it.address.to_string());
+        assert_eq!(addresses.collect::<Vec<_>>(), expected);
+    }
+}
