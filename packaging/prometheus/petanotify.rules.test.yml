@@ -55,7 +55,7 @@ tests:
               instance: node1
             exp_annotations:
               summary: petanotify has not run for 6m 0s on node1
-              description: "The cluster is not monitored. Look with: systemctl status petanotify.timer petanotify.service; journalctl -u petanotify"
+              description: "The cluster is not monitored. Look with: systemctl status petanotify.timer petanotify.service; journalctl -u 'petanotify*'"
 
   - name: the machine has vanished
     interval: 1m
@@ -95,7 +95,7 @@ tests:
               instance: node2
             exp_annotations:
               summary: No run of petanotify has been complete for 15 minutes on node2
-              description: "A check cannot run, mails are still queued, or the state cannot be saved. Look with: journalctl -u petanotify"
+              description: "A check cannot run, mails are still queued, or the state cannot be saved. Look with: journalctl -u 'petanotify*'"
       - alertname: PetanotifyNoCompletePass
         eval_time: 26m
         exp_alerts:
@@ -104,13 +104,13 @@ tests:
               instance: node1
             exp_annotations:
               summary: No run of petanotify has been complete for 15 minutes on node1
-              description: "A check cannot run, mails are still queued, or the state cannot be saved. Look with: journalctl -u petanotify"
+              description: "A check cannot run, mails are still queued, or the state cannot be saved. Look with: journalctl -u 'petanotify*'"
           - exp_labels:
               severity: warning
               instance: node2
             exp_annotations:
               summary: No run of petanotify has been complete for 15 minutes on node2
-              description: "A check cannot run, mails are still queued, or the state cannot be saved. Look with: journalctl -u petanotify"
+              description: "A check cannot run, mails are still queued, or the state cannot be saved. Look with: journalctl -u 'petanotify*'"
 
   - name: a check is blind from minute 3 on, another for a moment
     interval: 1m

@@ -17,7 +17,7 @@ groups:
           severity: critical
         annotations:
           summary: petanotify has not run for {{ $value | humanizeDuration }} on {{ $labels.instance }}
-          description: "The cluster is not monitored. Look with: systemctl status petanotify.timer petanotify.service; journalctl -u petanotify"
+          description: "The cluster is not monitored. Look with: systemctl status petanotify.timer petanotify.service; journalctl -u 'petanotify*'"
 
       # The machine or its node exporter is down, or petanotify has never written metrics.
       - alert: PetanotifyMissing
@@ -35,7 +35,7 @@ groups:
           severity: warning
         annotations:
           summary: No run of petanotify has been complete for 15 minutes on {{ $labels.instance }}
-          description: "A check cannot run, mails are still queued, or the state cannot be saved. Look with: journalctl -u petanotify"
+          description: "A check cannot run, mails are still queued, or the state cannot be saved. Look with: journalctl -u 'petanotify*'"
 
       - alert: PetanotifyCheckUnknown
         expr: petanotify_check_state{state="unknown"} == 1

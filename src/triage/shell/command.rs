@@ -230,7 +230,7 @@ impl Command {
             StartIscsi                  => (Nothing,  "systemctl start petasan-iscsi".into()),
 
             CheckConfiguration          => (Nothing,  "petanotify config check".into()),
-            ServiceLog                  => (Nothing,  "journalctl -n 20 -u petanotify".into()),
+            ServiceLog                  => (Nothing,  "journalctl -n 50 -u 'petanotify*'".into()),
             RestoreLabels               => (Nothing,  "restorecon -R /etc/ceph /etc/petanotify".into()),
             OkToStop(osds)              => (Nothing,  format!("petanotify ok-to-stop {osds:#}")),
             AcknowledgeHealth           => (Nothing,  "petanotify ack health".into()),

@@ -41,7 +41,7 @@ fn rescue_is_mailed_once_after_15_minutes_and_gets_an_all_clear() {
         "[prod] petanotify's service cannot start on ",
         "nobody has to get up",
         "the start times out",
-        "journalctl -n 20 -u petanotify",
+        "journalctl -n 50 -u 'petanotify*'",
     ];
     assert_says(&play(&cluster, 2), &said, &["restorecon", "may not arrive"]);
     assert_eq!(play(&cluster, 30), "");

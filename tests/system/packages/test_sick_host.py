@@ -5,8 +5,12 @@
 It needs the same as test_packages.py.
 """
 
+import http.server
 import re
+import socket
 import sys
+import threading
+import tomllib
 from datetime import UTC, datetime, timedelta
 
 from tests.system.packages import test_packages
@@ -22,6 +26,7 @@ from tests.system.packages.test_packages import (
     commands_of,
     deb,
 )
+from tests.system.parts.docs import blocks
 from tests.system.parts.machines import make_root
 from tests.system.parts.petanotify import to_toml
 from tests.system.parts.processes import wait_until
@@ -32,6 +37,16 @@ tearDownModule = test_packages.tearDownModule
 RESCUE = "petanotify-rescue.service"
 PLAIN = "petanotify-plain.service"
 TOKEN = "/etc/petanotify/consul-token"
+
+# It needs DNS to find the next server.
+LOCAL_POSTFIX = """\
+compatibility_level = 3.6
+inet_interfaces = loopback-only
+inet_protocols = ipv4
+myhostname = node1.example.test
+alias_maps =
+relayhost = [relay.example.test]:2525
+"""
 
 # Records each of its runs, with the secrets that it can read.
 PROBE = """\
@@ -110,6 +125,31 @@ class Debian12(SickHost):
     def petanotify(self, *words):
         return " ".join(self.machine.run("petanotify", *words, check=False, limit=90).stdout.split())
 
+    def start_name_server(self):
+        self.machine.shell("rm -f /etc/resolv.conf; echo nameserver 127.0.0.1 >/etc/resolv.conf")
+        self.machine.shell(
+            "dnsmasq --conf-file=/dev/null --no-resolv --bind-interfaces --listen-address=127.0.0.1 "
+            "--pid-file=/run/dnsmasq.pid --host-record=relay.example.test,beat.example.test,127.0.0.1,::1"
+        )
+
+    def send_heartbeats(self, settings):
+        """Configures a heartbeat to a named server. Returns the list to which that server adds each request."""
+        beats = []
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                beats.append(self.path)
+                self.send_response_only(204)
+                self.end_headers()
+
+        server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Handler))
+        threading.Thread(target=server.serve_forever).start()
+        self.addCleanup(server.shutdown)
+        url = f"http://beat.example.test:{server.server_port}/ping"
+        self.machine.write("/etc/petanotify/heartbeat-url", url, mode=0o600)
+        self.configure(settings | {"heartbeat": {"url_file": "/etc/petanotify/heartbeat-url"}})
+        return beats
+
     def backdate(self, field, minutes):
         state = self.machine.path(f"{STATE}/state.json")
         then = (datetime.now(UTC) - timedelta(minutes=minutes)).isoformat()
@@ -146,16 +186,38 @@ class Debian12(SickHost):
         settings = self.alone()
         settings["smtp"]["host"] = "relay.example.test"
         self.configure(settings)
-        self.machine.shell("rm -f /etc/resolv.conf; echo nameserver 127.0.0.1 >/etc/resolv.conf")
-        self.machine.shell(
-            "dnsmasq --conf-file=/dev/null --no-resolv --bind-interfaces --listen-address=127.0.0.1 "
-            "--pid-file=/run/dnsmasq.pid --host-record=relay.example.test,127.0.0.1,::1"
-        )
+        self.start_name_server()
         self.assertEqual(self.start(), "")
         self.machine.shell("kill -STOP $(cat /run/dnsmasq.pid)")
         self.ceph.kill_osd(2)
         self.assertIn("no name server answered in time for relay.example.test", self.expect_mail("osd.2"))
         self.assertIn("name lookup", self.petanotify("config", "check"))
+
+    def test_heartbeat_beside_a_local_postfix(self):
+        """while the name server is frozen, a local Postfix keeps the alert, and the heartbeat stops"""
+        self.start_name_server()
+        self.machine.write("/etc/postfix/main.cf", LOCAL_POSTFIX)
+        self.machine.shell("postconf -F '*/*/chroot=n' && postfix start >/dev/null 2>&1")
+        smtp = tomllib.loads(blocks("man/setup-ceph.md", "toml")[0])["smtp"]
+        beats = self.send_heartbeats(self.alone(smtp=smtp))
+        self.assertEqual((self.start(), len(beats)), ("", 1))
+        self.machine.shell("kill -STOP $(cat /run/dnsmasq.pid)")
+        self.ceph.kill_osd(2)
+        for _ in range(2):
+            self.assertIn("no heartbeat was sent", self.start())
+        self.assertIn("ops@example.org", self.machine.run("mailq").stdout)
+        self.assertEqual(len(beats), 1)
+        self.machine.shell("kill -CONT $(cat /run/dnsmasq.pid)")
+        self.start()
+        self.assertEqual(len(beats), 2)
+
+    def test_heartbeat_with_one_dead_name_server(self):
+        """the heartbeat waits for the second name server"""
+        self.start_name_server()
+        self.enterContext(socket.socket(type=socket.SOCK_DGRAM)).bind(("127.0.0.2", 53))
+        self.machine.write("/etc/resolv.conf", "nameserver 127.0.0.2\nnameserver 127.0.0.1\n")
+        beats = self.send_heartbeats(self.alone())
+        self.assertEqual((self.start(), len(beats)), ("", 1))
 
     def test_credential(self):
         """with an unreadable credential, each of two clusters gets its alert, and not again afterwards"""
@@ -187,7 +249,9 @@ class Debian12(SickHost):
         self.fail_to_start()
         text = self.mail.read("ops")[0].get_body(("plain",)).get_content()
         self.assertIn(reason, " ".join(text.split()))
-        self.assertIn("CREDENTIALS", self.machine.shell(re.search("journalctl .*", text)[0]).stdout)
+        log = self.machine.shell(re.search("journalctl .*", text)[0]).stdout
+        self.assertIn("CREDENTIALS", log)
+        self.assertIn("this run has a smaller sandbox", log)
         self.expect_mail("service cannot start on", make_pass=self.fail_to_start)
         self.machine.run("rm", TOKEN)
         self.start()
@@ -211,11 +275,27 @@ class Debian12(SickHost):
     def test_never_as_root(self):
         """a service that a drop-in runs as root gets no rescue run"""
         self.break_credential()
-        for number, setting in enumerate(("User=root", "User=", "User=0", "ExecStart=+probe", "ExecStart=!probe"), 1):
+        for number, setting in enumerate(("User=root", "User=", "User=0", "ExecStart=!probe"), 1):
             self.probe(setting)
             self.fail_to_start()
             self.assertEqual(self.probed(), [], setting)
             self.assertEqual(self.machine.journal("rescue").count("run as root"), number, setting)
+
+    def test_command_outside_the_sandbox(self):
+        """a command with + runs although the sandbox fails, and gets no rescue run"""
+        self.probe("ExecStart=\nExecStart=+probe\nReadWritePaths=/gone")
+        self.start()
+        self.assertEqual(len(self.probed()), 1)
+        self.assertEqual(self.show(RESCUE, "LoadState"), "not-found")
+
+    def test_settings_that_the_rescue_resets(self):
+        """the rescue runs despite another Type=, a log file that cannot be opened, or a group that is gone"""
+        self.break_credential()
+        slow = "Type=simple\nExecStart=\nExecStart=sh -c 'sleep 2; probe'"
+        for setting in (slow, "StandardError=append:/proc/petanotify.log", "SupplementaryGroups=gone"):
+            self.probe(setting)
+            self.fail_to_start()
+            self.assertEqual(len(self.probed()), 1, setting)
 
     def test_no_other_trigger(self):
         """neither the way in which the program ends nor an administrator's condition causes a rescue run"""
