@@ -150,6 +150,12 @@ class Debian12(SickHost):
         self.configure(settings | {"heartbeat": {"url_file": "/etc/petanotify/heartbeat-url"}})
         return beats
 
+    def mount_pve(self):
+        self.machine.path("/etc/ceph/ceph.conf").unlink()
+        pve = PveMount(self.machine, self.conf)
+        self.addCleanup(pve.stop)
+        return pve
+
     def backdate(self, field, minutes):
         state = self.machine.path(f"{STATE}/state.json")
         then = (datetime.now(UTC) - timedelta(minutes=minutes)).isoformat()
@@ -169,9 +175,7 @@ class Debian12(SickHost):
 
     def test_hang(self):
         """while a mount at /home hangs, together with /etc/pve, the alert leaves, and config check answers"""
-        self.machine.path("/etc/ceph/ceph.conf").unlink()
-        pve = PveMount(self.machine, self.conf)
-        self.addCleanup(pve.stop)
+        pve = self.mount_pve()
         self.drop_in("TimeoutStartSec=15s\n")
         self.start()
         self.machine.run("mount", "--bind", "/etc/pve", "/home")
@@ -282,10 +286,14 @@ class Debian12(SickHost):
             self.assertEqual(self.machine.journal("rescue").count("run as root"), number, setting)
 
     def test_command_outside_the_sandbox(self):
-        """a command with + runs although the sandbox fails, and gets no rescue run"""
-        self.probe("ExecStart=\nExecStart=+probe\nReadWritePaths=/gone")
+        """a command with + runs while a mount at /home has crashed, and gets no rescue run"""
+        pve = self.mount_pve()
+        self.probe("ExecStart=\nExecStart=+probe")
         self.start()
-        self.assertEqual(len(self.probed()), 1)
+        self.machine.run("mount", "--bind", "/etc/pve", "/home")
+        pve.crash()
+        self.start()
+        self.assertEqual(len(self.probed()), 2)
         self.assertEqual(self.show(RESCUE, "LoadState"), "not-found")
 
     def test_settings_that_the_rescue_resets(self):
