@@ -341,7 +341,7 @@ pub struct SilenceEnd {
 #[derive(Debug, Clone, Args)]
 pub struct Ack {
     /// capacity, nodes, osds, health, blind, the id at the end of a mail, last for the newest
-    /// incident, or one OSD, node or health code [default: all open incidents]
+    /// incident, or one OSD, node, health code or NFS service [default: all open incidents]
     #[arg(value_name = "INCIDENT", value_hint = ValueHint::Other)]
     pub incidents: Vec<String>,
     /// The reason, which is shown in all further mails about the incident

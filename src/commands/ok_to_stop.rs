@@ -44,6 +44,7 @@ pub(crate) fn ok_to_stop(
             "version": 1, "ok": verdict.is_yes(), "nodes": nodes,
             "waiting_may_help": !verdict.is_yes() && verdict.lasting.is_empty(),
             "stops_last_manager": verdict.stops_last_manager,
+            "stopped_nfs_servers": verdict.stopped_nfs_servers,
             "reasons": reasons.collect::<Value>(),
             "cautions": cautions.collect::<Value>(),
         }))?;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::{CrushMap, Health, Iscsi, Membership, OsdId, OsdMap, PlacementGroup};
+use super::{CrushMap, Health, Iscsi, Membership, NfsCalls, OsdId, OsdMap, PlacementGroup};
 
 /// `None` means that a question was not asked, or that `errors` says why it has no answer.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -35,6 +35,9 @@ pub struct Survey {
     /// The servers that Consul's quorum counts. One that has just returned is none at first.
     pub consul_voters: Option<usize>,
     pub iscsi: Option<Iscsi>,
+    pub nfs: NfsCalls,
+    /// Set if the settings ignore gateways. `nfs` then has only Ceph's list.
+    pub is_nfs_ignored: bool,
     /// OSDs that Ceph shows as up, but that have neither reported nor greeted. Only for `ok-to-stop`.
     pub silent_osds: Vec<OsdId>,
     /// Set if the figures may be frozen, because no OSD has reported lately. Only for `ok-to-stop`.
@@ -57,6 +60,8 @@ pub enum Part {
     Managers,
     MetadataServers,
     Gateways,
+    /// cephadm's NFS services.
+    Nfs,
     Consul,
     Iscsi,
     Wear,

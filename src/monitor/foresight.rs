@@ -181,7 +181,7 @@ impl<'a> Layout<'a> {
             let mut members = service.members.iter();
             if let Some(member) = members.find(|it| it.is_up && it.machines.is_empty()) {
                 let why = format!("Ceph does not tell on which machine {} runs", member.name);
-                unjudged.entry(service.kind.part()).or_insert(why);
+                unjudged.entry(service.part()).or_insert(why);
             }
         }
         unjudged

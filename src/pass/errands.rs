@@ -3,7 +3,7 @@
 //! only logged.
 
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crate::clients::ceph::{Session, disks, survey};
 use crate::facts::{Disks, Health, Survey};
@@ -100,12 +100,29 @@ impl Errand {
                 Found::Disks(cursor, found)
             }
             Errand::Risks => {
-                let found = has_time.then(|| survey::ask(session, limit));
+                let found = has_time.then(|| survey_ceph(context, session, limit));
                 let found = found.and_then(|it| it.inspect_err(note).ok());
                 Found::Risks(found.filter(|it| is_whole(&it.health)).map(Box::new))
             }
         }
     }
+}
+
+/// Asks Ceph how the cluster is built, and calls its NFS servers.
+pub(super) fn survey_ceph(
+    context: &Context,
+    session: &Session,
+    limit: Duration,
+) -> anyhow::Result<Survey> {
+    let begin = Instant::now();
+    let mut found = survey::ask(session, limit)?;
+    super::nfs::add_to_survey(
+        context,
+        session,
+        &mut found,
+        limit.saturating_sub(begin.elapsed()),
+    );
+    Ok(found)
 }
 
 /// Otherwise an outage would look like a bad layout. A cluster without any group is still being

@@ -295,7 +295,7 @@ pub(crate) fn survey_now(
             || settings.ha.mode == HaMode::Consul
             || context.is_on_petasan();
         let of_consul = has_consul.then(|| scope.spawn(ask));
-        let mut survey = ceph::survey::ask(session, limit)?;
+        let mut survey = errands::survey_ceph(context, session, limit)?;
         match of_consul.map(join_or_panic) {
             Some(Ok((nodes, disks, voters))) => {
                 add_consul(&mut survey, Some(Ok(nodes)), disks, context);

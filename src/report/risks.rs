@@ -113,6 +113,7 @@ pub(super) fn name_part(part: Part) -> &'static str {
         Part::Managers => "managers",
         Part::MetadataServers => "metadata servers",
         Part::Gateways => "gateways",
+        Part::Nfs => "NFS services",
         Part::Consul => "Consul",
         Part::Iscsi => "iSCSI paths",
         Part::Wear => "the wear of SSDs",

@@ -17,6 +17,10 @@ const MAX_NAMES: usize = 8;
 
 const MAX_REASONS: usize = 20;
 
+const ACCEPT_NFS_PAUSE: &str = "If the NFS clients may pause, and NFS is the only reason above, stop \
+    anyway. An urgent alert follows, even if the node is silenced. To always accept the pause, add \
+    \"GATEWAYS\" to checks.health.ignore; that also ends all alerts about NFS and other gateways.";
+
 pub(crate) fn name_nodes(nodes: &[String]) -> String {
     list_first(nodes.iter().map(|it| sanitize_name(it)), MAX_NAMES)
 }
@@ -34,7 +38,13 @@ pub(crate) fn render(
         } else {
             ""
         };
-        let state = if verdict.cautions.is_empty() {
+        let servers = &verdict.stopped_nfs_servers;
+        let state = if !servers.is_empty() {
+            let names = list_first(servers.iter().map(Name::to_string), MAX_NAMES);
+            &format!(
+                "the clients of {names} may pause until their server is back. No other client needs {nodes}."
+            )
+        } else if verdict.cautions.is_empty() {
             "the cluster has healed, and clients will go on."
         } else {
             "all copies and services that clients need will be left."
@@ -67,6 +77,10 @@ pub(crate) fn render(
             text += " For remedies: petanotify risks";
         }
         text.push('\n');
+    }
+    let stops_nfs = |it: &StopObstacle| matches!(it, StopObstacle::ServiceStops(lost) if lost.kind.part_of(&lost.subject) == Part::Nfs);
+    if verdict.obstacles().any(stops_nfs) {
+        text += &style.wrap_beside("", ACCEPT_NFS_PAUSE);
     }
     text
 }

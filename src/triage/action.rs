@@ -144,7 +144,17 @@ pub(crate) enum Action {
     StartGateways(Vec<Gateway>),
     StartGatewaysAfterBoot(Vec<Name>),
     RetireGateways,
-    RestartNfsServers(usize),
+    /// cephadm deletes the key of a server on an offline host, and deploys it anew after this check.
+    CheckReturnedNfsHosts(Vec<Name>),
+    CheckNfsHostsAfterBoot(Vec<Name>),
+    RestartNfsServers {
+        count: usize,
+        /// Set if the commands also restart servers that work.
+        hits_others: bool,
+    },
+    /// Ceph 21 does not enable NFS units, so systemd forgets a dead one, and no pattern matches it.
+    StartUnloadedNfsServers,
+    AcknowledgeStoppedNfs,
     RestartNfsIngress,
     /// This node cannot reach these servers or virtual addresses.
     CheckWayToNfs(Name, Vec<(Gateway, std::net::SocketAddr)>),

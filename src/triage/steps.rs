@@ -48,6 +48,7 @@ pub(super) fn plan(outline: &Outline<'_>, watcher: Watcher<'_>) -> Vec<Step> {
     // Bring back what has failed.
     add_pressing_faults(context, pressing, &mut steps);
     steps.extend(of_stranded_data(cluster).map(|it| suspects::step(context, &it)));
+    steps.extend(nfs::check_hosts_after_boot(cluster, &steps));
     if !outline.is_all_clear() && cluster.situation().has_no_manager() {
         steps.insert_before_need_of(Needs::Manager, daemons::start_manager(context));
     }

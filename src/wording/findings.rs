@@ -9,6 +9,7 @@ use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::codes::{is_of_disks, subjects};
 use crate::monitor::effect::{Effect, Restriction, spare_monitors};
+use crate::monitor::foresight::services::GatewaySubject;
 use crate::monitor::memory::gateways::GatewayService;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::finding::Finding;
@@ -223,15 +224,21 @@ fn name_gateways(catalog: &Catalog, kind: &str, count: usize, zones: &[&Name]) -
     }
 }
 
-/// Names the subject of a prediction: `rgw`, `rgw/east`, or `rgw/` if the zone is not known.
+/// Takes a [`GatewaySubject`].
 pub(super) fn name_gateway_service(catalog: &Catalog, subject: &Name) -> String {
-    match subject.0.split_once('/') {
-        None => name_gateways(catalog, &subject.0, 1, &[]),
-        Some((kind, "")) => {
+    let gateways @ GatewaySubject { kind, zone } = GatewaySubject::parse(subject);
+    match zone {
+        None => name_gateways(catalog, kind, 1, &[]),
+        Some("") => {
             let what = name_gateways(catalog, kind, 1, &[]);
             tr!(catalog, "gateways-of-unknown-zone", what)
         }
-        Some((kind, zone)) => name_gateways(catalog, kind, 1, &[&zone.into()]),
+        Some(name) if gateways.is_nfs() => tr!(
+            catalog,
+            "nfs-server-of",
+            name = quote_word(catalog, Name::from(name))
+        ),
+        Some(zone) => name_gateways(catalog, kind, 1, &[&zone.into()]),
     }
 }
 
@@ -248,7 +255,10 @@ pub(crate) fn list_gateways<'a>(
     catalog: &Catalog,
     gateways: impl IntoIterator<Item = &'a Gateway>,
 ) -> String {
-    let names = gateways.into_iter().map(|Gateway { host, id, .. }| {
+    // Two NFS servers of one service on one host have the same name.
+    let mut seen = BTreeSet::new();
+    let distinct = gateways.into_iter().filter(|it| seen.insert(*it));
+    let names = distinct.map(|Gateway { host, id, .. }| {
         match [id, host].map(|name| name.as_deref().map(sanitize_name)) {
             [Some(name), Some(host)] => {
                 // Names such as "main" would read as words.

@@ -229,11 +229,16 @@ pub(crate) fn sentence(catalog: &Catalog, step: &Step) -> String {
         StartGateways(down) =>
             tr!(catalog, "step-start-gateways", number = down.len(), names = list_gateways(catalog, down)),
         StartGatewaysAfterBoot(on) => tr!(catalog, "step-start-gateways-later", number = on.len(), hosts = list(on)),
-        RestartNfsServers(number) => tr!(catalog, "step-restart-nfs", number = *number),
+        CheckReturnedNfsHosts(on) => tr!(catalog, "step-check-nfs-hosts", hosts = list(on)),
+        CheckNfsHostsAfterBoot(on) => tr!(catalog, "step-check-nfs-hosts-later", hosts = list(on)),
+        RestartNfsServers { count, hits_others: false } => tr!(catalog, "step-restart-nfs", number = *count),
+        RestartNfsServers { hits_others: true, .. } => tr!(catalog, "step-restart-nfs-and-others"),
+        StartUnloadedNfsServers => tr!(catalog, "step-start-unloaded-nfs"),
+        AcknowledgeStoppedNfs => tr!(catalog, "step-stopped-nfs", command),
         RestartNfsIngress => tr!(catalog, "step-restart-ingress"),
         CheckWayToNfs(node, daemons) => {
             let names = list_gateways(catalog, daemons.iter().map(|(gateway, _)| gateway));
-            let addresses = list_first(catalog, daemons.iter().map(|(_, address)| address), MAX_LISTED);
+            let addresses = list_first(catalog, daemons.iter().map(|(_, address)| address).collect::<BTreeSet<_>>(), MAX_LISTED);
             tr!(catalog, "step-way-to-nfs", node = node.to_string(), names, addresses)
         }
         FindNfsServers(services) =>

@@ -6,13 +6,14 @@ use super::fullness::describe_fullness;
 use super::headline::describe_headline;
 use super::phrases;
 use super::titles::cause_titles;
+use crate::facts::GatewayKind;
 use crate::history::impact::{ClientEffect, DataEffect, PastImpact};
 use crate::i18n::Catalog;
 use crate::monitor::cluster::{CheckState, Cluster};
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::problem::ProblemDetail;
-use crate::monitor::{Category, Topic};
+use crate::monitor::{Category, Topic, codes};
 use crate::notify::diff::ProblemRef;
 use crate::text::sanitize_name;
 use crate::tr;
@@ -35,10 +36,21 @@ pub fn summarize_check(catalog: &Catalog, cluster: &Cluster, category: Category)
     }
     let names = wrong.map(|(entity, problem)| match problem.detail.osd() {
         Some(osd) => format!("{entity}/{}", phrases::osd_host(catalog, osd)),
-        None => entity.to_string(),
+        None => name_problem(cluster, entity),
     });
     let names = phrases::list_first(catalog, names, MAX_NAMES);
     tr!(catalog, "title-names", what, names)
+}
+
+/// Returns, for example, `osd.4`, or `gateways nfs (nfs.backup, nfs.homes)`.
+pub(crate) fn name_problem(cluster: &Cluster, entity: &Entity) -> String {
+    let services = cluster.nfs.with_confirmed_problem();
+    let names: Vec<String> = services.map(|it| format!("nfs.{it}")).collect();
+    if *entity == Entity::Gateways(GatewayKind::Nfs) && !names.is_empty() {
+        format!("{entity} ({})", names.join(", "))
+    } else {
+        entity.to_string()
+    }
 }
 
 /// Returns a [`summarize_check`] without the names, for example `2 of 24 OSDs down`.
@@ -65,11 +77,18 @@ pub(crate) fn headline(catalog: &Catalog, cluster: &Cluster, category: Category)
             let codes = phrases::list_first(catalog, codes, MAX_NAMES);
             tr!(catalog, "known-health-fine", number, codes)
         }
-        Category::Health => tr!(
-            catalog,
-            "known-health",
-            number = CauseGroup::group(&partition_active(&unresolved).0).len()
-        ),
+        Category::Health => {
+            let number = CauseGroup::group(&partition_active(&unresolved).0).len();
+            let is_from_ceph = |it: &Entity| {
+                it.health_code()
+                    .is_some_and(|code| !codes::OWN.contains(&code))
+            };
+            if cluster.active(category).all(|(it, _)| is_from_ceph(it)) {
+                tr!(catalog, "known-health", number)
+            } else {
+                tr!(catalog, "known-health-own", number)
+            }
+        }
         Category::Other => summarize_topic(catalog, cluster, Topic::Outage),
     };
     let mut withheld: BTreeMap<ProblemLabel, usize> = BTreeMap::new();

@@ -9,6 +9,7 @@ mod during_pass;
 mod help_and_completions;
 mod history;
 mod nagios;
+mod nfs;
 mod ok_to_stop;
 mod queue_and_test_mail;
 pub(crate) mod risks;

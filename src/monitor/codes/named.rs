@@ -46,7 +46,8 @@ pub(crate) fn is_of_flags(code: &str) -> bool {
     code.ends_with("_FLAGS")
 }
 
-/// petanotify raises these two itself.
+/// petanotify raises these itself.
+pub(crate) const OWN: [&str; 3] = [POOL_WITHOUT_OSDS, NEW_POOL_WITHOUT_OSDS, OSD_NEVER_STARTED];
 pub(crate) const POOL_WITHOUT_OSDS: &str = "POOL_WITHOUT_OSDS";
 pub(crate) const NEW_POOL_WITHOUT_OSDS: &str = "NEW_POOL_WITHOUT_OSDS";
 pub(crate) const OSD_NEVER_STARTED: &str = "OSD_NEVER_STARTED";

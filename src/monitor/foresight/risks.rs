@@ -129,10 +129,10 @@ impl Danger {
     }
 
     /// Returns what must be known, beside the maps, to tell that the danger is gone.
-    pub(crate) fn part(&self) -> Option<Part> {
+    pub(crate) fn part(&self, subject: &Name) -> Option<Part> {
         match self {
             Danger::Pool { build, left } => (left + 1 < build.size).then_some(Part::Placement),
-            Danger::Service { kind, .. } => Some(kind.part()),
+            Danger::Service { kind, .. } => Some(kind.part_of(subject)),
             Danger::OsdRoom(_) | Danger::HostRoom(_) => Some(Part::Room),
             Danger::Worn { .. } => Some(Part::Wear),
             Danger::NoSpareCopy { .. } | Danger::Noout { .. } | Danger::Damaged { .. } => None,

@@ -1,5 +1,7 @@
 //! What the cluster needs beside OSDs. Each service has members on machines, and needs some of them.
 
+mod nfs;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
@@ -47,6 +49,15 @@ impl ServiceKind {
         }
     }
 
+    /// Unlike [`Self::part`], this tells cephadm's NFS from the gateways in the service map.
+    pub(crate) fn part_of(self, subject: &Name) -> Part {
+        if self == ServiceKind::Gateways && GatewaySubject::parse(subject).is_nfs() {
+            Part::Nfs
+        } else {
+            self.part()
+        }
+    }
+
     pub(super) fn check(self) -> CheckName {
         match self {
             ServiceKind::Consul | ServiceKind::Iscsi => CheckName::Nodes,
@@ -67,11 +78,38 @@ impl ServiceKind {
     }
 }
 
+/// Which gateways a prediction is about. The ids of stored risks have it as `rgw`, `rgw/east` or
+/// `nfs/homes`.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct GatewaySubject<'a> {
+    pub kind: &'a str,
+    /// The zone, group or NFS service. `None` if there is only one zone; empty if it is unknown.
+    pub zone: Option<&'a str>,
+}
+
+impl<'a> GatewaySubject<'a> {
+    pub(crate) fn parse(subject: &'a Name) -> Self {
+        let (kind, zone) = subject.0.split_once('/').unzip();
+        let kind = kind.unwrap_or(&subject.0);
+        GatewaySubject { kind, zone }
+    }
+
+    fn format(kind: GatewayKind, zone: Option<&str>) -> String {
+        match zone {
+            Some(zone) => format!("{}/{zone}", kind.as_str()),
+            None => kind.as_str().to_owned(),
+        }
+    }
+
+    pub(crate) fn is_nfs(self) -> bool {
+        self.kind == GatewayKind::Nfs.as_str()
+    }
+}
+
 #[derive(Debug)]
 pub(super) struct Service {
     pub kind: ServiceKind,
-    /// The file system, the iSCSI disk or the kind of gateway, with its zone if there are several:
-    /// `rgw/east`. Empty for the others.
+    /// The file system, the iSCSI disk or a [`GatewaySubject`]. Empty for the others.
     pub subject: Name,
     pub members: Vec<Member>,
     needed: usize,
@@ -125,6 +163,10 @@ impl Service {
         }
     }
 
+    pub(super) fn part(&self) -> Part {
+        self.kind.part_of(&self.subject)
+    }
+
     /// Returns `None` if the service goes on.
     pub(super) fn without(
         &self,
@@ -159,15 +201,23 @@ pub(super) fn find(survey: &Survey, cluster: &Cluster, machines: &mut Machines) 
         .flatten()
         .filter(|(kind, _)| kind.serves_clients());
     let of_gateways = running.flat_map(|(_, all)| all).flat_map(|it| &it.host);
+    let of_nfs = survey
+        .nfs
+        .services
+        .values()
+        .flatten()
+        .flat_map(|it| &it.host);
     let of_daemons = survey.places.iter().flat_map(BTreeMap::values);
     machines.add_all(
         nodes
             .chain(of_daemons)
             .chain(of_gateways)
+            .chain(of_nfs)
             .map(String::as_str),
     );
     let mut services = of_consul(survey, machines);
     services.extend(gateways(survey, cluster, machines));
+    services.extend(nfs::find(survey, &cluster.nfs, machines));
     machines.link_short_names();
     // By default, a daemon has the name of its machine. A monitor in a container may report another.
     let daemon = |kind: &str, name: &str, is_up: bool| {
@@ -234,11 +284,8 @@ fn gateways_by_zone(
     let are_several = zones.iter().any(|it| it.name.is_some());
     let mut services: BTreeMap<String, Vec<Member>> = BTreeMap::new();
     for zone in zones {
-        let subject = match &zone.name {
-            Some(name) => format!("{}/{}", kind.as_str(), name.0),
-            None if are_several => format!("{}/", kind.as_str()),
-            None => kind.as_str().to_owned(),
-        };
+        let zone_name = zone.name.as_ref().map(|it| it.0.as_str());
+        let subject = GatewaySubject::format(kind, zone_name.or(are_several.then_some("")));
         // Release 1.4 stored no zones. Gateways that it has missed are no sign of a further
         // zone, so no machine is needed for them.
         let is_only_missed = are_several && zone.id.is_none() && zone.running.is_empty();

@@ -21,6 +21,7 @@ use crate::monitor::age;
 use crate::monitor::codes;
 use crate::monitor::diagnosis::margins::PoolMargin;
 use crate::monitor::diagnosis::{pg_states, placement};
+use crate::monitor::memory::gateways::GATEWAYS;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::timing::START_TIME;
 
@@ -79,6 +80,8 @@ pub(crate) struct StopVerdict {
     pub passing: Vec<StopObstacle>,
     /// Set if no manager would be left. Clients do not need one.
     pub stops_last_manager: bool,
+    /// The running NFS servers on the nodes. Their clients stay with them, even behind an ingress.
+    pub stopped_nfs_servers: BTreeSet<Name>,
     /// Set if nothing runs on the nodes any more.
     pub is_already_down: bool,
     /// What is wrong, but no obstacle.
@@ -137,7 +140,7 @@ impl Layout<'_> {
         };
         let mut unjudged = self.unjudged();
         unjudged.retain(|part, _| !matches!(part, Part::Room | Part::Managers));
-        let are_all_known = [Part::Machines, Part::Consul]
+        let are_all_known = [Part::Machines, Part::Consul, Part::Nfs]
             .iter()
             .all(|it| !unjudged.contains_key(it));
         let Targets {
@@ -179,6 +182,7 @@ impl Layout<'_> {
             .passing
             .extend((!silent.is_empty()).then(|| StopObstacle::OsdsUnresponsive(silent.clone())));
         self.add_health(is_ignored, &mut verdict);
+        self.add_nfs_notes(&loss, &mut verdict);
         for (part, why) in unjudged {
             verdict.add_unknown(Some(part), why);
         }
@@ -279,6 +283,24 @@ impl Layout<'_> {
         }
     }
 
+    fn add_nfs_notes(&self, loss: &Loss, verdict: &mut StopVerdict) {
+        let services = self.services.iter().filter(|it| it.part() == Part::Nfs);
+        let mut silent = BTreeSet::new();
+        for server in services.flat_map(|it| &it.members) {
+            if !server.is_up {
+                silent.insert(&server.name);
+            } else if !server.machines.is_disjoint(&loss.machines) {
+                verdict.stopped_nfs_servers.insert(server.name.clone());
+            }
+        }
+        verdict
+            .cautions
+            .extend(silent.into_iter().map(|name| Complaint {
+                code: GATEWAYS.into(),
+                summary: format!("no answer from {name}"),
+            }));
+    }
+
     fn pools_without_places(&self) -> Option<StopObstacle> {
         let (map, crush) = (&self.survey.osd_map, &self.survey.crush_map);
         let mut seen = BTreeSet::new();
@@ -303,7 +325,8 @@ impl Layout<'_> {
         let osds = self.awaited_osds();
         found.extend((!osds.is_empty()).then_some(StopObstacle::OsdsDown(osds)));
         let mut down: BTreeMap<ServiceKind, BTreeSet<Name>> = BTreeMap::new();
-        for service in &self.services {
+        // A silent NFS server is only a caution, because no acknowledgement retires it.
+        for service in self.services.iter().filter(|it| it.part() != Part::Nfs) {
             for member in service.members.iter().filter(|it| !it.is_up) {
                 down.entry(service.kind)
                     .or_default()

@@ -70,15 +70,17 @@ impl StepList {
         !lines.is_empty() && self.listed.iter().any(|it| it.lines == lines)
     }
 
+    /// Returns the nodes of each step that starts some.
+    pub(super) fn nodes_to_start(&self) -> impl Iterator<Item = &[Name]> {
+        self.listed
+            .iter()
+            .filter_map(|it| it.action.nodes_to_start())
+    }
+
     /// Marks the steps that start nodes, unless they all start the same one.
     pub(super) fn stagger_starts(&mut self) {
-        let lists = || {
-            self.listed
-                .iter()
-                .filter_map(|it| it.action.nodes_to_start())
-        };
-        let nodes: BTreeSet<&Name> = lists().flatten().collect();
-        let are_several = nodes.len() > 1 || lists().any(<[Name]>::is_empty);
+        let nodes: BTreeSet<&Name> = self.nodes_to_start().flatten().collect();
+        let are_several = nodes.len() > 1 || self.nodes_to_start().any(<[Name]>::is_empty);
         for step in &mut self.listed {
             step.is_staggered = are_several && step.action.nodes_to_start().is_some();
         }

@@ -2,6 +2,8 @@
 
 use jiff::SignedDuration;
 use petanotify::facts::NfsReply::{self, Answered, Silent, Unreachable};
+use petanotify::facts::OsdId;
+use petanotify::simulator::FailureCause;
 use serde_json::{Value, json};
 
 use super::site::{Site, World, assert_says};
@@ -64,11 +66,14 @@ fn with_dead_homes() -> Site {
         "cannot use NFS service homes",
         "systemctl reset-failed 'ceph-*@nfs.homes.*' # node2",
         "systemctl restart --all 'ceph-*@nfs.homes.*' # node2",
+        "journalctl -n 100 -u 'ceph-*@nfs.homes.*' # node2",
+        "ceph orch start nfs.homes",
+        "petanotify ack nfs.homes",
     ];
     assert_says(
         &third_pass(&site, port(HOMES, Silent)),
         &said,
-        &["backup", "on purpose"],
+        &["backup", "healthy", "check-host"],
     );
     site
 }
@@ -416,4 +421,76 @@ fn services_are_watched_without_the_check_of_capacity() {
     site.cluster.set("checks.capacity.enabled", "false");
     site.play(1, export);
     assert_says(&third_pass(&site, port(HOMES, Silent)), &[URGENT], &[]);
+}
+
+#[test]
+fn offline_host_is_checked_first_or_after_its_boot() {
+    for (reply, step) in [
+        (Silent, "1. Have cephadm check node2"),
+        (Unreachable, "After the boot of node2"),
+    ] {
+        let mail = third_pass(&Site::set_up(export), |world| {
+            let hosts = json!([{"hostname": "node2", "status": "Offline"}]);
+            world.answers.insert("orch host ls", hosts);
+            world.nfs_faults.insert(HOMES, reply);
+        });
+        assert_says(
+            &mail,
+            &[step, "ceph cephadm check-host node2"],
+            &["on purpose"],
+        );
+    }
+}
+
+#[test]
+fn first_mail_about_a_dead_host_has_the_step_for_its_server() {
+    let mail = Site::set_up(export).play(2, |world| {
+        world.nfs_faults.insert(BACKUP[1], Unreachable);
+        for id in [6, 7] {
+            world.cluster.stop_osd(OsdId(id), FailureCause::Silence);
+        }
+    });
+    assert_says(&mail, &["After the boot of node4", "check-host node4"], &[]);
+}
+
+#[test]
+fn ingress_is_not_restarted_while_a_server_is_silent() {
+    let faults = [(INGRESS, Silent), (BACKUP[0], Silent)];
+    let mail = third_pass(&Site::set_up(export), |it| it.nfs_faults.extend(faults));
+    assert_says(&mail, &[URGENT, "# node3"], &["restart ingress"]);
+}
+
+#[test]
+fn two_servers_on_one_host_share_their_name_and_commands() {
+    let site = Site::set_up(export);
+    site.play(
+        1,
+        place_homes(json!([server("node2", HOMES), server("node2", 5)])),
+    );
+    assert_says(
+        &site.play(16, port(5, Silent)),
+        &["also restarts healthy"],
+        &[],
+    );
+    let mail = third_pass(&site, port(HOMES, Silent));
+    assert_says(&mail, &[URGENT], &["healthy", "and nfs.homes"]);
+    for command in ["systemctl restart", "ceph orch start"] {
+        assert_eq!(mail.matches(command).count(), 1, "{mail}");
+    }
+}
+
+#[test]
+fn acknowledgement_takes_the_name_of_a_silent_service_and_prints_all() {
+    let site = with_dead_homes();
+    site.cluster.run(&["ack", "backup"]).exits(1);
+    site.play(3, port(INGRESS, Silent));
+    for name in ["homes", "nfs.homes", "ingress.nfs.backup"] {
+        let run = site.cluster.run(&["ack", name]);
+        run.exits(0)
+            .prints("acknowledged: gateways nfs (nfs.backup, nfs.homes)\n");
+    }
+    for command in ["ack", "status"] {
+        let screen = site.cluster.run(&[command]).stdout;
+        assert_says(&screen, &["petanotify sees 1 problem"], &["Ceph reports"]);
+    }
 }

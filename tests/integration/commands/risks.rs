@@ -87,7 +87,7 @@ pub(crate) fn sound_cluster() -> Cluster {
     cluster_of(&three_hosts())
 }
 
-fn flat(text: &str) -> String {
+pub(super) fn flat(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 

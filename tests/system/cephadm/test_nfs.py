@@ -18,7 +18,7 @@ import sys
 
 from tests.system.cephadm.nfs import Service, prepare_cluster
 from tests.system.cephadm.scenario import ALL_CLEAR_WITHIN_S, Scenario, main
-from tests.system.cephadm.steps import commands_of
+from tests.system.cephadm.steps import commands_of, steps_of
 from tests.system.cephadm.watchers import Watcher
 from tests.system.parts.processes import end_orderly_on_signals, wait_until
 
@@ -35,7 +35,8 @@ class Nfs(Scenario):
         for service in self.services.values():
             service.wait_until_working()
         self.server.mails.clear()
-        self.watcher.start_anew()
+        # Each service has one server, and so is a risk.
+        self.watcher.start_anew(risks=False)
         self.expect_no_mail()
 
     def expect_alert_and_cure(self, service, cause_failure, command):
@@ -91,6 +92,33 @@ class Nfs(Scenario):
             self.assertTrue(service.listens())
 
         self.expect_alert_and_cure(service, freeze, "systemctl restart --all 'ceph-*@nfs.photos.*'")
+
+    def test_disabled_unit(self):
+        """as on Ceph 21, systemd forgets the unit of a dead server, and the advised commands start it all the same"""
+        service = self.services["photos"]
+        (unit,) = service.host.units(service.kind)
+
+        def disable():
+            self.addCleanup(service.host.run, "systemctl", "enable", unit)
+            service.host.shell(f"systemctl disable --now {unit}; systemctl reset-failed")
+            self.assertNotIn(unit, service.host.shell("systemctl list-units --all --full").stdout)
+
+        self.expect_alert_and_cure(service, disable, "ceph orch start nfs.photos")
+
+    def test_rebooted_host(self):
+        """ok-to-stop refuses the host of a last server. It goes off anyway, and after the boot the advice cures NFS"""
+        service = self.services["photos"]
+        host = service.host
+        refusal = self.watcher.host.shell(f"petanotify ok-to-stop {host.name}", check=False)
+        self.assertEqual(refusal.returncode, 1)
+        self.assertIn("no server of NFS service photos is left", refusal.stdout)
+        host.cut_power()
+        alert = self.wait_for_mail("URGENT.*NFS", limit=300)
+        host.start()
+        self.assertFalse(service.works())
+        self.assertIn(f"ceph cephadm check-host {host.name}", commands_of(alert))
+        self.follow(alert, [it for it in steps_of(alert) if "NFS" in it.sentence])
+        service.wait_until_working()
 
     def test_stopped_ingress(self):
         """a stopped haproxy before a running server is urgent by the third pass, and the advised command starts it"""

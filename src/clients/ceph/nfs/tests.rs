@@ -8,6 +8,10 @@ const SERVICES: &[u8] =
     include_bytes!("../../../../tests/fixtures/cephadm/nfs/nfs-cluster-info.json");
 const HOSTS: &[u8] = include_bytes!("../../../../tests/fixtures/cephadm/nfs/orch-host-ls.json");
 
+fn parse_services(printed: &[u8], known: &NfsList) -> anyhow::Result<NfsList> {
+    Ok(parse_listing(printed, known)?.services)
+}
+
 #[test]
 fn recorded_answers_give_servers_virtual_addresses_and_offline_hosts() {
     let services = parse_services(SERVICES, &NfsList::new()).unwrap();

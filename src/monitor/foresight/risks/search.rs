@@ -113,7 +113,8 @@ impl Search<'_> {
             Some((lost.margin.pool.clone(), Danger::Pool { build, left }))
         });
         let services = after.services.iter();
-        let services = services.filter(|it| !self.unjudged.contains_key(&it.kind.part()));
+        let services =
+            services.filter(|it| !self.unjudged.contains_key(&it.kind.part_of(&it.subject)));
         let services = services.map(
             |ServiceLoss {
                  kind,
@@ -272,7 +273,7 @@ impl Search<'_> {
 
     fn add_if_judged(&mut self, subject: &Name, danger: Danger, failing: &Name) {
         if danger
-            .part()
+            .part(subject)
             .is_none_or(|it| !self.unjudged.contains_key(&it))
         {
             self.found.add(subject, danger, failing);
@@ -500,7 +501,7 @@ impl Layout<'_> {
                 .filter(|it| !it.kind.knows_absent_members())
             {
                 add(
-                    service.kind.part(),
+                    service.part(),
                     "more may run once all machines are up".to_owned(),
                 );
             }

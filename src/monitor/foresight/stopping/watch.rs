@@ -123,7 +123,7 @@ impl Layout<'_> {
                     name: member.name.clone(),
                     machines: machines.map(|it| it.name.clone()).collect(),
                 };
-                marks.insert((service.kind.part(), mark));
+                marks.insert((service.part(), mark));
             }
         }
         marks

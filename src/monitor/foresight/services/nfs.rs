@@ -1,0 +1,68 @@
+//! Finds the servers on which each of cephadm's NFS services depends.
+
+use std::collections::BTreeMap;
+
+use super::{GatewaySubject, Member, Service, ServiceKind};
+use crate::facts::{GatewayKind, NfsCalls, NfsEndpoint, NfsReply, Survey};
+use crate::monitor::foresight::machines::Machines;
+use crate::monitor::memory::nfs::{NfsService, NfsServices, NfsStatus};
+
+/// What shows that a server of a service is up.
+#[derive(Clone, Copy)]
+enum SignOfLife {
+    Answer,
+    /// No server answers now, but a new firewall may keep only this node out.
+    NoSignOfFailure,
+    /// No server has ever answered this node, or none is called.
+    Listed,
+}
+
+impl SignOfLife {
+    fn choose(survey: &Survey, endpoints: &[NfsEndpoint], known: Option<&NfsService>) -> Self {
+        let answers = |it: &NfsEndpoint| survey.nfs.reply(it) == NfsReply::Answered;
+        let can_judge = |it: &NfsService| it.has_server_answered() || it.status == NfsStatus::Lost;
+        if endpoints.iter().any(|it| it.host.is_some() && answers(it)) {
+            SignOfLife::Answer
+        } else if endpoints.iter().any(answers) || !known.is_some_and(can_judge) {
+            // An ingress that answers has a server behind it.
+            SignOfLife::Listed
+        } else {
+            SignOfLife::NoSignOfFailure
+        }
+    }
+
+    fn is_shown_by(self, server: &NfsEndpoint, calls: &NfsCalls) -> bool {
+        match self {
+            SignOfLife::Answer => calls.reply(server) == NfsReply::Answered,
+            SignOfLife::NoSignOfFailure => {
+                calls.reply(server) != NfsReply::Silent && !calls.is_offline(server)
+            }
+            SignOfLife::Listed => !calls.is_offline(server),
+        }
+    }
+}
+
+pub(super) fn find(survey: &Survey, known: &NfsServices, machines: &mut Machines) -> Vec<Service> {
+    let mut services = Vec::new();
+    for (name, endpoints) in &survey.nfs.services {
+        let sign = SignOfLife::choose(survey, endpoints, known.get(&name.into()));
+        // In the mode keepalive-only, servers share an address, and any one may be answering there.
+        let mut by_address = BTreeMap::new();
+        for server in endpoints {
+            let Some(host) = &server.host else { continue };
+            let member = by_address
+                .entry(server.address)
+                .or_insert_with(|| Member::new(&format!("nfs.{name} on {host}"), None, false));
+            member.machines.insert(machines.find_or_add(host));
+            member.is_up |= sign.is_shown_by(server, &survey.nfs);
+        }
+        let members: Vec<Member> = by_address.into_values().collect();
+        let is_protected = !survey.is_nfs_ignored && members.iter().any(|it| it.is_up);
+        let subject = GatewaySubject::format(GatewayKind::Nfs, Some(name));
+        services.push(Service {
+            needed: usize::from(is_protected),
+            ..Service::new(ServiceKind::Gateways, &subject, members)
+        });
+    }
+    services
+}

@@ -1,0 +1,170 @@
+//! cephadm's NFS services in `ok-to-stop`, `risks` and `config check`.
+
+use std::io::{Read as _, Write as _};
+use std::net::TcpListener;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
+
+use jiff::SignedDuration;
+use petanotify::simulator::Pool;
+use serde_json::{Value, json};
+
+use super::risks::{cluster_of, flat, three_hosts};
+use crate::alerts::site::assert_says;
+use crate::support::cluster::Cluster;
+use crate::support::pauses::skip_pauses;
+
+const LIST: &str = "nfs cluster info";
+const REFUSAL: &str = "no server of NFS service homes is left";
+
+/// Answers NFS's NULL call until it is stopped.
+struct Server {
+    listed: Value,
+    is_stopped: Arc<AtomicBool>,
+}
+
+impl Server {
+    fn on(host: &str) -> Self {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let port = listener.local_addr().unwrap().port();
+        let server = Server {
+            listed: json!({"hostname": host, "ip": "127.0.0.1", "port": port}),
+            is_stopped: Arc::default(),
+        };
+        let is_stopped = Arc::clone(&server.is_stopped);
+        thread::spawn(move || {
+            for mut stream in listener.incoming().flatten() {
+                let mut record = [0; 44];
+                if stream.read_exact(&mut record).is_ok() && !is_stopped.load(Ordering::SeqCst) {
+                    // The type of message "reply".
+                    record[11] = 1;
+                    let _ = stream.write_all(&record[..28]);
+                }
+            }
+        });
+        server
+    }
+
+    fn stop(&self) {
+        self.is_stopped.store(true, Ordering::SeqCst);
+    }
+}
+
+fn exporting(servers: &[Server]) -> Cluster {
+    let mut ceph = three_hosts();
+    ceph.pools.push(Pool::with_three_copies(".nfs", 8));
+    let mut cluster = cluster_of(&ceph);
+    skip_pauses(&mut cluster);
+    let mut status = ceph.ask_ceph("status").unwrap();
+    status["mgrmap"]["modules"] = json!(["cephadm"]);
+    cluster.ceph.capacity(status.to_string().into_bytes());
+    cluster.ceph.space(
+        json!({}),
+        json!([{"name": ".nfs", "stats": {"percent_used": 0}}]),
+    );
+    let listed: Vec<&Value> = servers.iter().map(|it| &it.listed).collect();
+    cluster
+        .ceph
+        .further(LIST, &json!({"homes": {"backend": listed}}));
+    cluster
+}
+
+#[track_caller]
+fn expect(cluster: &Cluster, command: &str, status: i32, said: &[&str]) {
+    let run = cluster.run(&command.split(' ').collect::<Vec<_>>());
+    assert_says(&flat(&run.exits(status).stdout), said, &[]);
+}
+
+#[test]
+fn hosts_with_all_answering_servers_may_not_stop() {
+    let servers = ["node2", "gate1"].map(Server::on);
+    let cluster = exporting(&servers);
+    cluster.check();
+    expect(
+        &cluster,
+        "ok-to-stop node2 gate1",
+        1,
+        &[REFUSAL, "stop anyway"],
+    );
+    expect(
+        &cluster,
+        "ok-to-stop gate1",
+        0,
+        &["nfs.homes on gate1 may pause"],
+    );
+    servers[0].stop();
+    expect(
+        &cluster,
+        "ok-to-stop gate1 --json",
+        1,
+        &[REFUSAL, "\"waiting_may_help\": true"],
+    );
+    servers[1].stop();
+    expect(
+        &cluster,
+        "ok-to-stop node2 gate1",
+        0,
+        &["no answer from nfs.homes on gate1"],
+    );
+}
+
+#[test]
+fn list_decides_if_no_server_has_ever_answered_unless_gateways_are_ignored() {
+    let server = Server::on("gate1");
+    server.stop();
+    let mut cluster = exporting(&[server]);
+    expect(&cluster, "ok-to-stop gate1", 1, &[REFUSAL]);
+    cluster.set("checks.health.ignore", "[\"GATEWAYS\"]");
+    expect(&cluster, "ok-to-stop gate1", 0, &["may pause"]);
+    expect(&cluster, "risks", 0, &["No risk"]);
+}
+
+#[test]
+fn failed_list_is_unknown() {
+    let cluster = exporting(&[Server::on("node2")]);
+    cluster.check();
+    for answer in [
+        json!([]),
+        json!({"homes": {"backend": [{"hostname": "node1"}]}}),
+    ] {
+        cluster.ceph.further(LIST, &answer);
+        expect(
+            &cluster,
+            "ok-to-stop node1",
+            1,
+            &["cannot judge NFS services"],
+        );
+        expect(&cluster, "risks", 0, &["Not judged: NFS services"]);
+    }
+}
+
+#[test]
+fn service_on_one_host_is_a_risk_that_is_mailed_once_and_can_be_accepted() {
+    let cluster = exporting(&["node2", "node2"].map(Server::on));
+    let mut mails = cluster.pass(0);
+    for _ in 0..2 {
+        cluster.advance_time(SignedDuration::from_hours(25));
+        mails.extend(cluster.pass(0));
+    }
+    assert_eq!((mails.len(), mails[0].header("X-Priority")), (1, None));
+    assert_says(&flat(&mails[0].text()), &["If node2 fails", REFUSAL], &[]);
+    cluster
+        .run(&["risks", "accept", "gateways:nfs/homes"])
+        .exits(0);
+    expect(&cluster, "risks", 0, &["No other risk"]);
+}
+
+#[test]
+fn config_check_names_an_ingress_without_an_address() {
+    let cluster = exporting(&[]);
+    let service =
+        json!({"backend": [Server::on("node2").listed], "virtual_ip": null, "port": 2049});
+    cluster.ceph.further(LIST, &json!({"homes": service}));
+    expect(
+        &cluster,
+        "config check",
+        0,
+        &["ingress of service homes is not watched"],
+    );
+}
