@@ -91,6 +91,7 @@ pub(super) fn of_code(step: CodeStep, names: &Names) -> Vec<Command> {
         Step::StartOsds => vec![OsdsDown],
         Step::Unfound => vec![UnfoundObjects(group)],
         Step::Unpause => vec![Unpause],
+        Step::UnsafeCode => vec![HealthDetail],
         Step::Upgrade => vec![ResumeUpgrade, StopUpgrade],
         Step::Versions => vec![Versions],
         _ => Vec::new(),

@@ -63,6 +63,7 @@ pub(crate) enum CodeStep {
     Unfound,
     UnfoundByQuery,
     Unpause,
+    UnsafeCode,
     Upgrade,
     Versions,
 }

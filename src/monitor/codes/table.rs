@@ -59,6 +59,7 @@ pub(super) static TABLE: &[Row] = &[
     mail(&["*DAMAGE*"], Now, Step::Damage).means(Effect::Damaged).from(OsdFindings),
     mail(&["PG_DEGRADED"], Today, Step::NotRestored).mailed(Mailed::OnceStuck)
         .means(Effect::Copies).covered_by(Coverage::OsdsDown).from(OsdReports),
+    mail(&["BLAUM_ROTH_W_IS_NOT_PRIME"], No, Step::UnsafeCode).only_title("health-unsafe-code"),
     mail(&["OSD_NEVER_STARTED"], No, Step::NeverStarted).only_title("health-osd-never-started").after(STARTUP_GRACE),
     mail(&["PG_BACKFILL_FULL"], No, Step::BackfillFull).title("health-backfill-full")
         .after(hours(6)).explains(&[Copies, Space]).from(OsdReports).hidden_by(&["PG_RECOVERY_FULL"]),

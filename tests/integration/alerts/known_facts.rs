@@ -194,3 +194,15 @@ fn flush_counts_a_failed_mail_that_quiet_hours_hold_again() {
     run.logs(&["2 mails stay queued"]);
     assert_eq!(run.stdout.matches("failed").count(), 2, "{}", run.stdout);
 }
+
+#[test]
+fn erasure_code_that_can_corrupt_data_gets_a_mail_that_can_wait() {
+    let mail = Site::new().play(4, |it| {
+        warn(it, "BLAUM_ROTH_W_IS_NOT_PRIME", "1 profile", [])
+    });
+    assert_says(
+        &mail,
+        &["can corrupt data", "nobody has to get up", "new pool"],
+        &[],
+    );
+}
