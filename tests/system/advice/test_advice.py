@@ -4,6 +4,7 @@ The advice about file systems and dead OSDs is in three_nodes/advice.py. Runs al
 an argument. PETANOTIFY_SHOW_MAILS=1 prints the mails. Needs root and the release build.
 """
 
+import argparse
 import re
 import sys
 import uuid
@@ -11,9 +12,11 @@ from datetime import UTC, datetime
 
 from tests.system.advice.reader import Reader
 from tests.system.cluster.common import MINUTE, run_cases
+from tests.system.parts import REPOSITORY
 from tests.system.parts.ceph import Ceph
 from tests.system.parts.machines import into_private_network
 from tests.system.parts.processes import end_orderly_on_signals, private_folder, run, wait_until
+from tests.system.parts.releases import run_on_suites
 from tests.system.truth.watcher import NOISE
 
 # Ceph's own waits, from minutes to seconds.
@@ -23,6 +26,23 @@ mon pg stuck threshold = 3
 mon osd down out interval = 3
 osd recovery sleep hdd = 0
 """
+
+# By the scheduler of the OSDs. mClock, the default since Ceph 17, ignores the sleeps, and takes
+# osd_max_backfills only after its override. Its own limits are shares of a disk's bandwidth.
+STOPPED_RECOVERY = {
+    "wpq": {"osd_max_backfills": 0},
+    "mclock_scheduler": {"osd_mclock_override_recovery_settings": "true", "osd_max_backfills": 0},
+}
+SLOW_RECOVERY = {
+    "wpq": {"osd_recovery_sleep": 5},
+    "mclock_scheduler": {
+        "osd_mclock_profile": "custom",
+        "osd_mclock_scheduler_background_recovery_res": 0.0005,
+        "osd_mclock_scheduler_background_recovery_lim": 0.0005,
+        "osd_mclock_scheduler_background_best_effort_lim": 0.0005,
+    },
+}
+SHOW_THROTTLES = r"ceph config (?:dump|show osd\.N) \| grep -E '.*?'"
 
 
 class Advice(Reader):
@@ -184,16 +204,26 @@ class Advice(Reader):
         self.shell(f"{command} by-host")
         self.expect_working()
 
-    def throttle_recovery(self, setting, value):
-        """Lets a recovery begin under this setting, while all OSDs are up."""
+    def throttle_recovery(self, throttles):
+        """Lets a recovery begin while all OSDs are up, under the settings for their scheduler. Returns these."""
+        settings = throttles[self.ceph.json("tell", "osd.0", "config", "get", "osd_op_queue")["osd_op_queue"]]
         self.set_pool("size", 2)
         self.ceph.wait_until_settled("clean")
         self.ceph.write("vms", 10)
-        self.addCleanup(self.ceph.command, "config", "rm", "osd", setting)
-        self.ceph.command("config", "set", "osd", setting, value)
+        for setting, value in settings.items():
+            self.addCleanup(self.ceph.command, "config", "rm", "osd", setting)
+            self.ceph.command("config", "set", "osd", setting, value)
         self.set_pool("size", 3)
         self.ceph.wait_until_degraded()
         wait_until(lambda: all("active" in it for it in self.ceph.group_states()), "all groups to be active")
+        return settings
+
+    def expect_shown(self, settings, commands, osd):
+        self.assertEqual(len(commands), 2)
+        for command in commands:
+            shown = self.shell(command.replace("osd.N", f"osd.{osd}"))
+            for setting, value in settings.items():
+                self.assertRegex(shown, f"{setting} +{value}")
 
     def count_missing(self):
         return self.ceph.json("status")["pgmap"].get("degraded_objects", 0)
@@ -208,41 +238,48 @@ class Advice(Reader):
 
     def test_recovery_stopped(self):
         """a recovery that a setting has stopped is reported, and the commands show its groups and that setting"""
-        self.throttle_recovery("osd_max_backfills", 0)
+        settings = self.throttle_recovery(STOPPED_RECOVERY)
         self.assertRegex(self.pass_minutes(140), "Today: .*their number has not fallen below")
         self.assertNotRegex(self.text, "Add OSDs|lift the flags")
         groups = self.shell(*self.advised("ceph pg ls degraded"))
         self.assertRegex(groups, r"active\S*degraded")
         osd = re.search(r"\]p(\d+)", groups)[1]
-        commands = self.advised(r"ceph config (?:dump|show osd\.N) \| grep -E '.*?'")
-        self.assertEqual(len(commands), 2)
-        for command in commands:
-            self.assertRegex(self.shell(command.replace("osd.N", f"osd.{osd}")), r"osd_max_backfills +0")
+        self.expect_shown(settings, self.advised(SHOW_THROTTLES), osd)
         self.ceph.command("config", "rm", "osd", "osd_max_backfills")
         self.ceph.wait_until_clean()
         self.assertIn("all copies", self.pass_minutes(12))
 
     def test_recovery_slow(self):
         """a recovery that restores something in each 40 minutes is not reported"""
-        self.throttle_recovery("osd_recovery_sleep", 5)
+        settings = self.throttle_recovery(SLOW_RECOVERY)
         for _ in range(4):
             before = wait_until(self.count_missing, "missing copies")
             self.pass_minutes(40)
             wait_until(lambda before=before: self.count_missing() < before, "the count to fall")
         self.assertGreater(self.count_missing(), 0)
         self.assertNotRegex(self.text, "Today|stands still")
+        # No mail has the commands here. They must also show a throttle that is not a full stop.
+        commands = re.findall(SHOW_THROTTLES, (REPOSITORY / "tests/golden/commands.txt").read_text())
+        self.expect_shown(settings, commands, 0)
 
 
-def main(names):
+def main():
+    parser = argparse.ArgumentParser(prog=f"python3 -m {__spec__.name}", description=__doc__)
+    parser.add_argument("--suite", choices=("trixie", "forky"), help="use the Ceph of this Debian suite: 18 or 20")
+    parser.add_argument("names", nargs="*")
+    options = parser.parse_args()
+    if options.suite:
+        return run_on_suites(__spec__.name, [options.suite], options.names, packages=["libfaketime"])
     into_private_network()
+    print("advice on Ceph", run(["ceph", "--version"]).split()[2], flush=True)
     with (
         private_folder("petanotify-advice") as folder,
         Ceph(folder / "ceph", osds=6, hosts=3, configuration=CONFIGURATION) as ceph,
     ):
         Advice.folder, Advice.ceph = folder, ceph
-        return run_cases([Advice], names)
+        return run_cases([Advice], options.names)
 
 
 if __name__ == "__main__":
     end_orderly_on_signals()
-    sys.exit(main(sys.argv[1:]))
+    sys.exit(main())

@@ -22,11 +22,13 @@ from tests.system.cephadm import client
 from tests.system.parts.machines import BUILD, Machine
 from tests.system.parts.processes import DaemonEnded, PartFailed, run, tail, wait_until
 
-TEMPLATE = BUILD / "real-parts/cephadm"
-FOLDER = (BUILD / "cephadm-cluster").absolute()
+# Debian's trixie has Ceph 18, and forky Ceph 20.
+SUITE = os.environ.get("PETANOTIFY_CEPHADM_SUITE", "trixie")
+TEMPLATE = BUILD / f"real-parts/cephadm-{SUITE}"
+FOLDER = (BUILD / f"cephadm-cluster-{SUITE}").absolute()
 # Begins the names of the network namespaces and cgroups, which all checkouts on a machine share.
 PREFIX = f"petanotify-cephadm-{zlib.crc32(bytes(FOLDER)):08x}"
-IMAGE = "localhost/ceph:v18"
+IMAGE = "localhost/ceph:debian"
 ADDRESSES = {"n1": "10.77.0.1", "n2": "10.77.0.2", "n3": "10.77.0.3"}
 # The address of this program, and so of the mail server and the clients.
 OWN_ADDRESS = "10.77.0.254"
@@ -44,8 +46,15 @@ osd_pool_default_pg_num = 8
 [mgr]
 # An image that was never in a registry has no digest there.
 mgr/cephadm/use_repo_digest = false
+# Ceph 20 would report the daemons of the bootstrap as stray for half an hour.
+mgr/cephadm/stray_daemon_check_interval = 60
 [osd]
 osd_memory_target_autotune = false
+"""
+
+# Without a service of this name, Ceph 20 creates one that uses LVM.
+NO_DEFAULT_OSDS = """\
+{service_type: osd, service_id: default, placement: {host_pattern: n*}, spec: {data_devices: {model: none}}}
 """
 
 
@@ -82,7 +91,12 @@ class Host(Machine):
         run(["truncate", "--size", DISK_BYTES, self.disk])
         device = Path(run(["losetup", "--find", "--show", self.disk]).strip())
         (self.root / "disks").mkdir()
-        os.mknod(self.root / "disks" / device.name, stat.S_IFBLK | 0o660, device.stat().st_rdev)
+        number = device.stat().st_rdev
+        os.mknod(self.root / "disks" / device.name, stat.S_IFBLK | 0o660, number)
+        # ceph-volume 20 needs udev's file for the disk, and udev does not run.
+        (self.root / "etc/tmpfiles.d/disk.conf").write_text(
+            f"f /run/udev/data/b{os.major(number)}:{os.minor(number)}\n"
+        )
 
     def devices(self):
         """The loop devices of its disk."""
@@ -217,7 +231,7 @@ class Cluster:
 
     def create(self):
         if not TEMPLATE.exists():
-            raise PartFailed(f"there is no {TEMPLATE}: run tests/system/cephadm/template")
+            raise PartFailed(f"there is no {TEMPLATE}: run tests/system/cephadm/template {SUITE}")
         # A run that was killed could not clean up.
         self.remove()
         FOLDER.mkdir(mode=0o700)
@@ -346,6 +360,10 @@ class Cluster:
         self.ceph(f"orch apply mgr --placement={','.join(MANAGER_HOSTS)}")
 
     def _add_daemons(self):
+        # Ceph 20 restarts the OSDs when a monitor joins.
+        wait_until(lambda: len(self.json("status")["quorum"]) == 3, "three monitors", limit=300)
+        if SUITE != "trixie":
+            self.admin().run("ceph", "orch", "apply", "-i", "-", stdin=NO_DEFAULT_OSDS)
         # The OSDs are raw, because LVM needs the device mapper. In this order, osd.0 is on n1.
         for host in self.hosts.values():
             self.ceph(f"orch daemon add osd {host.name}:{host.devices()[0]} raw", limit=280)

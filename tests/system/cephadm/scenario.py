@@ -99,6 +99,7 @@ def main(description, scenarios, prepare):
             if not (options.keep and cluster.join()):
                 cluster.create()
             scenarios.cluster, scenarios.server = cluster, MailServer()
+            print("cephadm on Ceph", cluster.ceph("version").split()[2], flush=True)
             prepare(package)
             return run_cases([scenarios], options.words)
         finally:

@@ -13,6 +13,7 @@ Needs root, tests/system/cephadm/template and the deb.
 
 --keep leaves the cluster running, and the next run with --keep uses it again. PETANOTIFY_DEB names another deb than
 that of packaging/build-release. With PETANOTIFY_SHOW_MAILS set, all mails and typed commands are printed.
+PETANOTIFY_CEPHADM_SUITE=forky uses Ceph 20 in place of 18; build its template first.
 """
 
 import re
