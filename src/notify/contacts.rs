@@ -63,6 +63,18 @@ impl ContactFailure {
         }
     }
 
+    /// Returns the reason for a mail about the failure.
+    pub(crate) fn summary(&self) -> String {
+        if self.has_stand_in {
+            format!(
+                "DNS fails, and the remembered address expires within a week: {}",
+                self.cause
+            )
+        } else {
+            self.cause.to_string()
+        }
+    }
+
     /// Describes the failure for administrators. The advice comes before the server's answer,
     /// because a long answer may be cut off on the screen.
     pub(crate) fn describe(&self, name: &str) -> String {

@@ -7,6 +7,7 @@ use crate::monitor::diagnosis::margins::PoolMargin;
 use crate::monitor::foresight::services::ServiceKind;
 use crate::monitor::foresight::stopping::health::Complaint;
 use crate::monitor::foresight::stopping::{StopObstacle, StopVerdict};
+use crate::monitor::memory::gateways::GATEWAYS;
 use crate::monitor::problems::entity::Name;
 use crate::terminal::Style;
 use crate::text::{count, format_duration, list_first, one_line, sanitize_name};
@@ -18,7 +19,7 @@ const MAX_NAMES: usize = 8;
 const MAX_REASONS: usize = 20;
 
 const ACCEPT_NFS_PAUSE: &str = "If the NFS clients may pause, and NFS is the only reason above, stop \
-    anyway. An urgent alert follows, even if the node is silenced. To always accept the pause, add \
+    anyway. Expect an urgent alert, even if the node is silenced. To always accept the pause, add \
     \"GATEWAYS\" to checks.health.ignore; that also ends all alerts about NFS and other gateways.";
 
 pub(crate) fn name_nodes(nodes: &[String]) -> String {
@@ -42,7 +43,7 @@ pub(crate) fn render(
         let state = if !servers.is_empty() {
             let names = list_first(servers.iter().map(Name::to_string), MAX_NAMES);
             &format!(
-                "the clients of {names} may pause until their server is back. No other client needs {nodes}."
+                "Ceph will go on, but the clients of {names} may pause until their server is back."
             )
         } else if verdict.cautions.is_empty() {
             "the cluster has healed, and clients will go on."
@@ -78,11 +79,20 @@ pub(crate) fn render(
         }
         text.push('\n');
     }
-    let stops_nfs = |it: &StopObstacle| matches!(it, StopObstacle::ServiceStops(lost) if lost.kind.part_of(&lost.subject) == Part::Nfs);
+    if verdict.passing.iter().any(stops_nfs) {
+        text += "First bring back the service's other servers, or wait for them:\n";
+        for caution in verdict.cautions.iter().filter(|it| it.code.0 == GATEWAYS) {
+            text += &style.wrap_beside("  ", &one_line(&caution.summary));
+        }
+    }
     if verdict.obstacles().any(stops_nfs) {
         text += &style.wrap_beside("", ACCEPT_NFS_PAUSE);
     }
     text
+}
+
+fn stops_nfs(obstacle: &StopObstacle) -> bool {
+    matches!(obstacle, StopObstacle::ServiceStops(it) if it.kind.part_of(&it.subject) == Part::Nfs)
 }
 
 pub(crate) fn quote(complaint: &Complaint) -> String {

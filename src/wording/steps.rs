@@ -236,6 +236,7 @@ pub(crate) fn sentence(catalog: &Catalog, step: &Step) -> String {
         StartUnloadedNfsServers => tr!(catalog, "step-start-unloaded-nfs"),
         AcknowledgeStoppedNfs => tr!(catalog, "step-stopped-nfs", command),
         RestartNfsIngress => tr!(catalog, "step-restart-ingress"),
+        CheckNfsIngress => tr!(catalog, "step-check-ingress", command),
         CheckWayToNfs(node, daemons) => {
             let names = list_gateways(catalog, daemons.iter().map(|(gateway, _)| gateway));
             let addresses = list_first(catalog, daemons.iter().map(|(_, address)| address).collect::<BTreeSet<_>>(), MAX_LISTED);

@@ -22,6 +22,7 @@ struct Faults<'a> {
     /// The service and the host of each server that hangs or refuses, the latest failure first.
     servers: Vec<(&'a Name, Name)>,
     ingresses: Vec<&'a Name>,
+    is_ingress_in_doubt: bool,
     unreachable: Vec<(Gateway, SocketAddr)>,
     without_server: Vec<Name>,
 }
@@ -60,7 +61,7 @@ impl<'a> Faults<'a> {
                     self.servers.push((name, host));
                 }
                 // haproxy may have passed this node's call to the silent server.
-                (Some(_), None) if is_a_server_silent => {}
+                (Some(_), None) if is_a_server_silent => self.is_ingress_in_doubt = true,
                 (Some(_), None) => self.ingresses.push(name),
             }
         }
@@ -95,6 +96,9 @@ pub(super) fn add_steps(context: Context<'_>, steps: &mut StepList) {
             context.own_node.into(),
             faults.unreachable,
         ));
+    }
+    if faults.is_ingress_in_doubt {
+        steps.push(Action::CheckNfsIngress.quoting(Command::ListDaemons));
     }
     if !faults.without_server.is_empty() {
         steps.push(Action::FindNfsServers(faults.without_server).quoting(Command::CephadmLog));

@@ -457,7 +457,11 @@ fn first_mail_about_a_dead_host_has_the_step_for_its_server() {
 fn ingress_is_not_restarted_while_a_server_is_silent() {
     let faults = [(INGRESS, Silent), (BACKUP[0], Silent)];
     let mail = third_pass(&Site::set_up(export), |it| it.nfs_faults.extend(faults));
-    assert_says(&mail, &[URGENT, "# node3"], &["restart ingress"]);
+    assert_says(
+        &mail,
+        &[URGENT, "# node3", "ceph orch ps"],
+        &["restart ingress"],
+    );
 }
 
 #[test]

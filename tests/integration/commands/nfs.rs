@@ -100,6 +100,12 @@ fn hosts_with_all_answering_servers_may_not_stop() {
         1,
         &[REFUSAL, "\"waiting_may_help\": true"],
     );
+    expect(
+        &cluster,
+        "ok-to-stop gate1",
+        1,
+        &["wait for them: no answer from nfs.homes on node2"],
+    );
     servers[1].stop();
     expect(
         &cluster,

@@ -64,7 +64,7 @@ fn broken_name_server_is_mailed_through_the_only_mail_server() {
     }
     let mails = cluster.relay.mails();
     assert_eq!(mails.len(), 1);
-    assert!(mails[0].text().contains("lookup"), "{}", mails[0].text());
+    assert!(mails[0].text().contains("DNS"), "{}", mails[0].text());
 }
 
 #[test]

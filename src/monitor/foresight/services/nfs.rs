@@ -13,7 +13,7 @@ enum SignOfLife {
     Answer,
     /// No server answers now, but a new firewall may keep only this node out.
     NoSignOfFailure,
-    /// No server has ever answered this node, or none is called.
+    /// No server has ever answered this node.
     Listed,
 }
 
@@ -23,11 +23,10 @@ impl SignOfLife {
         let can_judge = |it: &NfsService| it.has_server_answered() || it.status == NfsStatus::Lost;
         if endpoints.iter().any(|it| it.host.is_some() && answers(it)) {
             SignOfLife::Answer
-        } else if endpoints.iter().any(answers) || !known.is_some_and(can_judge) {
-            // An ingress that answers has a server behind it.
-            SignOfLife::Listed
-        } else {
+        } else if known.is_some_and(can_judge) {
             SignOfLife::NoSignOfFailure
+        } else {
+            SignOfLife::Listed
         }
     }
 
@@ -57,7 +56,12 @@ pub(super) fn find(survey: &Survey, known: &NfsServices, machines: &mut Machines
             member.is_up |= sign.is_shown_by(server, &survey.nfs);
         }
         let members: Vec<Member> = by_address.into_values().collect();
-        let is_protected = !survey.is_nfs_ignored && members.iter().any(|it| it.is_up);
+        // A service that is down or ignored needs no server, and so keeps no host from stopping.
+        let is_served = members.iter().any(|it| it.is_up)
+            || endpoints
+                .iter()
+                .any(|it| survey.nfs.reply(it) == NfsReply::Answered);
+        let is_protected = is_served && !survey.is_nfs_ignored;
         let subject = GatewaySubject::format(GatewayKind::Nfs, Some(name));
         services.push(Service {
             needed: usize::from(is_protected),

@@ -1,7 +1,7 @@
 use std::time::Duration;
 
 use super::{BY_HOST, Built, NOW};
-use crate::facts::{Bucket, HealthCheck, HealthSeverity, OsdId, Part};
+use crate::facts::{Bucket, HealthCheck, HealthSeverity, NfsReply, OsdId, Part};
 use crate::monitor::foresight::stopping::StopObstacle;
 use crate::monitor::foresight::stopping::watch::{Outcome, Watch};
 
@@ -261,4 +261,27 @@ fn machine_without_a_site_may_be_in_any() {
         let placed = built().with(|it| _ = it.monitor_sites.insert("c".to_owned(), location));
         assert!(placed.answer(&["rack1"]).starts_with(answer), "{rack}");
     }
+}
+
+#[test]
+fn nfs_server_that_refuses_is_down_even_if_its_ingress_answers() {
+    let endpoints = serde_json::json!({"homes": [
+        {"host": "node2", "address": "127.0.0.2:1"},
+        {"host": "node3", "address": "127.0.0.3:1"},
+        {"address": "127.0.0.9:1"},
+    ]});
+    let replies = [
+        ("127.0.0.2:1", NfsReply::Silent),
+        ("127.0.0.9:1", NfsReply::Answered),
+    ];
+    let mut built = Built::sound().with(|it| {
+        it.nfs.services = serde_json::from_value(endpoints).unwrap();
+        it.nfs.replies = replies
+            .map(|(to, reply)| (to.parse().unwrap(), reply))
+            .into();
+    });
+    let known = serde_json::json!({"services": {"homes": {"answered": ["127.0.0.2:1"]}}});
+    built.cluster.nfs = serde_json::from_value(known).unwrap();
+    assert!(built.verdict(&["node2"]).is_yes());
+    assert!(!built.verdict(&["node3"]).is_yes());
 }
