@@ -206,7 +206,7 @@ class Advice(Reader):
 
     def throttle_recovery(self, throttles):
         """Lets a recovery begin while all OSDs are up, under the settings for their scheduler. Returns these."""
-        settings = throttles[self.ceph.json("tell", "osd.0", "config", "get", "osd_op_queue")["osd_op_queue"]]
+        settings = throttles[self.shell("ceph config show osd.0 osd_op_queue").strip()]
         self.set_pool("size", 2)
         self.ceph.wait_until_settled("clean")
         self.ceph.write("vms", 10)
@@ -214,7 +214,8 @@ class Advice(Reader):
             self.addCleanup(self.ceph.command, "config", "rm", "osd", setting)
             self.ceph.command("config", "set", "osd", setting, value)
         self.set_pool("size", 3)
-        self.ceph.wait_until_degraded()
+        # Ceph 20 recovers these groups from their log, so they are degraded but not undersized.
+        wait_until(self.count_missing, "missing copies")
         wait_until(lambda: all("active" in it for it in self.ceph.group_states()), "all groups to be active")
         return settings
 
