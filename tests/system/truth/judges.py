@@ -62,7 +62,16 @@ def judge_answers(said, passes):
     yield from judge_recovery_time(said.clients, passes)
     for reason in last.document.get("assessment", []):
         if line := {"clients": said.clients, "data": said.data}.get(reason["answer"]):
-            yield Verdict("agreement", true_if(shows(line, reason), MISSING), f"{reason['text']!r} in {line!r}")
+            is_shown = shows(line, reason if said is last.screen else without_told_time(reason, passes))
+            yield Verdict("agreement", true_if(is_shown, MISSING), f"{reason['text']!r} in {line!r}")
+
+
+def without_told_time(reason, passes):
+    """Once an all-clear has said since when clients work again, the mails of a later incident need not repeat it."""
+    all_clears = (mail for each in passes[:-1] for mail in each.mails if mail.is_all_clear)
+    if any(reason["text"] in (mail.clients or "") for mail in all_clears):
+        return reason | {"text": reason["text"].partition(" again since ")[0]}
+    return reason
 
 
 def shows(line, reason):

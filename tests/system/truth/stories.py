@@ -27,6 +27,8 @@ WRITTEN = (
     "pools rep4; kill 0,2,4,6",
     # Clients work again while an older failure lasts, and two OSDs return after different times.
     "pools rep3; kill 1; set pause; unset pause; stop 5; heal",
+    # A harmless incident follows one that blocked the clients.
+    "pools ec21 rep4 ssd2; set pause; follow; stop 4; start 4",
 )
 
 # Of a random story, with the `heal` at its end.
