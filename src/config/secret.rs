@@ -295,9 +295,39 @@ fn read_secret_file(path: &Path) -> Result<Secret, String> {
     // Do not show the path in the error message, because people sometimes write the secret itself
     // instead of a path.
     let text = admin_file::read_text(path).map_err(|error| format!("cannot read it: {error}"))?;
-    let line = text.trim_end_matches(['\r', '\n']);
-    if line.is_empty() || line.contains(char::is_control) {
-        return Err("this file is empty or has several lines".to_owned());
+    let mut lines: Vec<&str> = text
+        .split(['\r', '\n'])
+        .filter(|it| !it.is_empty())
+        .collect();
+    // Blanks in the secret's own line belong to it.
+    if lines.len() > 1 {
+        lines.retain(|it| !it.trim().is_empty());
     }
-    Ok(Secret::new(line))
+    match lines[..] {
+        [line] if !line.contains(char::is_control) => Ok(Secret::new(line)),
+        _ => Err("this file is empty or has several lines".to_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use super::*;
+
+    #[test]
+    fn blank_lines_are_no_part_of_a_secret_but_its_own_blanks_are() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        for (text, expected) in [
+            ("word\n  \n", Some("word")),
+            ("\r\n a b \r\n\t\r\n", Some(" a b ")),
+            (" \n", Some(" ")),
+            ("one\n \ntwo", None),
+            ("\n\n", None),
+        ] {
+            std::fs::write(&file, text).unwrap();
+            let secret = read_secret_file(file.path()).ok();
+            assert_eq!(secret.as_ref().map(Secret::reveal), expected, "{text:?}");
+        }
+    }
 }
