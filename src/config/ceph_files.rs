@@ -66,7 +66,37 @@ pub(super) fn users_in_keyring(file: &Path) -> Option<Vec<String>> {
     let bytes = safe_fs::read_prefix(Some(file).filter(|it| it.is_file())?, MAX_BYTES).ok()?;
     let text = String::from_utf8_lossy(&bytes);
     let sections = text
-        .lines()
-        .filter_map(|it| it.trim().strip_prefix('[')?.strip_suffix(']'));
-    Some(sections.map(str::to_owned).collect())
+        .trim_start_matches('\u{feff}')
+        .split(['\r', '\n'])
+        .filter_map(|it| it.trim().strip_prefix('[')?.split_once(']'));
+    Some(
+        sections
+            .map(|(name, _comment)| name.trim().to_owned())
+            .collect(),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use super::*;
+
+    #[test]
+    fn keyring_has_its_user_however_it_was_saved() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        for text in [
+            "[client.watch]\r\tkey = AQ==\r",
+            "[client.watch] # ours [old]\r\nkey = AQ==",
+            "; [client.old]\n [client.watch];ours\n",
+            "\u{feff}[ client.watch ]\n",
+        ] {
+            std::fs::write(&file, text).unwrap();
+            assert_eq!(
+                users_in_keyring(file.path()).unwrap(),
+                ["client.watch"],
+                "{text:?}"
+            );
+        }
+    }
 }
