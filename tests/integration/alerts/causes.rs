@@ -438,7 +438,11 @@ fn time_of_the_repair_is_given_after_ten_minutes_of_progress() {
 fn command_is_given_only_where_it_is_certain() {
     let cephadm = json!({"available": true, "modules": ["cephadm"]});
     for (image, manager, step) in [
-        ("", None, "on node1: systemctl start ceph-osd@0"),
+        (
+            "",
+            None,
+            "on node1: systemctl reset-failed ceph-osd@0 systemctl start ceph-osd@0",
+        ),
         (
             "ceph:v18",
             Some(cephadm),
