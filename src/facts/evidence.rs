@@ -143,6 +143,8 @@ pub struct Disk {
 pub struct OsdMetadata {
     pub disks: Vec<Disk>,
     pub is_in_container: bool,
+    /// `None` on Ceph 14, and for OSDs that such a release has created.
+    pub created_at: Option<Timestamp>,
 }
 
 /// What starts the daemons.

@@ -8,6 +8,7 @@ pub(crate) mod pg_states;
 pub(crate) mod placement;
 pub mod questions;
 pub(crate) mod repair;
+pub(crate) mod replacements;
 pub(crate) mod room;
 pub(crate) mod symptoms;
 pub(crate) mod writers;

@@ -25,7 +25,7 @@ use super::{Category, age};
 use crate::config::Checks;
 use crate::facts::{Health, HealthCheck, OsdId, OsdTree};
 use crate::monitor::memory::unplaced;
-use crate::monitor::timing::REPORT_WAIT;
+use crate::monitor::timing::{REPORT_WAIT, REST};
 use crate::text::fnv1a;
 
 /// A pass asks for the disks of at most this many OSDs. Without librados, each takes a process.
@@ -50,6 +50,9 @@ impl Inquiry {
         now: Timestamp,
     ) -> Inquiry {
         let mut inquiry = Inquiry::about_problems(answers, checks, before, now);
+        let room = METADATA_PER_PASS.saturating_sub(inquiry.questions.metadata.len());
+        let returned = back_after_crashes(answers.tree, before, now);
+        inquiry.questions.metadata.extend(returned.take(room));
         // The steps need the deployment most when Ceph cannot be asked. The metadata of any OSD shows
         // it. If that question fails, it is repeated only while something is wrong.
         let is_time = inquiry.is_due || !before.diagnosis.was_deployment_asked;
@@ -169,6 +172,23 @@ impl Inquiry {
             questions,
         }
     }
+}
+
+/// Returns the OSDs that have just returned after a crash. Their metadata shows whether they are new.
+fn back_after_crashes(
+    tree: Option<&OsdTree>,
+    before: &Cluster,
+    now: Timestamp,
+) -> impl Iterator<Item = OsdId> {
+    before
+        .unresolved(Category::Osds)
+        .filter_map(move |(entity, problem)| {
+            let osd = entity.osd()?;
+            let is_in_doubt = problem.cause.crashed_at.is_some()
+                && problem.recovered_at().is_none_or(|it| age(it, now) < REST)
+                && !before.crashes.replacements.is_of_former_osd(osd, problem);
+            (is_in_doubt && tree?.up.contains(&osd)).then_some(osd)
+        })
 }
 
 /// Returns whether an active metadata server may have failed together with the OSDs of its host.

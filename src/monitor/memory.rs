@@ -2,6 +2,7 @@
 //! [`Cluster`](super::cluster::Cluster). Some parts also have the rules that update them.
 
 pub(crate) mod acknowledged;
+pub(crate) mod blocks;
 pub(crate) mod clues;
 pub(crate) mod consequences;
 pub(crate) mod counts;

@@ -121,10 +121,17 @@ pub(crate) fn is_retired(osd: &Problem) -> bool {
         && osd.detail.osd().is_some_and(DownOsd::is_destroyed)
 }
 
+/// Returns whether an OSD was marked out, and then shut down cleanly, but is not destroyed.
+pub(crate) fn is_drained(osd: &Problem) -> bool {
+    osd.cause.reason() == DownReason::Stopped(Stop::Orderly)
+        && osd.cause.was_out_before
+        && !is_retired(osd)
+}
+
 /// Groups OSDs by why they are down, the most telling reason first. Leaves out those without one.
 pub(crate) fn by_reason<'a>(osds: &[ProblemRef<'a>]) -> Vec<Vec<ProblemRef<'a>>> {
     let common = common_crash_error(osds.iter().map(|(_, it)| &it.cause));
-    let mut groups: BTreeMap<(DownReason, bool, bool), Vec<ProblemRef<'a>>> = BTreeMap::new();
+    let mut groups: BTreeMap<_, Vec<ProblemRef<'a>>> = BTreeMap::new();
     for osd in osds
         .iter()
         .filter(|(_, it)| it.cause.reason() != DownReason::Unknown)
@@ -132,7 +139,12 @@ pub(crate) fn by_reason<'a>(osds: &[ProblemRef<'a>]) -> Vec<Vec<ProblemRef<'a>>>
         let cause = &osd.1.cause;
         let is_common = common.is_some() && cause.crash_error.as_deref() == common;
         groups
-            .entry((cause.reason(), is_common, !is_retired(osd.1)))
+            .entry((
+                cause.reason(),
+                is_common,
+                !is_retired(osd.1),
+                !is_drained(osd.1),
+            ))
             .or_default()
             .push(*osd);
     }

@@ -109,10 +109,7 @@ pub(super) fn explanatory_warnings<'a>(outline: &Outline<'a>) -> Vec<Warning<'a>
         .filter_map(|(it, _)| it.health_code())
         .collect();
     // The report of a crash may come only after the alert, so the all-clear quotes it, too.
-    let has_osds_back = diff
-        .resolved
-        .iter()
-        .any(|(entity, it)| entity.osd().is_some() && !it.is_removed());
+    let has_osds_back = outline.osds_back().next().is_some();
     // A crash that the mail describes would read like a second one.
     let osds = diff.active().chain(outline.osds_back_after_disk_errors());
     let described: usize = osds

@@ -195,6 +195,9 @@ impl<'a> Consequence<'a> {
             Clients::ReachNothing => Consequence::NothingReachable,
             Clients::WereBlocked(_) => Consequence::PerhapsBlocked,
             Clients::Blocked(_) if is_stranded => Consequence::DataStranded,
+            Clients::Blocked(_) if assessment.consequences.are_all_groups_idle => {
+                Consequence::NothingReachable
+            }
             other => Consequence::Other(other.harm()),
         })
     }

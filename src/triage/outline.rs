@@ -92,11 +92,22 @@ impl<'a> Outline<'a> {
         });
     }
 
+    /// Returns the OSDs that run again, without those that were replaced.
+    pub(super) fn osds_back(&self) -> impl Iterator<Item = ProblemRef<'a>> {
+        let replacements = &self.cluster.crashes.replacements;
+        let resolved = self.reader.diff.resolved.iter().copied();
+        resolved.filter(|(entity, problem)| {
+            !problem.is_removed()
+                && entity
+                    .osd()
+                    .is_some_and(|it| !replacements.is_of_former_osd(it, problem))
+        })
+    }
+
     /// An OSD that runs again still has the disk that made it crash.
     pub(crate) fn osds_back_after_disk_errors(&self) -> Vec<ProblemRef<'a>> {
-        let resolved = self.reader.diff.resolved.iter().copied();
-        resolved
-            .filter(|(_, it)| it.cause.disk_error.is_some() && !it.is_removed())
+        self.osds_back()
+            .filter(|(_, it)| it.cause.disk_error.is_some())
             .collect()
     }
 

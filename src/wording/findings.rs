@@ -46,11 +46,9 @@ pub(crate) fn meaning(
     let of_file_system = restriction.filter(|it| Restriction::OF_FILE_SYSTEMS.contains(it));
     let named = of_file_system
         .and_then(|state| named_file_systems(catalog, &file_systems_of(cluster, finding), state));
+    let found = &cluster.assessment().consequences;
     let is_total = restriction == Some(Restriction::Pools)
-        && cluster
-            .assessment()
-            .consequences
-            .has(Restriction::Everything);
+        && (found.has(Restriction::Everything) || found.are_all_groups_idle);
     match (entity, finding.effect, row.and_then(|row| row.title)) {
         _ if named.is_some() => named,
         (Entity::Gateways(kind), ..) => Some(describe_gateways(catalog, cluster, *kind)),
@@ -146,7 +144,10 @@ pub(super) fn finding_titles(
         _ if !daemons.is_empty() => vec![with(&list_first(catalog, daemons, MAX_NAMES))],
         _ if !disks.is_empty() && has_meaning => disks.iter().map(|it| with(it)).collect(),
         _ if !disks.is_empty() => {
-            return vec![tr!(catalog, "title-names", what = &disks[0], names = text)];
+            let named = disks
+                .iter()
+                .map(|names| tr!(catalog, "title-names", what = text, names));
+            return named.chain([text.to_owned()]).collect();
         }
         _ if is_enough || finding.disk_error.is_some() => Vec::new(),
         _ if text.is_empty() => vec![with(&entity.to_string())],

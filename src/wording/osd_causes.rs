@@ -12,12 +12,13 @@ use crate::facts::{Disk, DiskRole, OsdId, Stop};
 use crate::i18n::Catalog;
 use crate::monitor::Category;
 use crate::monitor::cluster::Cluster;
+use crate::monitor::memory::impact::DataRedundancy;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::osd_cause::{DownReason, OsdCause, common_crash_error};
 use crate::notify::diff::ProblemRef;
 use crate::text::{format_clock_time, one_line, sanitize_name};
 use crate::tr;
-use crate::triage::disks::{SuspectDisk, is_retired};
+use crate::triage::disks::{SuspectDisk, is_drained, is_retired};
 
 /// The disks of at most this many OSDs are named. More would not be read.
 const MAX_DISKS: usize = 3;
@@ -61,6 +62,23 @@ pub(crate) fn describe_reason(
         DownReason::Unresponsive => tr!(catalog, "osds-unresponsive", ids, number, place),
         DownReason::Stopped(_) if group.iter().all(|(_, it)| is_retired(it)) => {
             tr!(catalog, "osds-destroyed", ids, number, place)
+        }
+        DownReason::Stopped(_) if group.iter().all(|(_, it)| is_drained(it)) => {
+            let is_empty = cluster
+                .assessment()
+                .impact()
+                .is_some_and(|it| it.data == DataRedundancy::Complete);
+            tr!(
+                catalog,
+                "osds-out",
+                ids,
+                number,
+                place,
+                empty = is_empty.selector()
+            )
+        }
+        DownReason::Stopped(Stop::Silent) if do_machines_run && number > 1 && host.is_none() => {
+            tr!(catalog, "osds-hang-on-hosts", ids)
         }
         DownReason::Stopped(Stop::Silent) if do_machines_run => {
             tr!(catalog, "osds-hang", ids, number, place)

@@ -53,6 +53,7 @@ impl Evaluation<'_> {
         };
         self.update_problems(Category::Osds, seen);
         self.follow_maintenance();
+        self.follow_replacements(evidence);
         self.learn_causes(&of_osds);
         Ok(CheckResult {
             total,

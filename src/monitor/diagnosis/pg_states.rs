@@ -68,6 +68,11 @@ pub(crate) fn idle(health: &Health) -> u64 {
     count(health, &[]) - serving
 }
 
+/// A group of which the manager has heard nothing may well serve its clients.
+pub(crate) fn are_all_idle(health: &Health) -> bool {
+    any(health, &[]) && idle(health) == count(health, &[]) && !any(health, &[&UNREPORTED])
+}
+
 pub(crate) fn is_peering(health: &Health) -> bool {
     pg_states::any(health, &[&IN_TRANSITION]) || pg_states::any(health, &[&PAUSED])
 }

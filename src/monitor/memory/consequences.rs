@@ -63,6 +63,10 @@ pub(crate) struct Consequences {
     /// Set if placement groups are in a state that usually passes within seconds.
     #[serde(skip_serializing_if = "is_default")]
     pub are_groups_paused: bool,
+    /// Set if no placement group serves clients. Unlike [`Restriction::Everything`], this includes
+    /// groups that are peering, and only changes words.
+    #[serde(skip_serializing_if = "is_default")]
+    pub are_all_groups_idle: bool,
     /// The most likely time until all copies are restored. Half or double is as possible.
     #[serde(skip_serializing_if = "is_default")]
     pub repair_seconds: Option<u64>,

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::facts::{Evidence, OsdId};
 use crate::monitor::age;
 use crate::monitor::codes::subjects;
+use crate::monitor::diagnosis::replacements::Replacements;
 use crate::monitor::problems::osd_cause::OsdCause;
 use crate::monitor::problems::problem::Problem;
 use crate::monitor::timing::{FLAP_WINDOW, MAX_DISK_ERROR_AGE, WARNING_PAUSE};
@@ -43,6 +44,8 @@ pub struct CrashCount {
     /// Each listed crash of an OSD.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) of_osds: Vec<(OsdId, Timestamp)>,
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) replacements: Replacements,
 }
 
 impl CrashCount {
@@ -67,7 +70,10 @@ impl CrashCount {
     pub(crate) fn count_during(&self, osd: OsdId, problem: &Problem) -> usize {
         let listed = self.of_osds.iter();
         let during = listed.filter(|(id, at)| *id == osd && age(*at, problem.since) <= FLAP_WINDOW);
-        during.count().max(problem.cause.equal_crashes.unwrap_or(0))
+        let own = during.filter(|(_, at)| !self.replacements.is_replaced_since(osd, *at));
+        let is_own = !self.replacements.is_of_former_osd(osd, problem);
+        let known = problem.cause.equal_crashes.filter(|_| is_own);
+        own.count().max(known.unwrap_or(0))
     }
 
     /// Returns whether crashes have happened that are not reported because of an earlier mail.

@@ -43,6 +43,9 @@ pub struct OsdCause {
     /// Set while the OSD sends no reports, although Ceph shows it as up.
     #[serde(skip_serializing_if = "is_default")]
     pub is_unresponsive: bool,
+    /// Set if the OSD was already out in the first pass that saw it down, and still is.
+    #[serde(skip_serializing_if = "is_default")]
+    pub was_out_before: bool,
 }
 
 /// The most precise thing that is known about an OSD that is down, from the least to the most
@@ -84,6 +87,15 @@ impl OsdCause {
     /// Returns whether a crash report could still add something.
     pub(crate) fn awaits_report(&self) -> bool {
         self.stop != Some(Stop::Orderly) && self.crashed_at.is_none()
+    }
+
+    /// Returns whether the serial numbers show that no suspect disk is among the `current` ones.
+    pub(crate) fn is_disk_gone(&self, current: &[Disk]) -> bool {
+        let suspects = self.suspect_disks();
+        let is_gone = |old: &&Disk| {
+            old.id.is_some() && current.iter().all(|it| it.id.is_some() && it.id != old.id)
+        };
+        !current.is_empty() && !suspects.is_empty() && suspects.iter().all(is_gone)
     }
 
     /// Returns the disk to look at: the one with the error, or else the one with the data. Returns

@@ -6,7 +6,7 @@ use petanotify::simulator::FailureCause;
 
 use super::site::{Site, World, assert_says};
 
-fn warn(
+pub(super) fn warn(
     world: &mut World,
     code: &'static str,
     summary: &str,
@@ -17,15 +17,15 @@ fn warn(
         .insert(code, (summary.to_owned(), Vec::from_iter(details)));
 }
 
-fn stop(id: i64) -> impl Fn(&mut World) {
+pub(super) fn stop(id: i64) -> impl Fn(&mut World) {
     move |world| world.cluster.stop_osd(OsdId(id), FailureCause::Silence)
 }
 
-fn start(id: i64) -> impl Fn(&mut World) {
+pub(super) fn start(id: i64) -> impl Fn(&mut World) {
     move |world| world.cluster.start_osd(OsdId(id))
 }
 
-fn after_minutes(site: &Site, minutes: i64) -> String {
+pub(super) fn after_minutes(site: &Site, minutes: i64) -> String {
     let each = (0..minutes / 10).map(|_| {
         site.cluster.advance_time(SignedDuration::from_mins(9));
         site.play(1, |_| {})

@@ -181,7 +181,7 @@ fn only_mail_about_an_outage_says_when_clients_were_blocked() {
                 it.cluster.stop_osd(OsdId(0), FailureCause::Silence);
             }
         });
-        assert_says(&of_ops, &["again"], &["were blocked"]);
+        assert_says(&of_ops, &["again"], &["were blocked between"]);
         site.cluster.relay.heal();
         let said = format!("Clients were blocked between {from} and {to}, ");
         assert_says(

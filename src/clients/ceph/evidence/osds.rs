@@ -301,6 +301,7 @@ pub fn parse_metadata(printed: &[u8]) -> anyhow::Result<OsdMetadata> {
     });
     Ok(OsdMetadata {
         disks: disks.collect(),
+        created_at: field("created_at").parse().ok(),
         is_in_container: ["container_image", "pod_name"]
             .iter()
             .any(|it| !field(it).is_empty()),

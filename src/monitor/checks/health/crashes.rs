@@ -65,10 +65,15 @@ impl Evaluation<'_> {
         let disk_error = check.and_then(|_| crashes.new_disk_error(evidence, is_down, self.now));
         let is_covered = |seen| disk_error.is_some() || is_explained(seen);
         let is_due = crashes.observe(count.unwrap_or(0), hold, is_covered, self.now);
+        let is_due = is_due || disk_error.is_some();
+        let of_current_disk = disk_error.filter(|(osd, cause)| {
+            let time = cause.crashed_at.unwrap_or(self.now);
+            !crashes.replacements.is_replaced_since(*osd, time)
+        });
         let finding = Finding {
-            disk_error: disk_error.map(Box::new),
+            disk_error: of_current_disk.map(Box::new),
             ..Finding::from_row(check?.clone(), row?)
         };
-        (is_due || finding.disk_error.is_some()).then_some(finding)
+        is_due.then_some(finding)
     }
 }

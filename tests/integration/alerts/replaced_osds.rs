@@ -1,0 +1,88 @@
+//! An OSD that is created anew keeps its id, but not its past.
+
+use petanotify::facts::OsdId;
+use petanotify::simulator::{FailureCause, Osd};
+use serde_json::json;
+
+use super::known_facts::{start, stop, warn};
+use super::site::{Site, World, assert_says};
+
+const OSD: OsdId = OsdId(4);
+const METADATA: &str = "osd metadata 4";
+const BLAME: [&str; 3] = ["crashed 3 times", "I/O error", "Check the data disk"];
+
+fn crash(world: &mut World) {
+    world.cluster.stop_osd(OSD, FailureCause::DiskError);
+    let reports = world.cluster.ask_ceph("crash ls-new").unwrap();
+    world.answers.insert("crash ls-new", reports);
+    let line = format!("osd.4 crashed on host node3 at {}", world.cluster.now);
+    warn(
+        world,
+        "RECENT_CRASH",
+        "3 daemons have recently crashed",
+        vec![line; 3],
+    );
+}
+
+fn destroy(world: &mut World) {
+    world.cluster.osds.get_mut(&OSD).unwrap().is_destroyed = true;
+}
+
+fn create(world: &mut World) {
+    world.cluster.osds.insert(OSD, Osd::on(2));
+}
+
+#[test]
+fn same_osd_is_blamed_for_its_crashes() {
+    let site = Site::new();
+    site.play(5, crash);
+    assert_says(&site.play(5, start(4)), &BLAME, &[]);
+}
+
+#[test]
+fn new_osd_is_not_blamed() {
+    let signs: [fn(&mut World); 3] = [
+        destroy,
+        |it| {
+            _ = it
+                .answers
+                .insert(METADATA, json!({"created_at": it.cluster.now}))
+        },
+        |it| {
+            _ = it
+                .answers
+                .insert(METADATA, json!({"devices": "sdb", "device_ids": "sdb=NEW"}))
+        },
+    ];
+    for sign in signs {
+        let site = Site::new();
+        site.play(5, crash);
+        site.play(1, sign);
+        assert_says(
+            &site.play(5, create),
+            &["all OSDs are up"],
+            &["crash", "disk"],
+        );
+    }
+}
+
+#[test]
+fn disk_that_was_replaced_under_a_silence_is_not_blamed() {
+    let site = Site::new();
+    site.cluster
+        .run(&["silence", "add", "--osd", "4", "--for", "10m"])
+        .exits(0);
+    site.play(5, crash);
+    site.play(1, destroy);
+    assert_says(&site.play(20, create), &["crashed"], &BLAME);
+}
+
+#[test]
+fn purged_osd_returns_when_it_is_up() {
+    let site = Site::new();
+    site.play(0, stop(5));
+    site.play(5, crash);
+    site.play(3, |it| _ = it.cluster.osds.remove(&OSD));
+    let mails = site.play(5, create) + &site.play(5, start(5));
+    assert_says(&mails, &["after 8 min: osd.4 is up again"], &BLAME);
+}
