@@ -168,6 +168,20 @@ pub(super) struct TimeJudge<'a> {
     pub interval: Minute,
 }
 
+const HARMS: [Thing; 4] = [
+    Thing::Clients,
+    Thing::Requests,
+    Thing::Writes,
+    Thing::FileSystem,
+];
+
+/// How an all-clear begins to say for how long clients were blocked.
+const BLOCKED: [&str; 3] = [
+    "Clients were blocked ",
+    "Clients may have been blocked ",
+    "Writes were blocked ",
+];
+
 impl TimeJudge<'_> {
     /// After the clock has jumped, all times are given by the new clock.
     fn times_in(&self, text: &str) -> Vec<Minute> {
@@ -182,6 +196,9 @@ impl TimeJudge<'_> {
         }
         if line.starts_with("Clients were blocked between") {
             return self.judge_missed_harm(line);
+        }
+        if BLOCKED.iter().any(|it| line.starts_with(it)) {
+            return self.judge_blocked_time(line);
         }
         let is_about_cluster = ![
             "quiet hours",
@@ -225,16 +242,44 @@ impl TimeJudge<'_> {
     /// Clients must have been harmed between the two times.
     fn judge_missed_harm(&self, line: &str) -> Result<(), Fault> {
         let said = self.times_in(line);
-        let harms = [
-            Thing::Clients,
-            Thing::Requests,
-            Thing::Writes,
-            Thing::FileSystem,
-        ];
-        let mut spells = harms.iter().flat_map(|it| self.ledger.spells(*it));
+        let mut spells = HARMS.iter().flat_map(|it| self.ledger.spells(*it));
         let is_true = spells
             .any(|it| it.first_wrong < said[1] && it.first_well.is_none_or(|end| end > said[0]));
         ensure(is_true, "clients were blocked at another time", line)
+    }
+
+    /// Clients must have been harmed at the given time, and since then for as long as the line says.
+    fn judge_blocked_time(&self, line: &str) -> Result<(), Fault> {
+        let length = line.split_once(" for ").map_or("", |(_, it)| it);
+        let Some(said) = duration(length.trim_start_matches("at least ").trim_end_matches('.'))
+        else {
+            return ensure(false, "this test cannot read the line", line);
+        };
+        let is_possible = line.contains("may have");
+        let things = HARMS
+            .into_iter()
+            .chain(is_possible.then_some(Thing::Figures));
+        let spells: Vec<&Spell> = things.flat_map(|it| self.ledger.spells(it)).collect();
+        let was_harmed = |minute: &Minute| {
+            spells.iter().any(|it| {
+                (it.first_wrong - GROUPING..it.first_well.unwrap_or(self.now) + GROUPING)
+                    .contains(minute)
+            })
+        };
+        let from = self.times_in(line)[0];
+        ensure(
+            was_harmed(&from),
+            "clients were blocked at another time",
+            line,
+        )?;
+        let most: Minute = (from..self.now)
+            .map(|it| Minute::from(was_harmed(&it)))
+            .sum();
+        ensure(
+            *said.start() <= most,
+            "clients were not blocked for so long",
+            line,
+        )
     }
 
     /// Returns how long an OSD was down with the node in this line before a monitor could tell.
