@@ -229,6 +229,8 @@ pub struct Health {
     /// When an OSD last went down or came up, by the monitor's clock (`osdmap.osd_up_since`). Ceph
     /// 14 does not say.
     pub osds_changed: Option<Timestamp>,
+    /// Likewise, when an OSD was last marked in or out (`osdmap.osd_in_since`).
+    pub osds_marked: Option<Timestamp>,
     /// The version of the OSD map (`osdmap.epoch`). It grows with every change of an OSD, a pool or
     /// a flag.
     pub osd_epoch: u64,

@@ -122,7 +122,7 @@ pub(crate) fn is_retired(osd: &Problem) -> bool {
 }
 
 /// Returns whether an OSD was marked out, and then shut down cleanly, but is not destroyed.
-pub(crate) fn is_drained(osd: &Problem) -> bool {
+pub(crate) fn was_stopped_while_out(osd: &Problem) -> bool {
     osd.cause.reason() == DownReason::Stopped(Stop::Orderly)
         && osd.cause.was_out_before
         && !is_retired(osd)
@@ -143,7 +143,7 @@ pub(crate) fn by_reason<'a>(osds: &[ProblemRef<'a>]) -> Vec<Vec<ProblemRef<'a>>>
                 cause.reason(),
                 is_common,
                 !is_retired(osd.1),
-                !is_drained(osd.1),
+                !was_stopped_while_out(osd.1),
             ))
             .or_default()
             .push(*osd);

@@ -18,7 +18,7 @@ use crate::monitor::problems::osd_cause::{DownReason, OsdCause, common_crash_err
 use crate::notify::diff::ProblemRef;
 use crate::text::{format_clock_time, one_line, sanitize_name};
 use crate::tr;
-use crate::triage::disks::{SuspectDisk, is_drained, is_retired};
+use crate::triage::disks::{SuspectDisk, is_retired, was_stopped_while_out};
 
 /// The disks of at most this many OSDs are named. More would not be read.
 const MAX_DISKS: usize = 3;
@@ -63,11 +63,12 @@ pub(crate) fn describe_reason(
         DownReason::Stopped(_) if group.iter().all(|(_, it)| is_retired(it)) => {
             tr!(catalog, "osds-destroyed", ids, number, place)
         }
-        DownReason::Stopped(_) if group.iter().all(|(_, it)| is_drained(it)) => {
+        DownReason::Stopped(_) if group.iter().all(|(_, it)| was_stopped_while_out(it)) => {
             let is_empty = cluster
                 .assessment()
                 .impact()
-                .is_some_and(|it| it.data == DataRedundancy::Complete);
+                .is_some_and(|it| it.data == DataRedundancy::Complete)
+                && !cluster.assessment().consequences.may_data_move;
             tr!(
                 catalog,
                 "osds-out",

@@ -368,6 +368,9 @@ pub fn parse_health(printed: &[u8]) -> anyhow::Result<Health> {
         gateways: whole["servicemap"]["services"].as_object().map(gateways),
         is_stale: is_deaf || whole["mgrmap"]["available"] == false,
         awaited_osds: u32::try_from(awaited).unwrap_or(u32::MAX),
+        osds_marked: whole["osdmap"]["osd_in_since"]
+            .as_i64()
+            .and_then(|second| Timestamp::from_second(second).ok()),
         osds_changed: whole["osdmap"]["osd_up_since"]
             .as_i64()
             .and_then(|second| Timestamp::from_second(second).ok()),

@@ -67,6 +67,10 @@ pub(crate) struct Consequences {
     /// groups that are peering, and only changes words.
     #[serde(skip_serializing_if = "is_default")]
     pub are_all_groups_idle: bool,
+    /// Set if groups are remapped, or an OSD was marked out too recently for the figures to show that.
+    /// An OSD that is out may then still hold data.
+    #[serde(skip_serializing_if = "is_default")]
+    pub may_data_move: bool,
     /// The most likely time until all copies are restored. Half or double is as possible.
     #[serde(skip_serializing_if = "is_default")]
     pub repair_seconds: Option<u64>,

@@ -106,7 +106,7 @@ impl Cluster {
         let ignores = |code: &str| ignores(code) || (is_only_own && code == PG_AVAILABILITY);
         let shown = Impact::from_health(health, ignores, self.impact);
         let known = (&self.diagnosis, &self.clues.stranded);
-        let mut found = Consequences::new(health, ignores, shown, known, before);
+        let mut found = Consequences::new(health, ignores, shown, known, before, now);
         if found.stranded_groups > 0 {
             self.clues.stranded.groups = found.stranded_groups;
             self.clues.stranded.pools.clone_from(&found.pools.blocked);

@@ -60,6 +60,20 @@ fn block_whose_end_was_not_seen_has_only_a_least_length() {
 }
 
 #[test]
+fn time_without_a_run_does_not_count_as_blocked() {
+    let site = Site::new();
+    site.play(6, block);
+    site.cluster
+        .advance_time(jiff::SignedDuration::from_hours(6));
+    site.play(3, block);
+    assert_says(
+        &site.play(8, cure),
+        &["blocked for at least 8 min in all"],
+        &[],
+    );
+}
+
+#[test]
 fn all_groups_are_not_a_part_of_the_data() {
     let mail = Site::new().play(3, |world| {
         warn(world, "PG_AVAILABILITY", "32 pgs inactive", []);
@@ -110,20 +124,43 @@ fn cleanly_stopped_osd_is_reset_and_no_reboot_is_guessed_if_it_was_emptied() {
         (0, "for a reboot", "is out"),
         (600, "is out, and holds no data", "reboot"),
     ] {
-        let mail = Site::new().play(2, |world| {
-            let line =
-                json!({"stamp": world.cluster.now, "message": "osd.4 marked itself down and dead"});
-            world
-                .answers
-                .insert("log last 10000 info cluster", json!([line]));
-            // The simulator marks an OSD out, and moves its data, by the age of its failure.
-            world.cluster.now -= jiff::SignedDuration::from_mins(minutes_out);
-            stop(4)(world);
-        });
+        let mail = Site::new().play(2, |world| stop_cleanly(world, minutes_out));
         assert_says(
             &mail,
             &[said, "systemctl reset-failed ceph-osd@4"],
             &[unsaid],
         );
+    }
+}
+
+fn stop_cleanly(world: &mut World, minutes_out: i64) {
+    let line = json!({"stamp": world.cluster.now, "message": "osd.4 marked itself down and dead"});
+    world
+        .answers
+        .insert("log last 10000 info cluster", json!([line]));
+    // The simulator marks an OSD out, and moves its data, by the age of its failure.
+    world.cluster.now -= jiff::SignedDuration::from_mins(minutes_out);
+    stop(4)(world);
+}
+
+#[test]
+fn osd_that_is_out_is_not_called_empty_while_data_may_move() {
+    let signs: [fn(&mut serde_json::Value, i64); 2] = [
+        |status, _| status["pgmap"]["pgs_by_state"][0]["state_name"] = json!("active+remapped"),
+        // The next pass is a minute later.
+        |status, now| status["osdmap"]["osd_in_since"] = json!(now + 57),
+    ];
+    for sign in signs {
+        let site = Site::new();
+        let now = site.cluster.now().as_second();
+        let mail = site.play(1, |world| {
+            let before = world.cluster.now;
+            stop_cleanly(world, 600);
+            world.cluster.now = before;
+            let mut status = world.cluster.ask_ceph("status").unwrap();
+            sign(&mut status, now);
+            world.answers.insert("status", status);
+        });
+        assert_says(&mail, &["It is out."], &["no data"]);
     }
 }
