@@ -20,7 +20,7 @@ pub use self::evidence::{
 pub use self::gateway::{Gateway, GatewayKind, GatewayZone};
 pub use self::nfs::{NfsCalls, NfsEndpoint, NfsList, NfsReply};
 pub use self::service::{ServiceStart, StartFailure};
-pub use self::survey::{Closure, Part, Rank, Space, Survey};
+pub use self::survey::{Closure, Part, Rank, Space, Survey, SurveyGap};
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

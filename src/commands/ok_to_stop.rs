@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::cli;
 use crate::clients::ceph::{Session, greeting, osd_reports};
-use crate::facts::{Part, Survey};
+use crate::facts::{Part, Survey, SurveyGap};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::foresight::Layout;
 use crate::monitor::foresight::stopping::watch::sample_of_osds;
@@ -137,7 +137,9 @@ impl Liveness {
         survey.silent_osds = suspects;
         survey.awaits_reports = !counts.is_empty() && self.reports.are_all_late();
         if let Err(error) = self.reports.check_manager() {
-            survey.errors.insert(Part::Placement, error.into());
+            survey
+                .errors
+                .insert(Part::Placement, SurveyGap::Failed(error.into()));
         }
     }
 }

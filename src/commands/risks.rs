@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::cli::{self, RiskAction};
 use crate::clients::ceph::disks;
 
-use crate::facts::{Disks, Part};
+use crate::facts::{Disks, Part, SurveyGap};
 use crate::history::risk_log::RiskLog;
 use crate::monitor::foresight::Layout;
 use crate::monitor::foresight::risks::{Findings, Risk, is_meant, sort_worst_first};
@@ -99,7 +99,9 @@ fn examine(context: &Context, state: &State) -> Option<Examination> {
             None
         }
     };
-    survey.errors.extend(doubt.map(|why| (Part::Wear, why)));
+    survey
+        .errors
+        .extend(doubt.map(|why| (Part::Wear, SurveyGap::Failed(why))));
     let layout = Layout::new(&survey, &state.cluster, &context.settings.checks.hosts);
     let mut findings = layout.risks(&worn);
     if is_smart_wanted(context) {

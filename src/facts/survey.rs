@@ -1,6 +1,7 @@
 //! How the cluster is built: what petanotify asks to tell what a failure would do.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
@@ -42,7 +43,30 @@ pub struct Survey {
     pub silent_osds: Vec<OsdId>,
     /// Set if the figures may be frozen, because no OSD has reported lately. Only for `ok-to-stop`.
     pub awaits_reports: bool,
-    pub errors: BTreeMap<Part, String>,
+    pub errors: BTreeMap<Part, SurveyGap>,
+}
+
+/// Why a part of the cluster cannot be judged.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum SurveyGap {
+    /// A question has failed with this message.
+    Failed(String),
+    /// The answer is in a format that petanotify does not know, as this message says.
+    UnknownFormat(String),
+    UnknownMachine {
+        daemon: String,
+    },
+}
+
+impl fmt::Display for SurveyGap {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            SurveyGap::Failed(message) | SurveyGap::UnknownFormat(message) => f.write_str(message),
+            SurveyGap::UnknownMachine { daemon } => {
+                write!(f, "Ceph does not tell on which machine {daemon} runs")
+            }
+        }
+    }
 }
 
 /// What a survey examines.

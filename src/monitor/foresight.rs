@@ -23,7 +23,7 @@ use super::diagnosis::room::{Room, Shortage};
 use super::diagnosis::{pg_states, placement};
 use super::problems::entity::Name;
 use crate::config::Hosts;
-use crate::facts::{OsdId, Part, PlacementGroup, Pool, Survey};
+use crate::facts::{OsdId, Part, PlacementGroup, Pool, Survey, SurveyGap};
 
 /// What a loss comes on top of.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -175,12 +175,14 @@ impl<'a> Layout<'a> {
     }
 
     /// Returns what no assessment can cover.
-    fn unjudged(&self) -> BTreeMap<Part, String> {
+    fn unjudged(&self) -> BTreeMap<Part, SurveyGap> {
         let mut unjudged = self.survey.errors.clone();
         for service in &self.services {
             let mut members = service.members.iter();
             if let Some(member) = members.find(|it| it.is_up && it.machines.is_empty()) {
-                let why = format!("Ceph does not tell on which machine {} runs", member.name);
+                let why = SurveyGap::UnknownMachine {
+                    daemon: member.name.to_string(),
+                };
                 unjudged.entry(service.part()).or_insert(why);
             }
         }

@@ -20,7 +20,8 @@ use crate::config::petasan::{self, FreshImport};
 use crate::error::from_anyhow;
 use crate::facts::kv::KvEntry;
 use crate::facts::{
-    CheckError, CheckErrorKind, Evidence, FailedReplication, Iscsi, Membership, Part, Quota, Survey,
+    CheckError, CheckErrorKind, Evidence, FailedReplication, Iscsi, Membership, Part, Quota,
+    Survey, SurveyGap,
 };
 use crate::monitor::checks::health::replication::REPLICATION;
 
@@ -317,11 +318,18 @@ fn add_consul(
     context: &Context,
 ) {
     let Some(nodes) = nodes else { return };
-    let mut note = |part, error: CheckError| _ = survey.errors.insert(part, error.into());
-    let membership = nodes.map_err(|it| note(Part::Consul, it)).ok();
-    let unanswered = || Err(format!("Consul has not listed {}", iscsi::DISKS).into());
-    let disks = has_petasan_keys(context).then(|| disks.unwrap_or_else(unanswered));
-    let iscsi = disks.and_then(|it| it.map_err(|error| note(Part::Iscsi, error)).ok());
+    let mut note = |part, gap| _ = survey.errors.insert(part, gap);
+    let membership = nodes
+        .map_err(|it| note(Part::Consul, SurveyGap::Failed(it.into())))
+        .ok();
+    let disks = has_petasan_keys(context).then(|| match disks {
+        Some(listed) => listed.map_err(|it| SurveyGap::UnknownFormat(it.into())),
+        None => Err(SurveyGap::Failed(format!(
+            "Consul has not listed {}",
+            iscsi::DISKS
+        ))),
+    });
+    let iscsi = disks.and_then(|it| it.map_err(|gap| note(Part::Iscsi, gap)).ok());
     (survey.membership, survey.iscsi) = (membership, iscsi);
 }
 
@@ -384,7 +392,8 @@ fn membership(agent: &Agent, members: &Members, keys: &NodeKeys, context: &Conte
     found
 }
 
-/// Returns PetaSAN's iSCSI disks, or `None` if Consul does not answer.
+/// Returns PetaSAN's iSCSI disks, or `None` if Consul does not answer. An error means that their keys
+/// have an unknown format.
 fn ask_iscsi(
     agent: &Agent,
     saved: Option<&Cluster>,

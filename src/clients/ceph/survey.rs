@@ -11,7 +11,7 @@ use super::answer::{parse_df, parse_health, parse_json, parse_places};
 use super::evidence::answer::{parse_crush_map, parse_groups, parse_osd_map};
 use super::evidence::osds::parse_space;
 use super::{Error, Question, Reply, Session, parse};
-use crate::facts::Closure;
+use crate::facts::{Closure, SurveyGap};
 use crate::facts::{Part, Rank, Survey};
 
 /// The time limit for all questions in a pass. It is short, because mails wait for the answers.
@@ -82,7 +82,7 @@ pub(crate) fn ask(session: &Session, limit: Duration) -> anyhow::Result<Survey> 
 /// The replies in the order of the questions.
 struct Replies {
     rest: std::vec::IntoIter<Result<Reply, Error>>,
-    errors: BTreeMap<Part, String>,
+    errors: BTreeMap<Part, SurveyGap>,
 }
 
 impl Replies {
@@ -100,7 +100,8 @@ impl Replies {
     ) -> Option<T> {
         let parsed = self.next(parser);
         parsed
-            .map_err(|error| self.errors.insert(part, format!("{error:#}")))
+            .map_err(|error| SurveyGap::Failed(format!("{error:#}")))
+            .map_err(|gap| self.errors.insert(part, gap))
             .ok()
     }
 }

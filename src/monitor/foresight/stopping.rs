@@ -16,7 +16,7 @@ use self::watch::Marks;
 use super::machines::Loss;
 use super::services::{ServiceKind, ServiceLoss};
 use super::{Layout, PoolLoss, Starting, has_all_osds, is_up};
-use crate::facts::{OsdId, Part, Presence};
+use crate::facts::{OsdId, Part, Presence, SurveyGap};
 use crate::monitor::age;
 use crate::monitor::codes;
 use crate::monitor::diagnosis::margins::PoolMargin;
@@ -25,13 +25,9 @@ use crate::monitor::memory::gateways::GATEWAYS;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::timing::START_TIME;
 
-/// Words of errors that stay until somebody changes a right, an installation or a setting.
-const LASTING_ERRORS: [&str; 4] = [
-    " denied",
-    "No such file",
-    "in another way",
-    "on which machine",
-];
+/// Words of Ceph, Consul and the operating system for errors that stay until somebody changes a right
+/// or an installation.
+const LASTING_ERRORS: [&str; 2] = [" denied", "No such file"];
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum StopObstacle {
@@ -104,13 +100,16 @@ impl StopVerdict {
     /// Returns the verdict for a cluster that has not answered.
     pub(crate) fn without_answer(error: String) -> Self {
         let mut verdict = StopVerdict::default();
-        verdict.add_unknown(None, error);
+        verdict.add_unknown(None, &SurveyGap::Failed(error));
         verdict
     }
 
-    fn add_unknown(&mut self, part: Option<Part>, why: String) {
-        let is_lasting = LASTING_ERRORS.iter().any(|it| why.contains(it));
-        self.add(StopObstacle::Unknown(part, why), is_lasting);
+    fn add_unknown(&mut self, part: Option<Part>, gap: &SurveyGap) {
+        let is_lasting = match gap {
+            SurveyGap::Failed(message) => LASTING_ERRORS.iter().any(|it| message.contains(it)),
+            SurveyGap::UnknownFormat(_) | SurveyGap::UnknownMachine { .. } => true,
+        };
+        self.add(StopObstacle::Unknown(part, gap.to_string()), is_lasting);
     }
 
     fn add(&mut self, obstacle: StopObstacle, is_lasting: bool) {
@@ -155,7 +154,9 @@ impl Layout<'_> {
             .osd_without_machine()
             .filter(|_| !loss.machines.is_empty())
         {
-            let why = format!("Ceph does not tell on which machine {id} runs");
+            let why = SurveyGap::UnknownMachine {
+                daemon: id.to_string(),
+            };
             unjudged.entry(Part::Machines).or_insert(why);
         }
         let unhealed = self.unhealed();
@@ -184,7 +185,7 @@ impl Layout<'_> {
         self.add_health(is_ignored, &mut verdict);
         self.add_nfs_notes(&loss, &mut verdict);
         for (part, why) in unjudged {
-            verdict.add_unknown(Some(part), why);
+            verdict.add_unknown(Some(part), &why);
         }
         let members = self.services.iter().flat_map(|it| &it.members);
         let mut running = members.filter(|it| it.is_up).flat_map(|it| &it.machines);

@@ -12,7 +12,7 @@ use super::*;
 use crate::config::Language;
 use crate::facts::{
     Absence, Bucket, Choice, Gateway, GatewayKind, Iscsi, IscsiDisk, IscsiPath, MappedOsd,
-    Membership, Part, Presence, Rank, Selection, Space,
+    Membership, Part, Presence, Rank, Selection, Space, SurveyGap,
 };
 use crate::i18n::Catalog;
 use crate::monitor::memory::gateways;
@@ -657,7 +657,7 @@ fn waiting_cannot_help_against_the_layout() {
             "cannot judge pool vms: 2 of 4 copies",
         ),
         (
-            sound().with(|it| _ = it.errors.insert(Part::Placement, denied)),
+            sound().with(|it| _ = it.errors.insert(Part::Placement, SurveyGap::Failed(denied))),
             &["node1"],
             "cannot judge where the copies are",
         ),
@@ -672,7 +672,8 @@ fn waiting_cannot_help_against_the_layout() {
 fn settings_are_judged_without_a_manager() {
     let built = Built::sound().pool("scans", (2, 2), BY_HOST).with(|it| {
         (it.groups, it.osd_space) = (None, None);
-        it.errors.insert(Part::Placement, "no manager".to_owned());
+        it.errors
+            .insert(Part::Placement, SurveyGap::Failed("no manager".to_owned()));
     });
     assert_eq!(built.ids(), ["pool-stops:scans"]);
     assert!(built.findings().unjudged.contains_key(&Part::Placement));

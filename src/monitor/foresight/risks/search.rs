@@ -454,7 +454,8 @@ impl Layout<'_> {
 
     fn unjudged_for_risks(&self) -> BTreeMap<Part, String> {
         let survey = self.survey;
-        let mut unjudged = self.unjudged();
+        let gaps = self.unjudged().into_iter();
+        let mut unjudged: BTreeMap<_, _> = gaps.map(|(part, it)| (part, it.to_string())).collect();
         let mut add = |part, why: String| _ = unjudged.entry(part).or_insert(why);
         let unsettled = self.groups().filter(|(it, _)| !is_settled(survey, it));
         if let number @ 1.. = unsettled.count() {
