@@ -1,7 +1,6 @@
 //! What administrators can do about a failure of the mail server.
 //!
-//! The advice names the keys of the section `[smtp]`, and speaks of "the password". The caller
-//! adapts both to the server.
+//! The advice names the keys of the section `[smtp]`. The caller adapts them to the server.
 
 use super::stage::Stage;
 use crate::clients::certificates::TlsFault;
@@ -9,6 +8,45 @@ use crate::config::is_placeholder;
 use crate::config::{Credential, Relay, Security};
 
 pub(super) const ACCEPT_ANY: &str = "smtp.verify = false";
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Advice<'a> {
+    Plain(&'a str),
+    /// A remedy for a certificate that already names [`ACCEPT_ANY`] as the alternative.
+    WithAcceptAny(&'a str),
+    /// The user name, or its password or token, may be wrong.
+    CheckLogin(WrongLoginSign),
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum WrongLoginSign {
+    Refusal,
+    HangUp,
+    Silence,
+}
+
+use Advice::{CheckLogin, Plain, WithAcceptAny};
+
+impl Advice<'_> {
+    pub(super) fn describe(self, relay: &Relay) -> String {
+        let sign = match self {
+            Plain(text) | WithAcceptAny(text) => return text.to_owned(),
+            CheckLogin(sign) => sign,
+        };
+        let check = if relay.login.is_some() && password(relay).is_none() {
+            "check smtp.username and whether smtp.oauth2 gives the right to send as it"
+        } else {
+            "check smtp.username and the password"
+        };
+        match sign {
+            WrongLoginSign::Refusal => check.to_owned(),
+            WrongLoginSign::HangUp => format!("some do so at a wrong login: {check}"),
+            WrongLoginSign::Silence => {
+                format!("some let a wrong login wait: {check}, or raise smtp.timeout")
+            }
+        }
+    }
+}
 
 const ALLOW_PLAIN_LOGIN: &str = "PetaSAN's password goes to another host only over \
     TLS: choose TLS in PetaSAN's mail settings, or set smtp.share_petasan_password = true if the \
@@ -60,18 +98,18 @@ use Condition::{
 /// 5.7.30, 5.7.60, 5.7.139 and 5.7.515 are from Microsoft 365 (learn.microsoft.com, "Email
 /// non-delivery reports in Exchange Online"), which also answers 5.7.139 to a wrong password.
 /// 5.4.5 is from Gmail (support.google.com/a/answer/3726730).
-const REFUSALS: &[(&[Condition], &str)] = &[
+const REFUSALS: &[(&[Condition], Advice<'static>)] = &[
     (
         &[LoginWithheld, Says("tls |starttls |encrypt|secure conn")],
-        "choose STARTTLS in PetaSAN's mail settings",
+        Plain("choose STARTTLS in PetaSAN's mail settings"),
     ),
     (
         &[NoTls, Says("tls |starttls |encrypt|secure conn")],
-        r#"set smtp.security = "starttls""#,
+        Plain(r#"set smtp.security = "starttls""#),
     ),
     (
         &[Says("smtpclientauthentication is disabled")],
-        "ask the administrator of the Microsoft 365 tenant to allow SMTP for this account",
+        Plain("ask the administrator of the Microsoft 365 tenant to allow SMTP for this account"),
     ),
     (
         &[
@@ -79,8 +117,10 @@ const REFUSALS: &[(&[Condition], &str)] = &[
             Says("5.7.139 |5.7.30 |basic authentication"),
             SaysNone("credentials were incorrect"),
         ],
-        "log in with smtp.oauth2 in place of a password, as the guide's mail-and-chat.md says, or ask the \
+        Plain(
+            "log in with smtp.oauth2 in place of a password, as the guide's mail-and-chat.md says, or ask the \
          administrator of the Microsoft 365 tenant",
+        ),
     ),
     (
         &[
@@ -88,34 +128,43 @@ const REFUSALS: &[(&[Condition], &str)] = &[
             Says("535 "),
             SaysNone("access rights|authorization code|locked|disabled"),
         ],
-        "check smtp.username and the password",
+        CheckLogin(WrongLoginSign::Refusal),
     ),
     (
         &[Says(
             "5.7.25 |4.7.25 |ptr |rdns |reverse dns|reverse lookup|reverse hostname|\
              cannot find your hostname",
         )],
-        "the server wants a PTR record (reverse DNS) for this node's public address: have one \
+        Plain(
+            "the server wants a PTR record (reverse DNS) for this node's public address: have one \
          added, or set smtp.host to your provider's mail server",
+        ),
     ),
     (
         &[AboutMail, Says("bad outbound sender")],
-        "the provider has blocked this account for spam: ask the administrator of its Microsoft \
+        Plain(
+            "the provider has blocked this account for spam: ask the administrator of its Microsoft \
          365 tenant",
+        ),
     ),
     (
         &[AboutMail, Says("5.4.5 daily")],
-        "the account may send again within a day; another server could take over until then",
+        Plain("the account may send again within a day; another server could take over until then"),
     ),
     (
         &[Says("spf |dkim |dmarc |5.7.515 ")],
-        "the domain of smtp.from lets only certain servers send for it: set smtp.host to one of \
+        Plain(
+            "the domain of smtp.from lets only certain servers send for it: set smtp.host to one of \
          them",
+        ),
     ),
-    (&[LoginWithheld, Says(WANTS_LOGIN)], ALLOW_PLAIN_LOGIN),
+    (
+        &[LoginWithheld, Says(WANTS_LOGIN)],
+        Plain(ALLOW_PLAIN_LOGIN),
+    ),
     (
         &[NoLogin, Says(WANTS_LOGIN)],
-        "the server wants a login: set smtp.username and smtp.password_file",
+        Plain("the server wants a login: set smtp.username and smtp.password_file"),
     ),
     (
         &[
@@ -125,38 +174,42 @@ const REFUSALS: &[(&[Condition], &str)] = &[
                  sender verify failed",
             ),
         ],
-        CHECK_SENDER,
+        Plain(CHECK_SENDER),
     ),
     // Amazon's mail service uses the same words for a recipient.
     (
         &[NamesSender, Says("email address is not verified")],
-        CHECK_SENDER,
+        Plain(CHECK_SENDER),
     ),
     (
         &[AboutMail, LoginWithheld, LoginOffered, Says(NO_RELAYING)],
-        ALLOW_PLAIN_LOGIN,
+        Plain(ALLOW_PLAIN_LOGIN),
     ),
     (
         &[AboutMail, NoLogin, LoginOffered, Says(NO_RELAYING)],
-        "the server passes mail on for known senders only: set smtp.username, or allow this node \
+        Plain(
+            "the server passes mail on for known senders only: set smtp.username, or allow this node \
          there",
+        ),
     ),
     (
         &[AboutMail, NoLogin, Says(NO_RELAYING)],
-        "the server passes mail on for known senders only: allow this node there",
+        Plain("the server passes mail on for known senders only: allow this node there"),
     ),
     (
         &[
             AfterText,
             Says("spam |junk |content |phish|virus |ube |unsolicited "),
         ],
-        "a filter refuses the content: ask the server's administrator to accept mails from \
+        Plain(
+            "a filter refuses the content: ask the server's administrator to accept mails from \
          smtp.from",
+        ),
     ),
 ];
 
 impl Refusal<'_> {
-    pub(super) fn advice(&self) -> Option<&'static str> {
+    pub(super) fn advice(&self) -> Option<Advice<'static>> {
         REFUSALS
             .iter()
             .find(|(conditions, _)| conditions.iter().all(|condition| self.matches(*condition)))
@@ -181,43 +234,45 @@ impl Refusal<'_> {
     }
 }
 
-pub(super) fn tls_advice(fault: TlsFault, relay: &Relay) -> Option<&'static str> {
+pub(super) fn tls_advice(fault: TlsFault, relay: &Relay) -> Option<Advice<'static>> {
     Some(match fault {
-        TlsFault::NoCommonProtocol => {
+        TlsFault::NoCommonProtocol => Plain(
             "the server must offer TLS 1.3, or 1.2 with ECDHE and AES-GCM or ChaCha20, and have a \
-             key of RSA, P-256, P-384 or Ed25519"
-        }
+             key of RSA, P-256, P-384 or Ed25519",
+        ),
         TlsFault::NoTls if relay.security == Security::Tls => {
-            r#"set smtp.security = "starttls", or the port for TLS (465)"#
+            Plain(r#"set smtp.security = "starttls", or the port for TLS (465)"#)
         }
         // The certificate has been accepted, so the advice is how to make it valid.
         TlsFault::UnknownAuthority | TlsFault::UnsupportedKind | TlsFault::KeyMismatch
             if !relay.verify =>
         {
-            "name it or its authority in smtp.ca_file"
+            Plain("name it or its authority in smtp.ca_file")
         }
-        TlsFault::NameMismatch if !relay.verify => "set smtp.host to a name in the certificate",
-        TlsFault::ShortKey if !relay.verify => "give the server a new key and certificate",
-        TlsFault::KeyMismatch if relay.ca_file.is_some() => "is smtp.ca_file out of date?",
+        TlsFault::NameMismatch if !relay.verify => {
+            Plain("set smtp.host to a name in the certificate")
+        }
+        TlsFault::ShortKey if !relay.verify => Plain("give the server a new key and certificate"),
+        TlsFault::KeyMismatch if relay.ca_file.is_some() => Plain("is smtp.ca_file out of date?"),
         TlsFault::UnknownAuthority | TlsFault::UnsupportedKind | TlsFault::KeyMismatch => {
-            "name it or its authority in smtp.ca_file, or set smtp.verify = false"
+            WithAcceptAny("name it or its authority in smtp.ca_file, or set smtp.verify = false")
         }
-        TlsFault::IncompleteChain => {
+        TlsFault::IncompleteChain => Plain(
             "if that is an intermediate certificate, make the server send it; otherwise name it \
-             in smtp.ca_file"
-        }
-        TlsFault::ShortKey => {
+             in smtp.ca_file",
+        ),
+        TlsFault::ShortKey => WithAcceptAny(
             "give the server a new key and certificate; until then smtp.verify = false lets mail \
-             through"
-        }
+             through",
+        ),
         TlsFault::NameMismatch => {
-            "set smtp.host to a name in the certificate, or smtp.verify = false"
+            WithAcceptAny("set smtp.host to a name in the certificate, or smtp.verify = false")
         }
-        TlsFault::Expired => "renew it (or is this node's clock wrong?)",
-        TlsFault::NotYetValid => "is this node's clock right?",
-        TlsFault::NeedsClientCertificate => {
-            "petanotify has no client certificate for mail servers: use a port that needs none"
-        }
+        TlsFault::Expired => Plain("renew it (or is this node's clock wrong?)"),
+        TlsFault::NotYetValid => Plain("is this node's clock right?"),
+        TlsFault::NeedsClientCertificate => Plain(
+            "petanotify has no client certificate for mail servers: use a port that needs none",
+        ),
         TlsFault::NoTls | TlsFault::Other => return None,
     })
 }

@@ -4,7 +4,7 @@
 use std::io::{self, ErrorKind};
 use std::time::Duration;
 
-use super::advice::{self, ACCEPT_ANY, Refusal, contains_any};
+use super::advice::{self, ACCEPT_ANY, Advice, Refusal, WrongLoginSign, contains_any};
 use super::reply::Reply;
 use super::secrets::mask_secrets;
 use super::stage::Stage;
@@ -15,8 +15,6 @@ use crate::error::ClientError;
 use crate::monitor::timing::LOGIN_PAUSE;
 use crate::notify::outcome::DeliveryOutcome;
 use crate::text::truncate;
-
-const PERMISSION_ADVICE: &str = "whether smtp.oauth2 gives the right to send as it";
 
 const MAX_MESSAGE_CHARS: usize = 400;
 
@@ -277,9 +275,10 @@ impl SmtpError {
         if self.may_be_other_server {
             return ClientError::new(truncate(&message, MAX_MESSAGE_CHARS), STAND_IN_ADVICE);
         }
-        let hint = || self.hint(&message, relay).map(str::to_owned);
-        let mut advice = self.advice.clone().or_else(hint);
-        let may_be_password = advice.as_ref().is_none_or(|it| it.contains("the password"));
+        let hint = || self.hint(&message, relay);
+        let advice = self.advice.as_deref().map(Advice::Plain).or_else(hint);
+        let mut words = advice.map(|it| it.describe(relay));
+        let may_be_password = matches!(advice, None | Some(Advice::CheckLogin(_)));
         if self.is_refused_login()
             && may_be_password
             && let Some(oddity) = advice::password_advice(relay)
@@ -288,24 +287,15 @@ impl SmtpError {
         }
         if let Some(reason) = self.why_certificate_is_required(relay) {
             message += &format!(", so the password was not sent: {reason}");
-            if let Some(text) = advice.as_mut().filter(|text| !text.contains(ACCEPT_ANY)) {
+            if let Some(text) = &mut words
+                && !matches!(advice, Some(Advice::WithAcceptAny(_)))
+            {
                 *text += &format!("; to accept any certificate, set {ACCEPT_ANY}");
             }
         }
-        // All advice is written for a login with a password, and for settings in the section
-        // `[smtp]`. Adapt the advice if this server uses a token, or if its settings are in another
-        // section, such as `smtp.relay[0]`.
-        let credential = match &relay.login {
-            Some(login) if !matches!(login.credential, Credential::Password(_)) => {
-                PERMISSION_ADVICE
-            }
-            _ => "the password",
-        };
+        // The settings of this server may be in another section, such as `smtp.relay[0]`.
         ClientError {
-            advice: advice.map(|text| {
-                text.replace("the password", credential)
-                    .replace("smtp.", &format!("{}.", relay.section))
-            }),
+            advice: words.map(|text| text.replace("smtp.", &format!("{}.", relay.section))),
             ..ClientError::from(message)
         }
     }
@@ -327,7 +317,7 @@ impl SmtpError {
 
     /// Returns advice if the cause is clear. `message` is the server's answer, or the text of
     /// another error.
-    fn hint(&self, message: &str, relay: &Relay) -> Option<&'static str> {
+    fn hint(&self, message: &str, relay: &Relay) -> Option<Advice<'static>> {
         use SmtpFault::{Garbled, Lost, Silence};
         const USE_TLS: &str =
             r#"it expects TLS from the first byte there: set smtp.security = "tls""#;
@@ -337,7 +327,7 @@ impl SmtpError {
         let is_tls_record = self.message.contains(['\u{15}', '\u{16}']);
         // Otherwise the time for this pass was over, and a longer timeout would not help.
         let is_timeout = contains_any(message, "no answer");
-        Some(match (self.stage, self.cause) {
+        let text = match (self.stage, self.cause) {
             (_, SmtpFault::Tls(fault)) => return advice::tls_advice(fault, relay),
             (_, SmtpFault::Reply(_)) => return self.hint_for_reply(message, relay),
             (Stage::Connect, Lost | Silence) => {
@@ -352,20 +342,17 @@ impl SmtpError {
                 "is that a mail server? check smtp.host and smtp.port"
             }
             (Stage::Tls, Lost) => return advice::tls_advice(TlsFault::NoCommonProtocol, relay),
-            (Stage::Login, Lost) => {
-                "some do so at a wrong login: check smtp.username and the password"
-            }
-            (Stage::Login, Silence) => {
-                "some let a wrong login wait: check smtp.username and the password, or raise smtp.timeout"
-            }
+            (Stage::Login, Lost) => return Some(Advice::CheckLogin(WrongLoginSign::HangUp)),
+            (Stage::Login, Silence) => return Some(Advice::CheckLogin(WrongLoginSign::Silence)),
             (_, Silence) if is_timeout => {
                 "does it take so long over each mail? then raise smtp.timeout"
             }
             _ => return None,
-        })
+        };
+        Some(Advice::Plain(text))
     }
 
-    fn hint_for_reply(&self, message: &str, relay: &Relay) -> Option<&'static str> {
+    fn hint_for_reply(&self, message: &str, relay: &Relay) -> Option<Advice<'static>> {
         let refusal = Refusal {
             stage: self.stage,
             message,
@@ -375,7 +362,7 @@ impl SmtpError {
         let set_name = "set smtp.hello to the name by which the server shall know this machine";
         refusal
             .advice()
-            .or(self.is_about_ehlo_name().then_some(set_name))
+            .or(self.is_about_ehlo_name().then_some(Advice::Plain(set_name)))
     }
 }
 
