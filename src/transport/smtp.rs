@@ -18,6 +18,7 @@ mod reply;
 mod secrets;
 mod stage;
 mod stream;
+mod timeout;
 mod tls;
 
 use std::fmt::Display;

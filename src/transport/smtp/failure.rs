@@ -8,9 +8,10 @@ use super::advice::{self, ACCEPT_ANY, Advice, Refusal, WrongLoginSign, contains_
 use super::reply::Reply;
 use super::secrets::mask_secrets;
 use super::stage::Stage;
+use super::timeout::Timeout;
 use crate::clients::certificates::{TlsFault, classify_tls_error};
 use crate::clients::resolver::STAND_IN_ADVICE;
-use crate::config::{Credential, Login, Relay, Security, TrustPolicy};
+use crate::config::{Login, Relay, Security, TrustPolicy};
 use crate::error::ClientError;
 use crate::monitor::timing::LOGIN_PAUSE;
 use crate::notify::outcome::DeliveryOutcome;
@@ -46,6 +47,8 @@ pub(super) struct SmtpError {
     /// Advice for exactly this failure. If this is `None`, the function `hint` chooses the advice.
     advice: Option<String>,
     offers_login: bool,
+    /// Set if the server was silent for its whole timeout, and not only until the run had to end.
+    has_had_full_timeout: bool,
     /// Set if the address is a remembered one, and TLS has not shown whose it is now.
     pub(super) may_be_other_server: bool,
 }
@@ -58,6 +61,7 @@ impl SmtpError {
             message: message.into(),
             advice: None,
             offers_login: false,
+            has_had_full_timeout: false,
             may_be_other_server: false,
         }
     }
@@ -116,7 +120,10 @@ impl SmtpError {
             UnexpectedEof => {
                 SmtpError::new(stage, SmtpFault::Lost, "the server closed the connection")
             }
-            TimedOut => SmtpError::new(stage, SmtpFault::Silence, error.to_string()),
+            TimedOut => SmtpError {
+                has_had_full_timeout: matches!(Timeout::of(error), Some(Timeout::NoAnswer(_))),
+                ..SmtpError::new(stage, SmtpFault::Silence, error.to_string())
+            },
             InvalidData => SmtpError::new(stage, SmtpFault::Garbled, error.to_string()),
             _ => SmtpError::new(stage, SmtpFault::Lost, strip_os_error_code(error)),
         }
@@ -166,10 +173,8 @@ impl SmtpError {
                 SmtpFault::Reply(..500) => {
                     contains_any(&self.message, "too many|too much|attempts")
                 }
-                // Some servers delay their answer after a wrong password. The text of the error is
-                // then "no answer within ...". Any other text means that petanotify's own time for
-                // mails was over, which says nothing about the login.
-                SmtpFault::Silence => contains_any(&self.message, "no answer"),
+                // Some servers delay their answer after a wrong password.
+                SmtpFault::Silence => self.has_had_full_timeout,
                 SmtpFault::Reply(_) | SmtpFault::Lost | SmtpFault::Garbled => true,
                 _ => false,
             }
@@ -325,8 +330,6 @@ impl SmtpError {
         let is_tls_port = relay.port == Security::Tls.default_port();
         // The bytes 21 and 22 begin a TLS alert and a TLS handshake (RFC 8446, section 5.1).
         let is_tls_record = self.message.contains(['\u{15}', '\u{16}']);
-        // Otherwise the time for this pass was over, and a longer timeout would not help.
-        let is_timeout = contains_any(message, "no answer");
         let text = match (self.stage, self.cause) {
             (_, SmtpFault::Tls(fault)) => return advice::tls_advice(fault, relay),
             (_, SmtpFault::Reply(_)) => return self.hint_for_reply(message, relay),
@@ -344,7 +347,7 @@ impl SmtpError {
             (Stage::Tls, Lost) => return advice::tls_advice(TlsFault::NoCommonProtocol, relay),
             (Stage::Login, Lost) => return Some(Advice::CheckLogin(WrongLoginSign::HangUp)),
             (Stage::Login, Silence) => return Some(Advice::CheckLogin(WrongLoginSign::Silence)),
-            (_, Silence) if is_timeout => {
+            (_, Silence) if self.has_had_full_timeout => {
                 "does it take so long over each mail? then raise smtp.timeout"
             }
             _ => return None,
@@ -424,7 +427,7 @@ mod tests {
     use base64::engine::general_purpose::STANDARD;
 
     use super::*;
-    use crate::config::Secret;
+    use crate::config::{Credential, Secret};
 
     fn login() -> Login {
         Login {
@@ -462,12 +465,16 @@ mod tests {
                 .into_iter()
                 .chain([SmtpFault::Lost, SmtpFault::Silence])
                 .map(|cause| {
-                    match SmtpError::new(stage, cause, "no answer").to_outcome(&Relay::example()) {
+                    let failure = SmtpError {
+                        has_had_full_timeout: cause == SmtpFault::Silence,
+                        ..SmtpError::new(stage, cause, "no answer")
+                    };
+                    match failure.to_outcome(&Relay::example()) {
                         DeliveryOutcome::Sent(_) => 'a',
                         DeliveryOutcome::Refused(_) => 'r',
                         DeliveryOutcome::Deferred(_) => '~',
                         DeliveryOutcome::Unconfirmed(_) => '?',
-                        DeliveryOutcome::TransportDown(cause) if cause.pause.is_zero() => 'd',
+                        DeliveryOutcome::TransportDown(error) if error.pause.is_zero() => 'd',
                         DeliveryOutcome::TransportDown(_) => 'l',
                     }
                 });
@@ -661,9 +668,11 @@ mod tests {
                 port,
                 ..Relay::example()
             };
-            let told = SmtpError::new(stage, cause, words)
-                .to_client_error(&relay)
-                .advice;
+            let failure = SmtpError {
+                has_had_full_timeout: cause == Silence,
+                ..SmtpError::new(stage, cause, words)
+            };
+            let told = failure.to_client_error(&relay).advice;
             assert!(told.unwrap().starts_with(advice), "{stage} {words}");
         }
     }
