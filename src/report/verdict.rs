@@ -3,6 +3,8 @@
 //!
 //! Everybody on the machine may read the verdict, so it contains no address and no error message.
 
+mod summary;
+
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
@@ -10,6 +12,7 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 
+use self::summary::Summary;
 use super::obstacles;
 use super::screen::STALE_AFTER;
 use crate::config::CheckName;
@@ -32,8 +35,6 @@ use crate::wording::summary::{describe_causes, summarize_problems};
 /// NRPE 2 passes on 1,024 bytes, and the performance data must fit as well.
 const MAX_TEXT_CHARS: usize = 300;
 
-const ALL_IS_WELL: &str = "all is well";
-
 /// The numbers are the exit statuses of a plugin.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -49,7 +50,7 @@ pub enum Level {
 pub struct Verdict {
     checked: Timestamp,
     level: Level,
-    text: String,
+    text: Summary,
     performance: Vec<String>,
     #[serde(default, skip_serializing_if = "is_default")]
     is_unsaved: bool,
@@ -133,22 +134,20 @@ impl Verdict {
             Vec::from_iter(effect.or(background)),
         ]
         .concat();
-        if found.is_empty() {
-            let is_off = cluster.checks.is_empty();
-            found.push(
-                if is_off {
-                    "every check is turned off"
-                } else {
-                    ALL_IS_WELL
-                }
-                .to_owned(),
-            );
+        if found.is_empty() && cluster.checks.is_empty() {
+            found.push("every check is turned off".to_owned());
         }
         let name = state.name.as_ref().map(|it| sanitize_name(it) + ": ");
+        let prefix = name.unwrap_or_default();
+        let text = if found.is_empty() {
+            Summary::AllIsWell { prefix }
+        } else {
+            Summary::Findings(prefix + &without_addresses(&found.join("; ")))
+        };
         Some(Verdict {
             checked: last_pass.started,
             level,
-            text: name.unwrap_or_default() + &without_addresses(&found.join("; ")),
+            text,
             performance: performance(state),
             is_unsaved: obstacles.contains(&Obstacle::NotSaved),
         })
@@ -158,10 +157,7 @@ impl Verdict {
     pub(crate) fn with_unsaved_state(mut self) -> Verdict {
         if !std::mem::replace(&mut self.is_unsaved, true) {
             let warning = obstacles::describe(&[Obstacle::NotSaved].into(), "").unwrap_or_default();
-            self.text = match self.text.strip_suffix(ALL_IS_WELL) {
-                Some(name) => format!("{name}{warning}"),
-                None => format!("{}; {warning}", self.text),
-            };
+            self.text = self.text.and(&warning);
         }
         if self.level == Level::Ok {
             self.level = Level::Warning;
@@ -190,7 +186,7 @@ impl Verdict {
         let performance = [self.performance.clone(), vec![own]].concat();
         (
             self.level,
-            plugin_line(self.level, &self.text, &performance),
+            plugin_line(self.level, &self.text.to_string(), &performance),
         )
     }
 }
