@@ -3,6 +3,7 @@
 pub mod entity;
 pub mod filling;
 pub(crate) mod finding;
+pub(crate) mod gateway_count;
 pub mod incident;
 pub(crate) mod iscsi_fault;
 pub(crate) mod osd_cause;
