@@ -7,6 +7,7 @@ pub(crate) mod gateway_count;
 pub mod incident;
 pub(crate) mod iscsi_fault;
 pub(crate) mod osd_cause;
+pub(crate) mod own_fault;
 pub mod problem;
 pub mod silence;
 pub mod usage;

@@ -14,11 +14,12 @@ use crate::monitor::assessment::{Assessment, Reason};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::harm::HarmLevel;
-use crate::monitor::problems::entity::{Entity, Name, last_week_name};
+use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::filling::Filling;
 use crate::monitor::problems::finding::Finding;
 use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::iscsi_fault::IscsiFault;
+use crate::monitor::problems::own_fault::OwnFault;
 use crate::monitor::problems::problem::{Problem, ProblemDetail};
 use crate::monitor::timing::SAME_FAILURE_WINDOW;
 use crate::monitor::{Category, age, codes};
@@ -592,7 +593,12 @@ pub(crate) fn is_included(entity: &Entity, entities: &[ProblemRef<'_>]) -> bool 
         Entity::Health(code) => codes::worse_than(&code.0)
             .iter()
             .any(|worse| is_there(Entity::Health((*worse).into()))),
-        Entity::Contact(name) => is_there(Entity::Contact(last_week_name(name))),
+        Entity::Contact(name) => match OwnFault::from_name(&name.0) {
+            Some(OwnFault::Secret { server }) => {
+                is_there(OwnFault::SecretInLastWeek { server }.into())
+            }
+            _ => false,
+        },
         Entity::Storage
         | Entity::Class(_)
         | Entity::Full

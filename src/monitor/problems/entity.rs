@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::config::CheckName;
 use crate::facts::{GatewayKind, OsdId};
 use crate::monitor::codes::{OSD_NEVER_STARTED, RECENT_CRASH};
+use crate::monitor::problems::own_fault::OwnFault;
 use crate::monitor::{Category, Topic};
 use crate::text::natural_cmp;
 
@@ -243,20 +244,25 @@ impl Entity {
         self.category().topic()
     }
 
-    pub(crate) fn is_client_secret(&self) -> bool {
-        matches!(self, Entity::Contact(name) if name.0.contains(SECRET))
-    }
-
-    /// Returns petanotify's own service on this node.
-    pub(crate) fn service_on(node: &str) -> Entity {
-        Entity::Contact(format!("{SERVICE_ON}{node}").into())
-    }
-
-    /// The inverse of [`Entity::service_on`].
-    pub(crate) fn service_node(&self) -> Option<Name> {
+    fn own_fault(&self) -> Option<OwnFault<'_>> {
         match self {
-            Entity::Contact(name) => name.0.strip_prefix(SERVICE_ON).map(Name::from),
+            Entity::Contact(name) => OwnFault::from_name(&name.0),
             _ => None,
+        }
+    }
+
+    pub(crate) fn is_client_secret(&self) -> bool {
+        matches!(
+            self.own_fault(),
+            Some(OwnFault::Secret { .. } | OwnFault::SecretInLastWeek { .. })
+        )
+    }
+
+    /// Returns the node if this is petanotify's own service.
+    pub(crate) fn service_node(&self) -> Option<Name> {
+        match self.own_fault()? {
+            OwnFault::Service { node } => Some(node.into()),
+            OwnFault::Secret { .. } | OwnFault::SecretInLastWeek { .. } => None,
         }
     }
 
@@ -388,19 +394,10 @@ impl Entity {
     }
 }
 
-const SERVICE_ON: &str = "petanotify.service on ";
-
-const SECRET: &str = ", client secret";
-
-pub(crate) fn client_secret_name(place: &str) -> Name {
-    format!("{place}{SECRET}").into()
-}
-
-/// Returns the name of the second warning about an OAuth client secret that expires soon.
-/// Administrators get this warning in the last week. With the name of the first warning, it would
-/// not cause another mail.
-pub(crate) fn last_week_name(secret: &Name) -> Name {
-    format!("{}, last week", secret.0).into()
+impl From<OwnFault<'_>> for Entity {
+    fn from(fault: OwnFault<'_>) -> Self {
+        Entity::Contact(fault.to_string().into())
+    }
 }
 
 /// What an [`Entity::Contact`] stands for.
