@@ -435,6 +435,14 @@ impl DiskLocation {
     pub(crate) fn osd(&self) -> Option<&String> {
         self.daemons.iter().find(|name| name.starts_with("osd."))
     }
+
+    /// Returns the words of a displayed location, among them its hosts and daemons. The state stores
+    /// only that text for a worn or damaged disk.
+    pub(crate) fn words(displayed: &str) -> impl Iterator<Item = &str> {
+        displayed
+            .split([' ', '(', ')', ','])
+            .filter(|it| !it.is_empty())
+    }
 }
 
 /// Shows, for example, `sdb on node3 (osd.4)`.
@@ -523,4 +531,21 @@ pub enum Absence {
     /// 72 h after it failed.
     #[serde(alias = "renamed")]
     Missing,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn location_of_a_disk_keeps_its_stored_text() {
+        let location = DiskLocation {
+            places: vec!["sdb on node3".to_owned()],
+            daemons: vec!["osd.4".to_owned(), "osd.5".to_owned()],
+            ..DiskLocation::default()
+        };
+        let stored = location.to_string();
+        assert_eq!(stored, "sdb on node3 (osd.4, osd.5)");
+        assert!(DiskLocation::words(&stored).eq(["sdb", "on", "node3", "osd.4", "osd.5"]));
+    }
 }

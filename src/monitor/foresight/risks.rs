@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::services::ServiceKind;
 use crate::config::{CheckName, Hosts};
-use crate::facts::{Counts, Flag, OsdId, Part};
+use crate::facts::{Counts, DiskLocation, Flag, OsdId, Part};
 use crate::monitor::diagnosis::room::Shortage;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::silence::Silence;
@@ -225,7 +225,7 @@ impl Risk {
 
 /// `place` is, for example, `sdb on node3 (osd.4)`.
 pub(crate) fn is_disk_silenced(place: &str, silences: &[Silence], hosts: &Hosts) -> bool {
-    let (check, mut words) = (CheckName::Health, place.split([' ', '(', ')', ',']));
+    let (check, mut words) = (CheckName::Health, DiskLocation::words(place));
     words.any(|it| is_named(it, check, silences, hosts))
         || silences.iter().any(|it| it.scope.covers_check(check))
 }
