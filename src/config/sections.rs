@@ -266,10 +266,7 @@ fn build_maintenance(raw: &mut RawSettings) -> Vec<MaintenanceWindow> {
     for (section, line) in raw.repeated("maintenance") {
         let [hours, nodes] =
             [key!("maintenance.hours"), key!("maintenance.nodes")].map(|it| it.of(&section));
-        let has_mistake = raw
-            .errors
-            .iter()
-            .any(|it| it.contains(&format!("{section}.")));
+        let has_mistake = raw.has_faulty_key(&section);
         let parsed = raw.text(&hours).and_then(|it| it.parse().ok());
         let names: Vec<String> = raw.value(&nodes);
         let is_blank = names.is_empty() && raw.empty.contains_key(&*nodes);
