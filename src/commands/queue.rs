@@ -227,19 +227,19 @@ pub(crate) fn flush(context: &Context, format: OutputFormat) -> Result<Completio
     let mut messages = Vec::new();
     for (mail, subject) in &tried {
         let left = queue.get(&mail.id);
-        let outcome = match left {
-            None if sent.contains(&mail.id) => "sent",
-            Some(left) if left.attempts > mail.attempts => "failed",
+        let (outcome, label) = match left {
+            None if sent.contains(&mail.id) => ("sent", "sent"),
+            Some(left) if left.attempts > mail.attempts => ("failed", "failed"),
             // The mail was not tried: there was no mail server, no recipient or no time left, or a
             // user dropped or silenced the mail meanwhile.
-            None | Some(_) => "not tried",
+            None | Some(_) => ("not_tried", "not tried"),
         };
-        lines += &format_line(context, outcome, mail, subject);
+        lines += &format_line(context, label, mail, subject);
         messages.push(json!({
             "id": mail.id.to_string(),
             "to": mail.to,
             "subject": subject,
-            "outcome": outcome.replace(' ', "_"),
+            "outcome": outcome,
             "attempts": left.map_or(mail.attempts.saturating_add(1), |left| left.attempts),
             "last_error": left.and_then(|left| left.last_error.as_ref()),
         }));

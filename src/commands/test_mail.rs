@@ -176,7 +176,7 @@ fn send_all(
         {
             resolve_page(context, transport.as_mut(), &theirs, to);
         }
-        mails.push(json!({"to": to.to_string(), "outcome": word.replace(' ', "_"), "answer": answer, "checks": test.checks_for(to)}));
+        mails.push(json!({"to": to.to_string(), "outcome": outcome.json_name(), "answer": answer, "checks": test.checks_for(to)}));
     }
     let is_any_taken = mails.iter().any(|mail| mail["outcome"] == "accepted");
     if is_any_taken && channel.is_on_this_machine() && !options.format.json {

@@ -57,6 +57,16 @@ impl DeliveryOutcome {
             DeliveryOutcome::TransportDown(_) => "not sent",
         }
     }
+
+    /// Returns the value in JSON output, which scripts rely on.
+    pub(crate) fn json_name(&self) -> &'static str {
+        match self {
+            DeliveryOutcome::Sent(_) => "accepted",
+            DeliveryOutcome::Refused(_) => "refused",
+            DeliveryOutcome::Deferred(_) | DeliveryOutcome::Unconfirmed(_) => "deferred",
+            DeliveryOutcome::TransportDown(_) => "not_sent",
+        }
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
