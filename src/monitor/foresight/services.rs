@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::Starting;
 use super::machines::{MachineId, Machines};
 use crate::config::CheckName;
-use crate::facts::{Gateway, GatewayKind, Part, Presence, Rank, Survey};
+use crate::facts::{Gateway, GatewayKind, NfsEndpoint, Part, Presence, Rank, Survey};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::majority;
 use crate::monitor::memory::gateways::Zone;
@@ -206,14 +206,14 @@ pub(super) fn find(survey: &Survey, cluster: &Cluster, machines: &mut Machines) 
         .services
         .values()
         .flatten()
-        .flat_map(|it| &it.host);
+        .filter_map(NfsEndpoint::server_host);
     let of_daemons = survey.places.iter().flat_map(BTreeMap::values);
     machines.add_all(
         nodes
             .chain(of_daemons)
             .chain(of_gateways)
-            .chain(of_nfs)
-            .map(String::as_str),
+            .map(String::as_str)
+            .chain(of_nfs),
     );
     let mut services = of_consul(survey, machines);
     services.extend(gateways(survey, cluster, machines));

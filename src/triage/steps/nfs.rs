@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 use super::list::{Context, StepList};
 use crate::facts::{Gateway, GatewayKind};
 use crate::monitor::cluster::Cluster;
-use crate::monitor::memory::nfs::{NfsService, NfsServices, NfsStatus};
+use crate::monitor::memory::nfs::{MissingPart, NfsService, NfsServices, NfsStatus};
 use crate::monitor::problems::entity::Name;
 use crate::text::is_same_machine;
 use crate::triage::action::{Action, Step};
@@ -43,26 +43,32 @@ impl<'a> Faults<'a> {
     }
 
     fn add(&mut self, name: &'a Name, service: &NfsService, startable: &[&Gateway]) {
-        let is_a_server_silent = service.missing.iter().any(|it| it.gateway.host.is_some());
+        let is_a_server_silent = service
+            .missing
+            .iter()
+            .any(|it| matches!(it.part(), MissingPart::Server { .. }));
         for daemon in service
             .missing
             .iter()
             .filter(|it| startable.contains(&&it.gateway))
         {
-            let host = daemon.gateway.host.as_ref().map(Name::from);
-            match (daemon.address, host) {
-                (None, _) => self.without_server.push(name.clone()),
-                (Some(address), _) if daemon.is_unreachable => {
+            match daemon.part() {
+                MissingPart::NoServerListed => self.without_server.push(name.clone()),
+                MissingPart::Server { address, .. } | MissingPart::Ingress { address }
+                    if daemon.is_unreachable =>
+                {
                     self.unreachable.push((daemon.gateway.clone(), address));
                 }
-                (Some(_), Some(host)) => {
+                MissingPart::Server { host, .. } => {
                     self.returned_hosts
-                        .extend(daemon.is_host_offline.then(|| host.clone()));
-                    self.servers.push((name, host));
+                        .extend(daemon.is_host_offline.then(|| Name::from(host)));
+                    self.servers.push((name, host.into()));
                 }
                 // haproxy may have passed this node's call to the silent server.
-                (Some(_), None) if is_a_server_silent => self.is_ingress_in_doubt = true,
-                (Some(_), None) => self.ingresses.push(name),
+                MissingPart::Ingress { .. } if is_a_server_silent => {
+                    self.is_ingress_in_doubt = true
+                }
+                MissingPart::Ingress { .. } => self.ingresses.push(name),
             }
         }
     }
@@ -162,12 +168,7 @@ fn hits_others(nfs: &NfsServices, service: &Name, host: &Name) -> bool {
     matching.any(|(_, other)| {
         let mut on_host = other
             .servers()
-            .filter(|it| it.host.as_ref() == Some(&host.0));
-        on_host.any(|server| {
-            other
-                .missing
-                .iter()
-                .all(|it| it.address != Some(server.address))
-        })
+            .filter(|it| it.server_host() == Some(&host.0));
+        on_host.any(|server| other.missing.iter().all(|it| !it.is_at(server)))
     })
 }

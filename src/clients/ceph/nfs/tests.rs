@@ -16,8 +16,7 @@ fn parse_services(printed: &[u8], known: &NfsList) -> anyhow::Result<NfsList> {
 fn recorded_answers_give_servers_virtual_addresses_and_offline_hosts() {
     let services = parse_services(SERVICES, &NfsList::new()).unwrap();
     let shown = |name: &str| {
-        let show =
-            |it: &NfsEndpoint| format!("{}@{}", it.host.as_deref().unwrap_or(""), it.address);
+        let show = |it: &NfsEndpoint| format!("{}@{}", it.server_host().unwrap_or(""), it.address);
         services[name]
             .iter()
             .map(show)

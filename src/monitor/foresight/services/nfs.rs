@@ -21,7 +21,7 @@ impl SignOfLife {
     fn choose(survey: &Survey, endpoints: &[NfsEndpoint], known: Option<&NfsService>) -> Self {
         let answers = |it: &NfsEndpoint| survey.nfs.reply(it) == NfsReply::Answered;
         let can_judge = |it: &NfsService| it.has_server_answered() || it.status == NfsStatus::Lost;
-        if endpoints.iter().any(|it| it.host.is_some() && answers(it)) {
+        if endpoints.iter().any(|it| it.is_server() && answers(it)) {
             SignOfLife::Answer
         } else if known.is_some_and(can_judge) {
             SignOfLife::NoSignOfFailure
@@ -48,7 +48,9 @@ pub(super) fn find(survey: &Survey, known: &NfsServices, machines: &mut Machines
         // In the mode keepalive-only, servers share an address, and any one may be answering there.
         let mut by_address = BTreeMap::new();
         for server in endpoints {
-            let Some(host) = &server.host else { continue };
+            let Some(host) = server.server_host() else {
+                continue;
+            };
             let member = by_address
                 .entry(server.address)
                 .or_insert_with(|| Member::new(&format!("nfs.{name} on {host}"), None, false));
