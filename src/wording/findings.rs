@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::phrases::{count_and_list, list_first, list_osds_on_hosts, quote_word};
+use super::phrases::{count_and_list, list_first, list_osds_on_hosts, list_zones, quote_word};
 use super::selector::Selector as _;
 use crate::facts::{Gateway, GatewayKind};
 use crate::i18n::Catalog;
@@ -241,14 +241,6 @@ pub(super) fn name_gateway_service(catalog: &Catalog, subject: &Name) -> String 
         ),
         Some(zone) => name_gateways(catalog, kind, 1, &[&zone.into()]),
     }
-}
-
-pub(super) fn list_zones(catalog: &Catalog, zones: &[&Name]) -> String {
-    list_first(
-        catalog,
-        zones.iter().map(|it| quote_word(catalog, it)),
-        MAX_NAMES,
-    )
 }
 
 /// Returns, for example, `s3.a on node1 and s3.b on node2`.

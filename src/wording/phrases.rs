@@ -356,6 +356,16 @@ pub(crate) fn quote_word(catalog: &Catalog, name: impl ToString) -> String {
     }
 }
 
+/// Lists zones of gateways, or NFS services.
+pub(super) fn list_zones(catalog: &Catalog, zones: &[&Name]) -> String {
+    const MAX_ZONES: usize = 3;
+    list_first(
+        catalog,
+        zones.iter().map(|it| quote_word(catalog, it)),
+        MAX_ZONES,
+    )
+}
+
 pub(crate) fn check_name(catalog: &Catalog, check: CheckName) -> String {
     tr!(catalog, "check", check = check.as_str())
 }

@@ -1,5 +1,7 @@
 //! The layout of `src/` keeps the rules that `lib.rs`, `monitor.rs`, `triage.rs` and `mail.rs` state.
 
+mod circles;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 
