@@ -4,7 +4,29 @@
 use std::collections::{BTreeSet, HashMap};
 use std::net::IpAddr;
 
-use super::{machine_name, strip_device_class};
+fn short_name(name: &str) -> &str {
+    if name.parse::<IpAddr>().is_ok() {
+        return name;
+    }
+    name.split_once('.').map_or(name, |(short, _)| short)
+}
+
+/// Returns a host name in lower case and without its domain. Different machines may share it, so
+/// compare names with [`is_same_machine`].
+pub(crate) fn machine_name(name: &str) -> String {
+    short_name(name).to_lowercase()
+}
+
+/// Removes the device class from the name of a CRUSH host: `node1-ssd` becomes `node1`.
+///
+/// Before Ceph 12, a machine with SSDs and hard disks had to be two hosts in the CRUSH map. Many
+/// clusters still have both (Ceph's manual, CRUSH Maps, Migrating from a legacy SSD rule to device
+/// classes).
+pub(crate) fn strip_device_class(host: &str) -> &str {
+    let classes = ["-ssd", "-hdd", "-nvme"];
+    let short = classes.iter().find_map(|class| host.strip_suffix(class));
+    short.unwrap_or(host)
+}
 
 fn normalize(name: &str) -> String {
     match name.parse::<IpAddr>() {
