@@ -52,11 +52,16 @@ struct Series {
     /// The number of histories, unless `HISTORIES` is set in the environment.
     default_seeds: u64,
     draw: fn(u64) -> Story,
-    known: KnownFaults,
+    product_faults: KnownFaults,
+    judge_errors: KnownFaults,
     must_settle: bool,
 }
 
 impl Series {
+    fn known(&self) -> impl Iterator<Item = &(u64, &'static str, usize)> {
+        self.product_faults.iter().chain(self.judge_errors)
+    }
+
     /// Returns whether [`known_faults`] has every finding of this seed.
     fn is_pinned(&self, seed: u64) -> bool {
         seed < self.default_seeds || SOAK_SEEDS.contains(&seed)
@@ -112,7 +117,7 @@ fn assert_only_rare_known_faults(series: &Series, stories: &[(u64, BTreeSet<Stri
         if !known.contains(kind) {
             return true;
         }
-        let pinned = series.known.iter().filter(|(_, it, _)| it == kind).count();
+        let pinned = series.known().filter(|(_, it, _)| it == kind).count();
         // So few pins give only a rough rate, and a short run needs room for chance.
         let ceiling = 2 * (pinned + 1) * played / pinned_seeds + 2;
         println!("known fault in {count} of {played} stories, at most {ceiling}: {kind}");
@@ -131,7 +136,7 @@ fn judge_histories(series: &Series) {
             return Err(vec![story.to_string(), complaint.to_owned()]);
         }
         let mut findings = account.findings;
-        for (_, kind, pinned) in series.known.iter().filter(|(it, ..)| *it == seed) {
+        for (_, kind, pinned) in series.known().filter(|(it, ..)| *it == seed) {
             let count = findings.remove(*kind).map_or(0, |it| it.count);
             if count != *pinned {
                 let complaint = format!("a known fault occurs {count} times, not {pinned}: {kind}");
@@ -173,7 +178,8 @@ fn answers_and_times_are_true_and_stay_true() {
         name: "normal",
         default_seeds: 200,
         draw: Story::draw,
-        known: known_faults::IN_HISTORIES,
+        product_faults: known_faults::IN_HISTORIES,
+        judge_errors: known_faults::JUDGE_ERRORS,
         must_settle: false,
     });
 }
@@ -184,7 +190,8 @@ fn restless_cluster_leaves_no_recipient_misinformed() {
         name: "restless",
         default_seeds: 100,
         draw: Story::draw_restless,
-        known: known_faults::IN_RESTLESS_HISTORIES,
+        product_faults: known_faults::IN_RESTLESS_HISTORIES,
+        judge_errors: &[],
         must_settle: true,
     });
 }

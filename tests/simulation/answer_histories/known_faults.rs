@@ -1,7 +1,7 @@
-//! The stories in which petanotify is known to break its rules. Each must have exactly these
-//! findings, exactly so often, so a fix has to delete its entries. Among the default seeds and those
-//! of `tests/soak`, no entry excuses another story. With other seeds, these kinds only have to stay
-//! rare. The explanations are model-labelled.
+//! The stories in which petanotify is known to break its rules, and those in which the judge errs.
+//! Each must have exactly these findings, exactly so often, so a fix has to delete its entries.
+//! Among the default seeds and those of `tests/soak`, no entry excuses another story. With other
+//! seeds, these kinds only have to stay rare. The explanations are model-labelled.
 
 use std::collections::BTreeSet;
 
@@ -15,6 +15,17 @@ const COMFORT: &str = "promise 3: comfort without knowledge";
 const OTHER_THREAD: &str = "promise 5: what is back begins another thread";
 const UNREADABLE: &str = "this test cannot read the line";
 
+/// Errors of the judge: their cure belongs in this test. The restless histories have none.
+pub(super) const JUDGE_ERRORS: KnownFaults = &[
+    // A quota overlaps with nearfull OSDs, so one line has the times of only one of them, and the
+    // judge takes both for one problem.
+    (205, "not its own begin (NearlyFull)", 3),
+    (205, "not its own duration (Full)", 2),
+    (512, "not its own begin (NearlyFull)", 1),
+    (512, "not its own end (Full)", 2),
+];
+
+/// Faults of petanotify.
 pub(super) const IN_HISTORIES: KnownFaults = &[
     // The all-clear to a recipient of critical alerts repeats "Solved" of the mail before it.
     (9, END_AGAIN, 1),
@@ -22,12 +33,6 @@ pub(super) const IN_HISTORIES: KnownFaults = &[
     (419, END_AGAIN, 1),
     (437, END_AGAIN, 1),
     (467, END_AGAIN, 1),
-    // A quota overlaps with nearfull OSDs, so one line has the times of only one of them, and the
-    // judge takes both for one problem.
-    (205, "not its own begin (NearlyFull)", 3),
-    (205, "not its own duration (Full)", 2),
-    (512, "not its own begin (NearlyFull)", 1),
-    (512, "not its own end (Full)", 2),
     // A harm that keeps returning waits up to 10 minutes if the last mail was urgent about another.
     (393, "promise 1: no urgent mail says NoMonitor", 11),
     (563, "promise 1: no urgent mail says Blocked", 15),
@@ -41,6 +46,7 @@ pub(super) const IN_HISTORIES: KnownFaults = &[
     (535, "a mail reports nothing", 1),
 ];
 
+/// Faults of petanotify.
 pub(super) const IN_RESTLESS_HISTORIES: KnownFaults = &[
     // The first pass without a monitor sends a calm mail about a hang that has just ended.
     (38, COMFORT, 1),
@@ -89,7 +95,9 @@ pub(super) const IN_RESTLESS_HISTORIES: KnownFaults = &[
 /// The kinds that only have to stay rare with new seeds. Only its seed excuses a missing urgent
 /// mail or call, and an unreadable line could be any fault.
 pub(super) fn kinds() -> BTreeSet<&'static str> {
-    let all = IN_HISTORIES.iter().chain(IN_RESTLESS_HISTORIES);
+    let all = [JUDGE_ERRORS, IN_HISTORIES, IN_RESTLESS_HISTORIES]
+        .into_iter()
+        .flatten();
     let kinds = all.map(|(_, kind, _)| *kind);
     kinds
         .filter(|kind| {
