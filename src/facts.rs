@@ -513,14 +513,14 @@ pub struct Membership {
 #[serde(rename_all = "lowercase")]
 pub enum Presence {
     Alive,
-    Down(Absence),
+    Down(NodeDownReason),
 }
 
 /// Why a node does not count as alive. Keep the variants in this order: if Consul lists several
 /// members with the same name, petanotify uses the state that comes first here.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Absence {
+pub enum NodeDownReason {
     /// Consul lost contact with the node, because it crashed, was powered off or was cut off
     /// (member status 4).
     Failed,

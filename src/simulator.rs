@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
 
-use crate::facts::{Absence, Domain, HealthCheck, OsdId, Presence};
+use crate::facts::{Domain, HealthCheck, NodeDownReason, OsdId, Presence};
 
 /// Ceph marks an OSD out when it has been down for this long (`mon_osd_down_out_interval`).
 pub const OUT_AFTER: SignedDuration = SignedDuration::from_mins(10);
@@ -163,7 +163,7 @@ impl SimulatedCluster {
 
     /// Lets a machine die with all that runs on it. Ceph and Consul notice that at once.
     pub(crate) fn power_off(&mut self, machine: usize) {
-        self.machines[machine].presence = Presence::Down(Absence::Failed);
+        self.machines[machine].presence = Presence::Down(NodeDownReason::Failed);
         for id in self.osds_on(Some(machine)) {
             self.stop_osd(id, FailureCause::Silence);
         }

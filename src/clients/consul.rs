@@ -23,7 +23,7 @@ use ureq::http::{Method, StatusCode};
 use crate::clients::http::percent_encode;
 use crate::config;
 use crate::facts::kv::KvEntry;
-use crate::facts::{Absence, Membership, Presence};
+use crate::facts::{Membership, NodeDownReason, Presence};
 use crate::logging::Log;
 use crate::simulator::SimulatedCluster;
 
@@ -128,7 +128,7 @@ impl Agent {
         let missing: Vec<String> = found
             .nodes
             .iter()
-            .filter(|(_, is)| **is == Presence::Down(Absence::Missing))
+            .filter(|(_, is)| **is == Presence::Down(NodeDownReason::Missing))
             .map(|(name, _)| name.clone())
             .collect();
         for name in self.names_hidden_by_acl("node", &missing, log) {

@@ -4,7 +4,7 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde_json::{Value, json};
 
 use super::{Machine, SimulatedCluster};
-use crate::facts::{Absence, Presence};
+use crate::facts::{NodeDownReason, Presence};
 
 impl SimulatedCluster {
     /// Returns the answer to a GET request for a path without its query; `None` stands for the
@@ -23,10 +23,10 @@ fn member(machine: &Machine) -> Option<Value> {
     // The values of `serf.MemberStatus`.
     let status = match machine.presence {
         Presence::Alive => 1,
-        Presence::Down(Absence::Leaving) => 2,
-        Presence::Down(Absence::Left) => 3,
-        Presence::Down(Absence::Failed) => 4,
-        Presence::Down(Absence::Missing) => return None,
+        Presence::Down(NodeDownReason::Leaving) => 2,
+        Presence::Down(NodeDownReason::Left) => 3,
+        Presence::Down(NodeDownReason::Failed) => 4,
+        Presence::Down(NodeDownReason::Missing) => return None,
     };
     let role = if machine.is_server { "consul" } else { "node" };
     Some(json!({"Name": machine.node, "Status": status, "Tags": {"dc": "petasan", "role": role}}))

@@ -9,22 +9,22 @@ use jiff::tz::TimeZone;
 use lettre::Address;
 use lettre::message::Mailbox;
 
-use petanotify::config::{Checks, HealthRules, Hold, Language, Notify, Recipient, HealthScope};
+use petanotify::config::{Checks, HealthRules, HealthScope, Hold, Language, Notify, Recipient};
 use petanotify::facts::{
-    Absence, DownOsd, Health, HealthCheck, HealthSeverity, Membership, OsdId, OsdTree, Presence,
-    Usage,
+    DownOsd, Health, HealthCheck, HealthSeverity, Membership, NodeDownReason, OsdId, OsdTree,
+    Presence, Usage,
 };
-use petanotify::wording::summary::summarize_check;
 use petanotify::i18n::Catalog;
-use petanotify::mail::{Composer, Notification, SenderSettings, MailSource};
-use petanotify::monitor::evaluation::Observations;
-use petanotify::monitor::problems::problem::ProblemDetail;
-use petanotify::monitor::problems::entity::Entity;
+use petanotify::mail::{Composer, MailSource, Notification, SenderSettings};
 use petanotify::monitor::Category;
+use petanotify::monitor::evaluation::Observations;
+use petanotify::monitor::problems::entity::Entity;
+use petanotify::monitor::problems::problem::ProblemDetail;
 use petanotify::notify::queue::QueuedMail;
 use petanotify::playback::{Attempt, PlayedPass};
 use petanotify::report::metrics::{self, Counters};
 use petanotify::state::{self, LastPass, State};
+use petanotify::wording::summary::summarize_check;
 
 /// A file system in memory, so that a sync costs nothing.
 pub const MEMORY: &str = "/dev/shm";
@@ -43,7 +43,8 @@ pub fn recipient() -> Recipient {
     Recipient::with_all_checks("ops@example.org".parse().expect("an address"))
 }
 
-static WORDS: LazyLock<Arc<Catalog>> = LazyLock::new(|| Arc::new(Catalog::builtin(Language::English)));
+static WORDS: LazyLock<Arc<Catalog>> =
+    LazyLock::new(|| Arc::new(Catalog::builtin(Language::English)));
 
 pub fn sender(from: Mailbox) -> SenderSettings {
     SenderSettings {
@@ -51,7 +52,9 @@ pub fn sender(from: Mailbox) -> SenderSettings {
         zone: TimeZone::UTC,
         node: "node1".to_owned(),
         html: true,
-        link: None, standby_for: None, is_misconfigured: false,
+        link: None,
+        standby_for: None,
+        is_misconfigured: false,
         is_on_petasan: true,
         catalog: Arc::clone(&WORDS),
     }
@@ -188,7 +191,7 @@ pub fn all_up(state: &State) -> Observations {
 /// Returns what a pass sees if all problems last, more nodes and OSDs are down, and the storage is
 /// nearly full.
 pub fn more_down(state: &State) -> Observations {
-    let gone = Presence::Down(Absence::Failed);
+    let gone = Presence::Down(NodeDownReason::Failed);
     let nodes = known(state, Category::Nodes).map(|(node, _)| (node.key().0, gone));
     let mut nodes: BTreeMap<String, Presence> = nodes.collect();
     nodes.insert("node1".to_owned(), Presence::Alive);

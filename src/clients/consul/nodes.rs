@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::NodeKeys;
-use crate::facts::{Absence, Membership, Presence};
+use crate::facts::{Membership, NodeDownReason, Presence};
 use crate::text::is_same_machine;
 
 /// All members that the Consul agent knows, as returned by `GET /v1/agent/members`.
@@ -43,7 +43,7 @@ impl Members {
             .filter(|(other, _)| is_same_machine(other, name))
             .map(|(_, presence)| *presence)
             .min();
-        presence.unwrap_or(Presence::Down(Absence::Missing))
+        presence.unwrap_or(Presence::Down(NodeDownReason::Missing))
     }
 }
 
@@ -63,10 +63,10 @@ impl From<Option<Vec<Member>>> for Members {
             // (github.com/hashicorp/serf) to watch its members.
             let presence = match member.status {
                 1 => Presence::Alive,
-                2 => Presence::Down(Absence::Leaving),
-                3 => Presence::Down(Absence::Left),
-                4 => Presence::Down(Absence::Failed),
-                _ => Presence::Down(Absence::Missing),
+                2 => Presence::Down(NodeDownReason::Leaving),
+                3 => Presence::Down(NodeDownReason::Left),
+                4 => Presence::Down(NodeDownReason::Failed),
+                _ => Presence::Down(NodeDownReason::Missing),
             };
             let known = members.presence.entry(member.name).or_insert(presence);
             *known = presence.min(*known);
@@ -96,7 +96,7 @@ pub fn membership(prefix: &str, keys: &NodeKeys, members: &Members) -> Membershi
             .iter()
             .map(ToString::to_string)
             .filter(|address| !members.addresses.contains(address))
-            .map(|address| (address, Presence::Down(Absence::Missing)));
+            .map(|address| (address, Presence::Down(NodeDownReason::Missing)));
         membership.leaderless = Some(servers.chain(others).collect());
     }
     if let Some(reason) = &keys.unread {
@@ -124,7 +124,9 @@ pub fn membership(prefix: &str, keys: &NodeKeys, members: &Members) -> Membershi
     let servers = members.servers.iter();
     membership.servers = servers
         .map(|name| (name.clone(), members.presence_of(name)))
-        .filter(|(name, presence)| *presence != Presence::Down(Absence::Left) || is_node(name))
+        .filter(|(name, presence)| {
+            *presence != Presence::Down(NodeDownReason::Left) || is_node(name)
+        })
         .collect();
     membership
 }

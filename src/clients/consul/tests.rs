@@ -15,7 +15,7 @@ use serde::de::DeserializeOwned;
 use super::*;
 use crate::clients::short_timeout::with_short_timeout;
 use crate::error::from_anyhow;
-use crate::facts::Absence;
+use crate::facts::NodeDownReason;
 use crate::logging::Priority;
 
 const NODES: &str = "PetaSAN/Nodes/";
@@ -84,9 +84,12 @@ fn recorded_answers_say_who_is_alive() {
         (ALL_ALIVE, &[][..]),
         (
             NODE4_LEFT,
-            &[("node4", Absence::Left), ("node5", Absence::Failed)],
+            &[
+                ("node4", NodeDownReason::Left),
+                ("node5", NodeDownReason::Failed),
+            ],
         ),
-        (NODE5_FAILED, &[("node5", Absence::Failed)]),
+        (NODE5_FAILED, &[("node5", NodeDownReason::Failed)]),
     ] {
         let members = parsed::<Members>(recorded);
         assert_eq!(members.datacenter.as_deref(), Some("petasan"));
@@ -107,7 +110,7 @@ fn recorded_answers_say_who_is_alive() {
 #[test]
 fn servers_are_reported_where_they_have_no_leader() {
     let mut members = parsed::<Members>(NODE5_FAILED);
-    let failed = Presence::Down(Absence::Failed);
+    let failed = Presence::Down(NodeDownReason::Failed);
     members.presence.insert("node2".to_owned(), failed);
     let keys = NodeKeys {
         leaderless: true,
@@ -125,7 +128,7 @@ fn servers_are_reported_where_they_have_no_leader() {
 
 #[test]
 fn duplicate_members_resolve_to_the_most_significant() {
-    use Absence::{Failed, Leaving, Left, Missing};
+    use NodeDownReason::{Failed, Leaving, Left, Missing};
     for (states, presence) in [
         (&[4, 1][..], Presence::Alive),
         (&[1, 4], Presence::Alive),
@@ -167,7 +170,7 @@ fn names_may_differ_in_domain_and_case_alone() {
             ..Members::default()
         },
     );
-    let missing = Presence::Down(Absence::Missing);
+    let missing = Presence::Down(NodeDownReason::Missing);
     assert_eq!(
         membership.nodes,
         BTreeMap::from([
@@ -676,7 +679,7 @@ fn server_that_never_heard_a_leader_still_knows_the_servers() {
             let member =
                 r#"[{"Name":"node1","Addr":"10.0.0.1","Status":1,"Tags":{"role":"consul"}}]"#;
             let found = membership(NODES, &of_hasty, &parsed(member.as_bytes()));
-            let missing = Presence::Down(Absence::Missing);
+            let missing = Presence::Down(NodeDownReason::Missing);
             let servers = [
                 ("10.0.0.2", missing),
                 ("fd00::3", missing),

@@ -11,7 +11,7 @@ use rand_xoshiro::rand_core::{Rng as _, SeedableRng as _};
 use super::play::{Play, at, sender};
 use super::{PLAYED, composed};
 use crate::config::{CheckName, Language};
-use crate::facts::{Absence, Domain, HealthSeverity, Presence};
+use crate::facts::{Domain, HealthSeverity, NodeDownReason, Presence};
 use crate::i18n::message_variables;
 use crate::i18n::{Catalog, builtin_source, find_mistakes};
 use crate::mail::alert::Alert;
@@ -107,7 +107,7 @@ impl Names {
 
     fn change(&mut self, mut play: Play) -> Play {
         for is in play.nodes.values_mut() {
-            *is = [Presence::Alive, Presence::Down(Absence::Left)][self.number(2)];
+            *is = [Presence::Alive, Presence::Down(NodeDownReason::Left)][self.number(2)];
         }
         for osd in play.osds.values_mut() {
             let is_up = self.number(2) > 0;

@@ -14,10 +14,10 @@ use crate::config::{
     CheckName, Checks, HealthRules, HealthScope, Hold, Language, Notify, Recipient,
 };
 use crate::facts::{
-    Absence, Bucket, CheckError, Choice, ClusterFlags, Crash, CrushMap, Disk, DiskRole, Disks,
-    Domain, DownOsd, Evidence, FailedReplication, Flag, Health, HealthCheck, HealthSeverity, Host,
-    Iscsi, LoggedStop, MappedOsd, Membership, OsdId, OsdMap, OsdTree, PlacementGroup, Pool,
-    Presence, Selection, SpaceUsage, Stop, Usage,
+    Bucket, CheckError, Choice, ClusterFlags, Crash, CrushMap, Disk, DiskRole, Disks, Domain,
+    DownOsd, Evidence, FailedReplication, Flag, Health, HealthCheck, HealthSeverity, Host, Iscsi,
+    LoggedStop, MappedOsd, Membership, NodeDownReason, OsdId, OsdMap, OsdTree, PlacementGroup,
+    Pool, Presence, Selection, SpaceUsage, Stop, Usage,
 };
 use crate::i18n::Catalog;
 use crate::mail::{Composer, MailSource, Notification, SenderSettings};
@@ -166,11 +166,11 @@ impl Play {
     }
 
     pub(crate) fn down(self, what: &str) -> Self {
-        self.are(what, Presence::Down(Absence::Failed), "down", false)
+        self.are(what, Presence::Down(NodeDownReason::Failed), "down", false)
     }
 
     pub(crate) fn out(self, what: &str) -> Self {
-        self.are(what, Presence::Down(Absence::Left), "down", true)
+        self.are(what, Presence::Down(NodeDownReason::Left), "down", true)
     }
 
     pub(crate) fn up(self, what: &str) -> Self {

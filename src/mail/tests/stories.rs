@@ -8,8 +8,8 @@ use crate::config::CheckName::{self, Capacity, Health, Osds};
 use crate::config::Checks;
 use crate::facts::HealthSeverity::{Error, Warning};
 use crate::facts::{
-    Absence, Application, ClusterFlags, Disk, DiskLocation, DiskRole, Disks, Domain,
-    FailedReplication, Flag, Gateway, GatewayKind, HealthCheck, IscsiDisk, IscsiPath, NO_MANAGER,
+    Application, ClusterFlags, Disk, DiskLocation, DiskRole, Disks, Domain, FailedReplication,
+    Flag, Gateway, GatewayKind, HealthCheck, IscsiDisk, IscsiPath, NO_MANAGER, NodeDownReason,
     OsdId, PoolSpace, Presence, Quota, Stop,
 };
 use crate::monitor::Category;
@@ -326,8 +326,8 @@ pub(crate) const STORIES: &[Story] = &[
     ("nodes-reminder", || {
         let reminded = Play::small()
             .with(|play| play.notify.remind_every = Some(Duration::from_secs(24 * 3600)));
-        let down = reminded.are("node4", Presence::Down(Absence::Left), "", false);
-        down.are("node5", Presence::Down(Absence::Missing), "", false)
+        let down = reminded.are("node4", Presence::Down(NodeDownReason::Left), "", false);
+        down.are("node5", Presence::Down(NodeDownReason::Missing), "", false)
             .told("02:14")
             .told("02:25")
             .pass("2026-11-24T02:14:00Z")
@@ -388,7 +388,7 @@ pub(crate) const STORIES: &[Story] = &[
         let names = ["a\"b", "x\r\nBcc: evil@example.org 💾"].map(str::to_owned);
         let down = names
             .clone()
-            .map(|name| (name, Presence::Down(Absence::Failed)));
+            .map(|name| (name, Presence::Down(NodeDownReason::Failed)));
         Play::of(nodes(5).chain(names), 0)
             .with(|play| play.nodes.extend(down))
             .pass("02:14")
@@ -599,10 +599,12 @@ pub(crate) const STORIES: &[Story] = &[
             .pass("02:31")
     }),
     ("node-lost-by-consul", || {
-        let lost =
-            Play::small()
-                .told("02:08")
-                .are("node4", Presence::Down(Absence::Left), "", false);
+        let lost = Play::small().told("02:08").are(
+            "node4",
+            Presence::Down(NodeDownReason::Left),
+            "",
+            false,
+        );
         lost.up("osd.36-47").pass("02:09").pass("02:14")
     }),
     ("no-leader-raised", || {
@@ -734,7 +736,7 @@ fn fine_again(play: Play) -> Play {
 
 /// Stops two of Consul's three servers. Their machines stay up.
 pub(super) fn no_leader(play: Play) -> Play {
-    let gone = Presence::Down(Absence::Failed);
+    let gone = Presence::Down(NodeDownReason::Failed);
     let lost = play.are("node2 node3", gone, "", false).up("osd.12-35");
     lost.with(|it| it.is_leaderless = true)
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Evaluation;
 use crate::config::CheckName;
-use crate::facts::{Absence, CheckError, CheckErrorKind, Membership, NO_KEYS, Presence};
+use crate::facts::{CheckError, CheckErrorKind, Membership, NO_KEYS, NodeDownReason, Presence};
 use crate::monitor::Category;
 use crate::monitor::cluster::CheckResult;
 use crate::monitor::effect::spare_monitors;
@@ -92,7 +92,8 @@ impl Evaluation<'_> {
                         .iter()
                         .find(|(name, _)| is_same_machine(name, &node.0))
                 });
-                let presence = member.map_or(Presence::Down(Absence::Missing), |(_, it)| *it);
+                let presence =
+                    member.map_or(Presence::Down(NodeDownReason::Missing), |(_, it)| *it);
                 (node.0.clone(), presence)
             })
             .collect();

@@ -11,8 +11,8 @@ use super::stopping::StopVerdict;
 use super::*;
 use crate::config::Language;
 use crate::facts::{
-    Absence, Bucket, Choice, Gateway, GatewayKind, Iscsi, IscsiDisk, IscsiPath, MappedOsd,
-    Membership, Part, Presence, Rank, Selection, Space, SurveyGap,
+    Bucket, Choice, Gateway, GatewayKind, Iscsi, IscsiDisk, IscsiPath, MappedOsd, Membership,
+    NodeDownReason, Part, Presence, Rank, Selection, Space, SurveyGap,
 };
 use crate::i18n::Catalog;
 use crate::monitor::memory::gateways;
@@ -236,7 +236,7 @@ impl Built {
         let presence = |name: &&str| {
             let is_dead = dead
                 .contains(name)
-                .then_some(Presence::Down(Absence::Failed));
+                .then_some(Presence::Down(NodeDownReason::Failed));
             ((*name).to_owned(), is_dead.unwrap_or(Presence::Alive))
         };
         let servers: BTreeMap<_, _> = servers.iter().map(presence).collect();

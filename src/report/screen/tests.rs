@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 use super::*;
 use crate::config::{CheckName, Language};
 use crate::facts::HealthSeverity::Error;
-use crate::facts::{Absence, ClusterFlags, Flag, Presence, Usage};
+use crate::facts::{ClusterFlags, Flag, NodeDownReason, Presence, Usage};
 use crate::mail::tests::assert_golden;
 use crate::mail::tests::play::{Play, at, sender};
 use crate::monitor::Category;
@@ -62,7 +62,7 @@ fn watched() -> Play {
 
 fn all_bad() -> Play {
     let first = watched().used(630).down("node5").told("00:20");
-    let missing = first.are("node12", Presence::Down(Absence::Missing), "", false);
+    let missing = first.are("node12", Presence::Down(NodeDownReason::Missing), "", false);
     let stray = missing.out("osd.24 osd.35").with(|play| {
         let osd = play.osds.get_mut(&crate::facts::OsdId(35)).unwrap();
         (osd.host, osd.stray) = (None, true);

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use petanotify::facts::{
-    self, Absence, Bucket, CheckError, CheckErrorKind, Choice, ClusterFlags, CrushMap, DownOsd,
-    Evidence, Flag, Health, HealthCheck, HealthSeverity, Host, Iscsi, MappedOsd, Membership,
-    NO_MONITOR, OsdId, OsdMap, OsdTree, PlacementGroup, Presence, Selection, SpaceUsage, Usage,
+    self, Bucket, CheckError, CheckErrorKind, Choice, ClusterFlags, CrushMap, DownOsd, Evidence,
+    Flag, Health, HealthCheck, HealthSeverity, Host, Iscsi, MappedOsd, Membership, NO_MONITOR,
+    NodeDownReason, OsdId, OsdMap, OsdTree, PlacementGroup, Presence, Selection, SpaceUsage, Usage,
 };
 use petanotify::monitor::diagnosis::questions::{FirstAnswers, Inquiry};
 use petanotify::monitor::evaluation::Observations;
@@ -353,7 +353,7 @@ fn membership(world: &World) -> Membership {
         .enumerate()
         .map(|(node, is_dead)| {
             let presence = if *is_dead {
-                Presence::Down(Absence::Failed)
+                Presence::Down(NodeDownReason::Failed)
             } else {
                 Presence::Alive
             };

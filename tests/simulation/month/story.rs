@@ -4,7 +4,7 @@
 //! Failures are seen late: a node by Consul's gossip after 5 to 25 s, an OSD by Ceph's heartbeats
 //! after 20 to 30 s. So a pass may see only one of them.
 
-use petanotify::facts::{Absence, HealthSeverity, Presence};
+use petanotify::facts::{HealthSeverity, NodeDownReason, Presence};
 use petanotify::monitor::Category;
 
 use super::world::{
@@ -282,8 +282,8 @@ impl Stage<'_> {
 
     fn host_away(&mut self, node: usize, from: i64, to: i64, going: Going) {
         let (node_seen, absence) = match going {
-            Going::Orderly => (from + self.between(0, 3), Absence::Left),
-            Going::Crash => (from + self.between(5, 25), Absence::Failed),
+            Going::Orderly => (from + self.between(0, 3), NodeDownReason::Left),
+            Going::Crash => (from + self.between(5, 25), NodeDownReason::Failed),
         };
         self.at(node_seen, Change::Node(node, Presence::Down(absence)));
         let mut seen = vec![node_seen];
@@ -592,7 +592,7 @@ impl Stage<'_> {
                 // these nodes has a monitor.
                 let node = SERVERS[1] + usize::try_from(self.between(1, 5)).unwrap();
                 let to = begin + self.between(HOUR, 3 * HOUR);
-                let lost = Change::Node(node, Presence::Down(Absence::Leaving));
+                let lost = Change::Node(node, Presence::Down(NodeDownReason::Leaving));
                 self.spell(begin, to, lost, Change::Node(node, Presence::Alive));
                 if let Some(outage) = self.outages.last_mut() {
                     outage.node = Some(node_name(node));

@@ -7,8 +7,8 @@ use jiff::{SignedDuration, Timestamp};
 use petanotify::clients::ceph::answer::{parse_health, parse_osd_tree, parse_status};
 use petanotify::clients::consul::{NodeKeys, membership};
 use petanotify::facts::{
-    Absence, CheckError, CheckErrorKind, Domain, HealthCheck, HealthSeverity, Membership, OsdId,
-    OsdTree, Presence,
+    CheckError, CheckErrorKind, Domain, HealthCheck, HealthSeverity, Membership, NodeDownReason,
+    OsdId, OsdTree, Presence,
 };
 use petanotify::monitor::Category;
 use petanotify::monitor::evaluation::Observations;
@@ -319,4 +319,4 @@ impl World {
 }
 
 /// After 72 h, Consul forgets a failed node.
-pub(crate) const REAPED: Presence = Presence::Down(Absence::Missing);
+pub(crate) const REAPED: Presence = Presence::Down(NodeDownReason::Missing);
