@@ -159,7 +159,7 @@ impl Service {
             .collect()
     }
 
-    pub(crate) fn has_emergencies(&self, target: &Target<'_>) -> bool {
+    pub(crate) fn rings_until_cancelled(&self, target: &Target<'_>) -> bool {
         (self.cancellation)("", target).is_some()
     }
 

@@ -146,7 +146,7 @@ fn pushover_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
     }
     // An emergency rings again until it is confirmed on the phone. Pushover refuses one without
     // these two times in seconds, or with a `retry` below 30 (Pushover's Message API).
-    if has_emergencies(target) && alert.priority == Priority::Now {
+    if rings_until_cancelled(target) && alert.priority == Priority::Now {
         let seconds = |name, usual: u32| {
             url.parameter(name)
                 .and_then(|it| it.parse().ok())
@@ -168,7 +168,7 @@ fn pushover_token(target: &Target<'_>) -> Option<String> {
         .or_else(|| target.url.parameter("token"))
 }
 
-fn has_emergencies(target: &Target<'_>) -> bool {
+fn rings_until_cancelled(target: &Target<'_>) -> bool {
     target
         .url
         .parameter("priority")
@@ -191,5 +191,6 @@ fn pushover_cancellation(cluster: &str, target: &Target<'_>) -> Option<Request> 
         "{api}/receipts/cancel_by_tag/{}.json",
         emergency_tag(cluster)
     );
-    has_emergencies(target).then(|| Request::json(url, &json!({"token": pushover_token(target)})))
+    rings_until_cancelled(target)
+        .then(|| Request::json(url, &json!({"token": pushover_token(target)})))
 }
