@@ -80,8 +80,12 @@ impl Identity {
         self.config_file.as_deref()
     }
 
-    /// Only two different fsids prove that a pass needs another state. Anything less counts if two
-    /// passes in a row show it, because then the passes about the state's cluster have stopped.
+    /// Tells whether this pass watches the cluster that the state belongs to.
+    ///
+    /// Another fsid under another configuration file is another cluster. Another fsid or another
+    /// file alone leaves a doubt: the cluster may have been reinstalled, or its configuration moved.
+    /// That is assumed only if the next pass shows the same, because two clusters that share a state
+    /// would take turns.
     pub(crate) fn compare(&self, observed: ObservedCluster<'_>) -> ClusterMatch {
         let is_same_config = self.knows_config(observed.config_file);
         let if_repeated = |doubt: Doubt, outcome| {

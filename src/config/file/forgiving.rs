@@ -131,7 +131,8 @@ fn add_table(
     entries: &[(&str, &str)],
     line: usize,
 ) {
-    // `recipient = { ops = { ... } }` is not a recipient itself.
+    // A table that holds only tables begins no section. Otherwise, `recipient = { ops = { ... } }`
+    // would add an empty recipient before `ops`.
     let (section, prefix) = if entries.iter().all(|(_, value)| has_braces(value)) {
         (parent, name)
     } else {

@@ -94,10 +94,11 @@ pub struct PoolBuild {
     /// The copies or chunks that hold the whole data.
     pub needed: usize,
     pub is_erasure_coded: bool,
-    /// On how many machines its rule can keep copies apart.
+    /// The number of failure domains that the pool's CRUSH rule can choose from: machines, or
+    /// buckets of the type `domain`.
     pub hosts: usize,
-    /// The type of its failure domain if that is above the hosts, such as `rack`. `hosts` then
-    /// counts these.
+    /// `rack`, for example, if the rule puts each copy into another rack. `None` if it only keeps
+    /// copies on different hosts or OSDs.
     pub domain: Option<Name>,
     /// Where its rule begins, if that chooses OSDs wherever they are.
     pub root_of_osds: Option<Name>,

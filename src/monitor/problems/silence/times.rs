@@ -76,8 +76,11 @@ fn parse_time_after(text: &str, after: Timestamp, zone: &TimeZone) -> Result<Tim
     })
 }
 
-/// People mean a range by `2027-01-16 02:00-04:00`, and RFC 3339 an offset. Programs print a `T` or
-/// seconds. Returns a message with both readings.
+/// Returns an error message if the text looks like a range of hours.
+///
+/// `2027-01-16 02:00-04:00` is ambiguous: a person means from 2 to 4 o'clock, but in RFC 3339 it is
+/// 2 o'clock at the offset -04:00. The message shows how to write either. A time with a `T` or with
+/// seconds comes from a program, and is not taken for a range.
 fn describe_range(text: &str) -> Option<String> {
     let dated = text
         .split_once(' ')
