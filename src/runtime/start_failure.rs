@@ -42,7 +42,58 @@ fn parse(shown: &str, is_selinux_enforcing: bool) -> Option<StartFailure> {
 
 #[cfg(test)]
 mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use std::process::Command;
+
     use super::*;
+
+    /// Runs the script as far as its decision, with `shown` as systemd's answer.
+    fn is_rescued(shown: &str) -> bool {
+        let script = include_str!("../../packaging/systemd/rescue");
+        let (decision, _) = script.split_once("# show UNIT PROPERTY").unwrap();
+        let stand_in = r#"timeout() { printf %s "$SHOWN"; }"#;
+        let output = Command::new("sh")
+            .args(["-c", &format!("{stand_in}\n{decision}\necho rescued")])
+            .env("SHOWN", shown)
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{output:?}");
+        output.stdout == b"rescued\n"
+    }
+
+    #[test]
+    fn script_and_program_judge_the_same_recorded_starts() {
+        use StartFailure::*;
+        let expected = [
+            ("success", false, None),
+            ("program-fails", false, None),
+            ("program-exits-226", false, None),
+            ("sandbox", true, Some(Sandbox)),
+            ("credential", true, Some(Credential)),
+            ("user", true, Some(User)),
+            ("environment-file", true, Some(Resources)),
+            ("timeout", true, Some(Timeout)),
+            ("condition-not-met", false, None),
+            ("condition-in-sandbox", true, Some(Sandbox)),
+            // They differ on these four: `config check` reports a failed start, but the script
+            // does not overrule an administrator who has stopped or refused it.
+            ("signal", false, Some(Other)),
+            ("own-command-refuses", false, Some(Other)),
+            ("own-command-exits-255", false, Some(Other)),
+            ("condition-exits-250", false, Some(Other)),
+            // Only the script looks at `ignore_errors`, which changes no result.
+            ("ignored-error-then-timeout", true, Some(Timeout)),
+            ("ignored-226-then-timeout", true, Some(Timeout)),
+            ("ignored-error-then-sandbox", true, Some(Sandbox)),
+        ];
+        let recorded = include_str!("../../tests/fixtures/systemd/starts.txt");
+        let judged = recorded.split("## ").skip(1).map(|start| {
+            let (name, shown) = start.split_once('\n').unwrap();
+            (name, is_rescued(shown), parse(shown, false))
+        });
+        assert_eq!(judged.collect::<Vec<_>>(), expected);
+    }
 
     #[test]
     fn start_has_failed_only_if_the_program_has_not_run() {
