@@ -1,9 +1,10 @@
 """A new real client that writes and reads back, and exits with 0 if that worked.
 
-    client.py rados CEPH_CONF
+    client.py rados OPTIONS        such as "--mon-host=… --key=…"
     client.py s3 ADDRESS…          any of these gateways may serve it
 
-It needs Debian's Python, see parts/administrator.py. A blocked client waits until it is killed.
+It runs in the template's root, because an older librados cannot read the keys of Ceph 20.
+A blocked client waits until it is killed.
 """
 
 import base64
@@ -20,10 +21,11 @@ OBJECTS = 32
 S3_PORT, ACCESS_KEY, SECRET = 7480, "key", "secret"
 
 
-def use_rados(conf):
+def use_rados(options):
     import rados
 
-    cluster = rados.Rados(conffile=conf)
+    cluster = rados.Rados()
+    cluster.conf_parse_argv(options.split())
     cluster.connect()
     pool = cluster.open_ioctx(POOL)
     content, names = os.urandom(16), [f"object-{number}" for number in range(OBJECTS)]

@@ -9,7 +9,6 @@ import ctypes
 import fcntl
 import json
 import os
-import shutil
 import signal
 import stat
 import subprocess
@@ -210,8 +209,8 @@ def enter_network(name):
 class Cluster:
     def __init__(self):
         self.hosts = {name: Host(name) for name in ADDRESSES}
-        # For clients. It is written last, so it also marks a complete cluster.
-        self.conf = FOLDER / "ceph.conf"
+        # It is written last, so it also marks a complete cluster.
+        self.client_options = FOLDER / "client-options"
 
     @contextlib.contextmanager
     def locked(self):
@@ -224,7 +223,7 @@ class Cluster:
 
     def join(self):
         """Enters the network of a cluster that an earlier run has kept. Returns whether there is one."""
-        if not (self.conf.exists() and Path("/run/netns", PREFIX).exists()):
+        if not (self.client_options.exists() and Path("/run/netns", PREFIX).exists()):
             return False
         enter_network(PREFIX)
         return True
@@ -247,8 +246,8 @@ class Cluster:
         self.wait_until_healthy()
         user = f"--uid=test --display-name=test --access-key={client.ACCESS_KEY} --secret={client.SECRET}"
         self.admin().shell(f"radosgw-admin user create {user}")
-        keyring = shutil.copy(self.admin().root / "etc/ceph/ceph.client.admin.keyring", FOLDER)
-        self.conf.write_text(f"[global]\nmon_host = {' '.join(ADDRESSES.values())}\nkeyring = {keyring}\n")
+        key = self.json("auth get-key client.admin")["key"]
+        self.client_options.write_text(f"--mon-host={','.join(ADDRESSES.values())} --key={key}")
 
     def remove(self):
         for host in self.hosts.values():
@@ -339,9 +338,10 @@ class Cluster:
 
     def works(self, kind, limit):
         """Whether a new client of the kind `rados` or `s3` can write and read within `limit` seconds."""
-        targets = [self.conf] if kind == "rados" else [ADDRESSES[it] for it in GATEWAY_HOSTS]
+        targets = [self.client_options.read_text()] if kind == "rados" else [ADDRESSES[it] for it in GATEWAY_HOSTS]
+        source = Path(client.__file__).read_bytes()
         try:
-            run(["/usr/bin/python3", "-B", client.__file__, kind, *targets], limit=limit)
+            run(["chroot", TEMPLATE, "/usr/bin/python3", "-B", "-", kind, *targets], stdin=source, limit=limit)
         except PartFailed:
             return False
         return True
