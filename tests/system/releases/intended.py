@@ -25,7 +25,13 @@ class Row(NamedTuple):
 INTENDED = []
 
 # For test_settings.py. The count is that of its files.
-INTENDED_SETTINGS = []
+INTENDED_SETTINGS = [
+    Row(
+        r'[^;]*: heartbeat\.timeout "5s" -> "15s"$',
+        996,
+        "The heartbeat waits 15 s by default, so that a dead first name server does not stop it.",
+    ),
+]
 
 
 class Tally:
