@@ -113,6 +113,14 @@
 //!      the compiler asks for its cause and steps in [`triage`], and for its title and line in
 //!      [`wording`]. Add the texts to each file in `src/i18n/`; an effect needs one in `effect`.
 //!   5. Describe it in `man/alerts.md`, and add it to the faults in `tests/system/releases`.
+//!   6. Check it against the older parts. The compiler reports none of these:
+//!      - `ok-to-stop` refuses a host whose reboot would cause the outage.
+//!      - `risks` names the single failure that would cause it.
+//!      - `ack` takes the name that the mail shows, and hides no other fault.
+//!      - Silences and maintenance mode hold it back, until it harms clients.
+//!      - `status` shows it, also while it is held back or another fault explains it.
+//!      - The heartbeat stops if its mail cannot leave.
+//!      - The last release, on the same state, neither repeats it nor calls it solved.
 //! * **A kind of gateway**: Add a [`GatewayKind`](facts::GatewayKind) with its name in Ceph's service
 //!   map. A test then asks for its texts in `gateways` and `clients-no-gateway`. Add its commands in
 //!   `triage/steps/daemons.rs`. An earlier release forgets all of `Cluster::gateways` if that has a
