@@ -24,7 +24,9 @@ from tests.system.parts.processes import DaemonEnded, PartFailed, run, tail, wai
 # Debian's trixie has Ceph 18, and forky Ceph 20.
 SUITE = os.environ.get("PETANOTIFY_CEPHADM_SUITE", "trixie")
 TEMPLATE = BUILD / f"real-parts/cephadm-{SUITE}"
-FOLDER = (BUILD / f"cephadm-cluster-{SUITE}").absolute()
+# Clusters with different names can run side by side.
+NAME = os.environ.get("PETANOTIFY_CEPHADM_CLUSTER", SUITE)
+FOLDER = (BUILD / f"cephadm-cluster-{NAME}").absolute()
 # Begins the names of the network namespaces and cgroups, which all checkouts on a machine share.
 PREFIX = f"petanotify-cephadm-{zlib.crc32(bytes(FOLDER)):08x}"
 IMAGE = "localhost/ceph:debian"
@@ -310,7 +312,8 @@ class Cluster:
                 "gateways": len(gateways_in(status)),
             }
             states = {it["state_name"] for it in status["pgmap"].get("pgs_by_state", [])}
-            checks = list(status["health"]["checks"])
+            # An upgrade on Ceph 20.2.4 leaves the old type of key allowed, and Ceph keeps warning of that.
+            checks = [it for it in status["health"]["checks"] if not it.startswith("AUTH_INSECURE_")]
             if "CEPHADM_FAILED_DAEMON" in checks:
                 # Otherwise cephadm looks at its daemons only every 10 minutes.
                 self.ceph("orch ps --refresh", limit=20)

@@ -16,6 +16,7 @@ that of packaging/build-release. With PETANOTIFY_SHOW_MAILS set, all mails and t
 PETANOTIFY_CEPHADM_SUITE=forky uses Ceph 20 in place of 18; build its template first.
 """
 
+import json
 import re
 import sys
 import time
@@ -29,7 +30,8 @@ from tests.system.parts.processes import PartFailed, end_orderly_on_signals, wai
 
 # A client that works needs about a second, but daemons that were just started need up to a minute.
 BLOCKED_S, WORKS_WITHIN_S = 6, 150
-UPGRADE_WITHIN_S = 900
+# Ceph 20.2.4 restarts each OSD a second time, to rotate its key.
+UPGRADE_WITHIN_S = 1500
 
 STARTS_DAEMON = r"orch (daemon )?(re)?start|unit (re)?start|systemctl (re)?start"
 
@@ -208,7 +210,9 @@ class Scenarios(Scenario):
                 status = self.primary.ask("status")
                 if "an upgrade has begun" in status:
                     held.update(map(int, re.findall(r"osd\.(\d) \(not reported yet\)", status)))
-            return not self.cluster.json("orch upgrade status")["in_progress"]
+            # Without an upgrade, Ceph 20 answers with a sentence, whatever format is asked for.
+            answer = self.cluster.ceph("orch upgrade status --format json 2>/dev/null", limit=20)
+            return "no upgrades in progress" in answer or not json.loads(answer)["in_progress"]
 
         wait_until(is_over, "the end of the upgrade", limit=UPGRADE_WITHIN_S)
         daemons = [it for it in self.cluster.json("orch ps") if it["daemon_type"] == "osd"]
