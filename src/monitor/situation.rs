@@ -386,7 +386,9 @@ impl<'a> Situation<'a> {
     ) -> Vec<(&'a Gateway, Option<jiff::Timestamp>)> {
         if kind == GatewayKind::Nfs {
             let missing = self.cluster.nfs.missing();
-            return missing.map(|it| (&it.gateway, Some(it.since))).collect();
+            return missing
+                .map(|it| (&it.gateway, Some(it.silent_since())))
+                .collect();
         }
         let services = self.cluster.gateways.get(&kind).into_iter();
         services
