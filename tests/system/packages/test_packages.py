@@ -171,6 +171,8 @@ def deb_of_last_release():
     program = source / f"target/{os.uname().machine}-unknown-linux-gnu/release/petanotify"
     program.parent.mkdir(parents=True)
     run(["strip", "-o", program, last_release.built()])
+    # The package quotes Zig's licenses, and --no-build does not install Zig.
+    (source / "target/packaging-tools").symlink_to(last_release.BUILD / "packaging-tools")
     environment = {**os.environ, "CARGO_TARGET_DIR": str(source / "target"), "DPKG_DEB_COMPRESSOR_LEVEL": "0"}
     run([source / "packaging/build-deb", "--no-build"], environment=environment, limit=300)
     (made,) = source.glob("target/package/*.deb")
