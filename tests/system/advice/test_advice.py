@@ -214,9 +214,17 @@ class Advice(Reader):
             self.addCleanup(self.ceph.command, "config", "rm", "osd", setting)
             self.ceph.command("config", "set", "osd", setting, value)
         self.set_pool("size", 3)
+
+        # A group counts as active and clean until its OSD reports again, so at first the count rises.
         # Ceph 20 recovers these groups from their log, so they are degraded but not undersized.
-        wait_until(self.count_missing, "missing copies")
-        wait_until(lambda: all("active" in it for it in self.ceph.group_states()), "all groups to be active")
+        def all_counted():
+            groups = self.ceph.json("pg", "ls-by-pool", "vms")["pg_stats"]
+            missing = sum(it["stat_sum"]["num_objects_degraded"] for it in groups)
+            have_reported = all(len(it["up"]) == 3 and "active" in it["state"] for it in groups)
+            is_active = all("active" in it for it in self.ceph.group_states())
+            return have_reported and is_active and 0 < missing <= self.count_missing()
+
+        wait_until(all_counted, "all groups to be active, and their missing copies to be counted")
         return settings
 
     def expect_shown(self, settings, commands, osd):
