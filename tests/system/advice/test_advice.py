@@ -215,7 +215,7 @@ class Advice(Reader):
             self.ceph.command("config", "set", "osd", setting, value)
         self.set_pool("size", 3)
 
-        # A group counts as active and clean until its OSD reports again, so at first the count rises.
+        # A group appears clean until its OSD reports again, so the count of missing copies rises at first.
         # Ceph 20 recovers these groups from their log, so they are degraded but not undersized.
         def all_counted():
             groups = self.ceph.json("pg", "ls-by-pool", "vms")["pg_stats"]

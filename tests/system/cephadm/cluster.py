@@ -336,7 +336,7 @@ class Cluster:
         # Maintenance mode sets noout on its host. In `orch host ls`, the status "Offline" can hide that mode.
         for name in self.json("osd dump")["crush_node_flags"]:
             self.exit_maintenance(name)
-        # After a power cut, cephadm takes a host for offline until it connects again, even if Ceph is healthy.
+        # After a power cut, a host stays marked offline until cephadm reconnects, even if Ceph is healthy.
         for name in self.hosts:
             wait_until(lambda it=name: self.ceph(f"cephadm check-host {it}"), f"cephadm to reach {name}")
         self.ceph("crash archive-all")
