@@ -74,6 +74,19 @@ fn time_without_a_run_does_not_count_as_blocked() {
 }
 
 #[test]
+fn block_does_not_begin_with_a_warning_that_was_harmless_at_first() {
+    let mut site = Site::new();
+    site.cluster.set("checks.health.level", "\"warn\"");
+    site.play(2, slow_requests(35));
+    site.play(7, slow_requests(300));
+    assert_says(
+        &site.play(20, cure),
+        &["blocked at 12:05 UTC, for 7 min"],
+        &[],
+    );
+}
+
+#[test]
 fn all_groups_are_not_a_part_of_the_data() {
     let mail = Site::new().play(3, |world| {
         warn(world, "PG_AVAILABILITY", "32 pgs inactive", []);
