@@ -48,7 +48,7 @@ fn calm(cluster: &Cluster) -> Vec<String> {
 fn state_survives_an_upgrade() {
     for release in [
         "89b39a7", "65bb65c", "8b840a0", "651488f", "107f675", "86ef457", "c85e152", "9e7d8eb",
-        "b7f278a", "e814143", "fd685e8", "c6a5dbd", "12e3d5d",
+        "b7f278a", "e814143", "fd685e8", "c6a5dbd", "12e3d5d", "4136e79",
     ] {
         println!("{release}");
         let mut cluster = lab();
@@ -142,6 +142,7 @@ fn with_lists_in_place(mut state: Value) -> Value {
 fn states_since_release_1_4_open_whole() {
     for release in [
         "86ef457", "c85e152", "9e7d8eb", "b7f278a", "e814143", "fd685e8", "c6a5dbd", "12e3d5d",
+        "4136e79",
     ] {
         let file = fs::read(recorded(release).join("state.json")).unwrap();
         let written =

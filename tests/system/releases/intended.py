@@ -25,13 +25,7 @@ class Row(NamedTuple):
 INTENDED = []
 
 # For test_settings.py. The count is that of its files.
-INTENDED_SETTINGS = [
-    Row(
-        r'[^;]*: heartbeat\.timeout "5s" -> "15s"$',
-        996,
-        "The heartbeat waits 15 s by default, so that a dead first name server does not stop it.",
-    ),
-]
+INTENDED_SETTINGS = []
 
 
 class Tally:
