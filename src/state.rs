@@ -8,6 +8,7 @@ mod clock;
 pub mod file;
 pub mod identity;
 mod migration;
+mod normalize;
 pub mod obstacle;
 mod planned;
 pub mod replica;
@@ -26,7 +27,6 @@ use self::clock::ClockGap;
 use self::identity::Identity;
 use self::obstacle::Obstacles;
 use self::replica::{Leader, Replica};
-use crate::address::StoredAddress;
 use crate::config::{Destination, MaintenanceWindow};
 use crate::facts::StartFailure;
 use crate::history::History;
@@ -41,7 +41,6 @@ use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::incident::TopicState;
 use crate::notify::contacts::Contacts;
 use crate::notify::log::{NotificationLog, SentMail, StoredLog, recipient_key};
-use crate::notify::open_alerts::OpenAlerts;
 use crate::notify::outcome::FailedAttempt;
 use crate::notify::plan::{MailRules, Plan, Planner, QueueExit};
 use crate::notify::queue::{MailId, MailKind, Queue, QueuedMail};
@@ -156,39 +155,6 @@ pub struct Rescue {
 }
 
 impl State {
-    /// Lowers all saved revisions that are higher than the cluster's current one. A recipient gets
-    /// no mail about changes up to the revision that is saved for them. If a damaged or edited file
-    /// contained a very high one, they would get no more mail.
-    fn clamp_revisions(&mut self) {
-        let latest = self.cluster.revision;
-        let topics = self.cluster.topics.values_mut();
-        for problem in topics.flat_map(|topic_state| topic_state.problems.values_mut()) {
-            problem.changed = problem.changed.min(latest);
-            problem.eased = problem.eased.min(latest);
-        }
-        for last_notified in self.notified.values_mut() {
-            last_notified.revision = last_notified.revision.min(latest);
-            if let Some(dropped) = &mut last_notified.dropped {
-                dropped.revision = dropped.revision.min(latest);
-            }
-        }
-    }
-
-    /// Records which alerts an earlier release has opened through webhooks.
-    fn inherit_open_alerts(&mut self) {
-        for (to, topic, last_notified) in self.notified.iter_mut() {
-            let topic_state = self.cluster.topic(topic);
-            if let Some(incident) =
-                topic_state.and_then(|topic_state| topic_state.incident.as_ref())
-                && last_notified.has_open_alert()
-                && is_default(&last_notified.open_alerts)
-                && StoredAddress::parse(to).is_some_and(|to| Destination::from(to).is_webhook())
-            {
-                last_notified.open_alerts = OpenAlerts::inherited(last_notified, topic, incident);
-            }
-        }
-    }
-
     /// Gives the cluster this name, if there is one. The keys of open pages contain the old one.
     pub(crate) fn rename(&mut self, name: Option<String>) {
         let Some(name) = name else { return };
@@ -416,18 +382,10 @@ pub(crate) fn parse_with(
     sent: impl FnOnce() -> Vec<u8>,
 ) -> Result<State, ParseError> {
     let (mut state, notified) = migration::read(bytes, sent)?;
-    state.cluster.assess_after_load();
-    for mail in &mut state.queue.0 {
-        mail.subscription.reader = mail.address().map(recipient_key).unwrap_or_default().into();
-    }
     let mails = state.queue.0.iter_mut();
     state.notified = notified.into_log(mails.filter_map(|mail| mail.unconfirmed.as_mut()));
-    state.clamp_revisions();
-    state.inherit_open_alerts();
-    for silence in &mut state.cluster.silences {
-        silence.set_key();
-    }
-    state.restore_planned_silences();
+    state.normalize();
+    state.cluster.assess_after_load();
     Ok(state)
 }
 

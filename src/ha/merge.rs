@@ -21,7 +21,7 @@ pub(crate) fn adopt(own: &mut State, shared: State) {
     own.certificates.adopt(shared.certificates);
     own.identity.adopt(shared.identity);
     own.history.join(shared.history);
-    own.restore_planned_silences();
+    own.normalize();
 }
 
 pub(crate) fn shared_part(own: &State) -> State {
@@ -50,6 +50,7 @@ pub(crate) fn merge(own: &mut State, theirs: State) {
     } else {
         merge_diverged(own, ours, theirs, same);
     }
+    own.normalize();
 }
 
 /// Merges a state of the same cluster that was kept in another file, and never shared.
@@ -67,7 +68,7 @@ pub(crate) fn merge_unshared(own: &mut State, mut other: State) {
     for silence in of_other {
         add_silence(&mut own.cluster.silences, silence);
     }
-    own.restore_planned_silences();
+    own.normalize();
 }
 
 /// Applies the changes that administrators made on the other node, such as new silences. Also adds

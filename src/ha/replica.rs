@@ -201,8 +201,11 @@ pub(crate) fn elect_with_probe(
         }
     }
     match role {
-        // This pass checks the cluster, so it must share its results afterwards.
-        Role::Leader => state.replica.is_ahead = true,
+        Role::Leader => {
+            state.correct_times_of_last_leader(now);
+            // This pass checks the cluster, so it must share its results afterwards.
+            state.replica.is_ahead = true;
+        }
         Role::Wait | Role::Follow(_) => state.replica.claim = None,
     }
     role
@@ -516,7 +519,58 @@ fn write(store: &impl SharedStore, state: &mut State) {
 
 #[cfg(test)]
 mod tests {
+    use jiff::SignedDuration;
+
     use super::*;
+
+    /// Has the state of node1, which leads as long as it is among the live nodes.
+    struct Store(State, &'static [&'static str]);
+
+    impl SharedStore for Store {
+        fn own_name(&self) -> Option<String> {
+            Some("node2".to_owned())
+        }
+        fn read(&self, _: bool) -> Result<Option<(State, u64)>, ConsulAccess> {
+            Ok(Some((self.0.clone(), 1)))
+        }
+        fn write(&self, _: &State, index: u64) -> Result<Option<u64>, ConsulAccess> {
+            Ok(Some(index))
+        }
+        fn live_nodes(&self) -> BTreeSet<String> {
+            self.1.iter().map(ToString::to_string).collect()
+        }
+        fn petasan_leader(&self) -> Option<String> {
+            self.1.first().map(ToString::to_string)
+        }
+        fn send_presence(&self, _: &str) {}
+        fn received_presence(&self) -> Vec<(String, String)> {
+            Vec::new()
+        }
+    }
+
+    #[test]
+    fn node_whose_clock_is_behind_corrects_the_shared_times_only_once_it_leads() {
+        let now = Timestamp::constant(1_800_000_000, 0);
+        let ahead = now + SignedDuration::from_mins(50);
+        let mut shared = State {
+            members: [("node1".to_owned(), ahead)].into(),
+            leader: Some(Leader {
+                node: "node1".to_owned(),
+                beat: 1,
+                ..Leader::default()
+            }),
+            ..State::default()
+        };
+        shared.cluster.last_evaluated = Some(ahead);
+        let mut state = State::default();
+        let role = elect(&Store(shared.clone(), &["node1", "node2"]), &mut state, now);
+        assert_eq!(role, Role::Follow(Some("node1".to_owned())));
+        assert_eq!(state.cluster.last_evaluated, Some(ahead));
+
+        let store = Store(shared, &["node2"]);
+        assert!((0..2).any(|_| elect(&store, &mut state, now) == Role::Leader));
+        assert_eq!(state.cluster.last_evaluated, Some(now));
+    }
 
     #[test]
     fn leader_that_loses_the_monitors_once_may_soon_lead_again() {

@@ -287,6 +287,7 @@ impl StateStore {
             // older state would revert the check.
             return Err(anyhow!("another petanotify has saved the state meanwhile"));
         }
+        state.normalize();
         state.next_serial();
         let text = serialize(state).context("cannot write the state as JSON")?;
         let home = if lock.is_state_file_unreadable {

@@ -11,8 +11,8 @@ use lettre::message::Mailbox;
 
 use petanotify::config::{Checks, HealthRules, HealthScope, Hold, Language, Notify, Recipient};
 use petanotify::facts::{
-    DownOsd, Health, HealthCheck, HealthSeverity, Membership, NodeDownReason, OsdId, OsdTree,
-    Presence, Usage,
+    Disks, DownOsd, Health, HealthCheck, HealthSeverity, Iscsi, Membership, NodeDownReason, OsdId,
+    OsdTree, Presence, Usage,
 };
 use petanotify::i18n::Catalog;
 use petanotify::mail::{Composer, MailSource, Notification, SenderSettings};
@@ -185,7 +185,20 @@ pub fn all_up(state: &State) -> Observations {
             .collect(),
         ..OsdTree::default()
     };
-    observed(1, nodes, tree, Health::default())
+    // A problem lasts until its own question is answered.
+    let disks = known(state, Category::Health).filter_map(|(entity, _)| match entity {
+        Entity::Disk(name) => Some((name.0.clone(), false)),
+        _ => None,
+    });
+    Observations {
+        disks: Some(Disks {
+            failing: disks.collect(),
+            ..Disks::default()
+        }),
+        iscsi: Some(Ok(Iscsi::default())),
+        contacts: Some(BTreeMap::new()),
+        ..observed(1, nodes, tree, Health::default())
+    }
 }
 
 /// Returns what a pass sees if all problems last, more nodes and OSDs are down, and the storage is
@@ -253,10 +266,16 @@ fn observed(
     }
 }
 
+/// Saves the state as the program does, and asserts that loading returns what was saved.
 pub fn assert_survives(state: &State) {
-    let text = state::serialize(state).expect("every state can be written");
+    let mut saved = state.clone();
+    saved.normalize();
+    let mut again = saved.clone();
+    again.normalize();
+    assert_eq!(again, saved, "normalizing twice changed the state");
+    let text = state::serialize(&saved).expect("every state can be written");
     let read = state::parse(&text).expect("what was written can be read");
-    assert_eq!(&read, state, "saving and loading changed the state");
+    assert_eq!(read, saved, "saving and loading changed the state");
 }
 
 /// Asserts that all queued mails can be composed and are valid.

@@ -165,10 +165,6 @@ impl StoredLog {
 fn merge_categories(mut one: LastNotified, other: LastNotified) -> LastNotified {
     one.listed.0.extend(other.listed.0);
     one.mails.extend(other.mails);
-    one.mails.sort();
-    one.mails.dedup();
-    let oldest = one.mails.len().saturating_sub(3);
-    one.mails.drain(..oldest);
     one.revision = one.revision.max(other.revision);
     one.severity = one.severity.max(other.severity);
     one.harm = one.harm.max(other.harm);

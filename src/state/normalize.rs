@@ -1,0 +1,83 @@
+//! Restores the rules that hold in every state. A damaged or edited file, a merge, or a correction
+//! of the clock can break them.
+
+use super::State;
+use crate::address::StoredAddress;
+use crate::config::Destination;
+use crate::notify::log::recipient_key;
+use crate::notify::open_alerts::OpenAlerts;
+use crate::stored::is_default;
+
+impl State {
+    /// Makes the state sound, so that saving and loading leave it as it is. A second call changes
+    /// nothing.
+    ///
+    /// It runs after loading, after correcting the clock, after adopting or merging a shared state,
+    /// and before saving.
+    pub fn normalize(&mut self) {
+        let mut has_incident_changed = false;
+        for (topic, topic_state) in &mut self.cluster.topics {
+            has_incident_changed |= topic_state.normalize(*topic);
+        }
+        if has_incident_changed {
+            self.cluster.reassess();
+        }
+        for mail in &mut self.queue.0 {
+            mail.subscription.reader = mail.address().map(recipient_key).unwrap_or_default().into();
+        }
+        for last_notified in self.notified.values_mut() {
+            last_notified.trim_mails();
+        }
+        self.clamp_revisions();
+        self.inherit_open_alerts();
+        for silence in &mut self.cluster.silences {
+            silence.set_key();
+        }
+        self.restore_planned_silences();
+    }
+
+    /// Lowers all saved revisions that are higher than the cluster's current one. A recipient gets
+    /// no mail about changes up to the revision that is saved for them. If a damaged or edited file
+    /// contained a very high one, they would get no more mail.
+    fn clamp_revisions(&mut self) {
+        let latest = self.cluster.revision;
+        let clamp = |revision: &mut u64| *revision = latest.min(*revision);
+        let topics = self.cluster.topics.values_mut();
+        for problem in topics.flat_map(|topic_state| topic_state.problems.values_mut()) {
+            clamp(&mut problem.changed);
+            clamp(&mut problem.eased);
+            clamp(&mut problem.renewed);
+            clamp(&mut problem.spread);
+            clamp(&mut problem.stayed);
+            clamp(&mut problem.shown_gone);
+        }
+        for last_notified in self.notified.values_mut() {
+            clamp(&mut last_notified.revision);
+            if let Some(dropped) = &mut last_notified.dropped {
+                clamp(&mut dropped.revision);
+            }
+        }
+        let mails = self.queue.0.iter_mut();
+        for sent in mails.filter_map(|mail| mail.unconfirmed.as_mut()) {
+            clamp(&mut sent.revision);
+        }
+    }
+
+    /// Records which alerts an earlier release has opened through webhooks.
+    fn inherit_open_alerts(&mut self) {
+        for (to, topic, last_notified) in self.notified.iter_mut() {
+            let topic_state = self.cluster.topic(topic);
+            if let Some(incident) =
+                topic_state.and_then(|topic_state| topic_state.incident.as_ref())
+                && last_notified.has_open_alert()
+                && is_default(&last_notified.open_alerts)
+                && StoredAddress::parse(to).is_some_and(|to| Destination::from(to).is_webhook())
+            {
+                last_notified.open_alerts = OpenAlerts::inherited(last_notified, topic, incident);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,123 @@
+#![allow(clippy::unwrap_used)]
+
+use jiff::SignedDuration;
+use serde_json::{Value, json};
+
+use crate::ha::merge::{adopt, merge};
+use crate::mail::tests::PLAYED;
+use crate::mail::tests::play::{Play, at};
+use crate::monitor::problems::incident::{Ack, Incident};
+use crate::monitor::{Category, Topic};
+use crate::state::{Clock, State, parse, serialize};
+
+/// Asserts that saving and loading return the same state.
+#[track_caller]
+fn assert_sound(state: &State) {
+    assert_eq!(&parse(&serialize(state).unwrap()).unwrap(), state);
+}
+
+/// Returns a state in which a node and an OSD have been reported.
+fn told() -> State {
+    let play = Play::small().down("node5").told("02:14");
+    play.down("osd.1").told("02:40").state
+}
+
+fn edited(state: &State, edit: impl FnOnce(&mut Value)) -> State {
+    let mut document = serde_json::from_slice(&serialize(state).unwrap()).unwrap();
+    edit(&mut document);
+    parse(document.to_string().as_bytes()).unwrap()
+}
+
+fn incident(state: &mut State) -> &mut Incident {
+    state.cluster.incident_mut(Topic::Outage).unwrap()
+}
+
+#[test]
+fn sound_state_stays_as_it_is() {
+    for (name, play, _) in PLAYED.iter() {
+        let mut state = play.state.clone();
+        state.normalize();
+        assert_eq!(state, play.state, "{name}");
+    }
+}
+
+#[test]
+fn times_that_the_clock_correction_makes_equal_are_kept_once() {
+    let future = json!(["4052-01-01T00:00:00Z", "4053-01-01T00:00:00Z"]);
+    let mut state = edited(&told(), |document| {
+        document["cluster"]["topics"]["osds"]["unrest"]["times"] = future.clone();
+        document["told"]["ops@example.org"]["osds"]["mails"] = future;
+    });
+    let wall = at("02:41");
+    state.correct_clock_jump(Clock { wall, uptime_ms: 0 });
+    let begun = &state.cluster.topic(Topic::Outage).unwrap().begun;
+    assert_eq!(begun.iter().filter(|it| **it == wall).count(), 1);
+    assert_sound(&state);
+}
+
+#[test]
+fn acknowledgement_of_a_check_without_problems_is_dropped_at_once() {
+    let ack = Ack {
+        at: at("02:41"),
+        why: None,
+        by: None,
+    };
+    let mut state = told();
+    incident(&mut state).acks = [(Category::Osds, ack.clone()), (Category::Health, ack)].into();
+    state.normalize();
+    assert!(incident(&mut state).acks.keys().eq([&Category::Osds]));
+    assert_sound(&state);
+}
+
+#[test]
+fn revision_of_an_unconfirmed_mail_hides_no_later_problem() {
+    let play = Play::small().down("osd.1").pass("02:14").in_flight();
+    let state = edited(&play.state, |document| {
+        document["queue"][0]["unconfirmed"]["revision"] = json!(u64::MAX);
+    });
+    let sent = state.queue.0[0].unconfirmed.as_ref().unwrap();
+    assert_eq!(sent.revision, state.cluster.revision);
+}
+
+#[test]
+fn incident_keeps_the_id_that_it_was_loaded_with() {
+    // The part with the earlier id claims to have begun later.
+    let state = edited(&told(), |document| {
+        let part = &mut document["cluster"]["topics"]["osds"]["incident"];
+        part["id"] = json!("osds-19990101T000000Z");
+        part["began"] = json!(at("02:30"));
+    });
+    assert_sound(&state);
+}
+
+#[test]
+fn shared_state_is_sound_once_it_is_adopted_or_merged() {
+    let mut shared = told();
+    let outage = shared.cluster.topics.get_mut(&Topic::Outage).unwrap();
+    outage.begun = vec![at("02:14"); 3];
+    for take in [adopt, merge] {
+        let mut own = State::default();
+        take(&mut own, shared.clone());
+        assert!(
+            !own.cluster
+                .topic(Topic::Outage)
+                .unwrap()
+                .is_flapping(at("02:41"))
+        );
+        assert_sound(&own);
+    }
+}
+
+#[test]
+fn next_leader_sets_the_shared_times_back_to_its_own_clock() {
+    for (behind, shift) in [(50, 50), (4, 0), (-50, 0)] {
+        let mut state = told();
+        let now = at("02:40") - SignedDuration::from_mins(behind);
+        state.replica.last_quorum = Some(now);
+        state.correct_times_of_last_leader(now);
+        let told = state.notified.get("ops@example.org", Topic::Outage);
+        let expected = at("02:40") - SignedDuration::from_mins(shift);
+        assert_eq!(told.unwrap().mails.last(), Some(&expected), "{behind}");
+        assert_eq!(state.replica.last_quorum, Some(now), "{behind}");
+    }
+}
