@@ -3,9 +3,11 @@
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
-use std::env;
 use std::ffi::OsString;
+use std::fs::File;
+use std::io::Write as _;
 use std::sync::{Arc, Mutex};
+use std::{env, thread};
 
 use clap::Parser as _;
 use jiff::tz::TimeZone;
@@ -39,6 +41,18 @@ pub(crate) fn is_end_to_end() -> bool {
     IS_END_TO_END.get()
 }
 
+/// Adds this test to the file `$PETANOTIFY_STORY_LIST`. `tests/release` plays the listed tests once
+/// more, on the built program.
+fn list_story() {
+    let Some(path) = env::var_os("PETANOTIFY_STORY_LIST") else {
+        return;
+    };
+    let thread = thread::current();
+    let test = thread.name().expect("a story begins in its test's thread");
+    let mut list = File::options().append(true).open(path).unwrap();
+    list.write_all(format!("{test}\n").as_bytes()).unwrap();
+}
+
 pub(crate) struct InProcess {
     now: Mutex<Timestamp>,
     ceph: Arc<dyn SimulatedCeph>,
@@ -46,6 +60,7 @@ pub(crate) struct InProcess {
 
 impl InProcess {
     pub(crate) fn new(ceph: Arc<dyn SimulatedCeph>) -> Self {
+        list_story();
         let now = Mutex::new(BEGIN.parse().unwrap());
         InProcess { now, ceph }
     }
