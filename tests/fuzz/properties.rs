@@ -222,9 +222,8 @@ pub fn more_down(state: &State) -> Observations {
     down.insert(OsdId(number as i64), osd);
     let mut health = Health::default();
     for (thing, what) in known(state, Category::Health) {
-        if let ProblemDetail::Health(finding) = what {
-            let check = finding.check.clone();
-            health.checks.insert(thing.key().0, check);
+        if let (Entity::Health(code), ProblemDetail::Health(finding)) = (thing, what) {
+            health.checks.insert(code.0.clone(), finding.check.clone());
         }
     }
     let check = HealthCheck {
