@@ -446,3 +446,25 @@ fn long_name_of_a_daemon_is_whole_in_its_commands() {
         &[],
     );
 }
+
+#[test]
+fn third_host_of_a_patch_day_may_lose_its_monitor_before_the_mode_is_reported() {
+    let site = orchestrated();
+    for node in [3, 2] {
+        let name = format!("node{node}");
+        let mut mails = site.play(5, |world| {
+            announce(world, &name);
+            let flag = format!("host {name} has flags noout");
+            world.warnings.get_mut("OSD_FLAGS").unwrap().1 = vec![flag];
+            world.cluster.machines[node - 1].has_monitor_failed = true;
+        });
+        mails += &site.play(12, |world| {
+            exit(world);
+            start(world, node);
+        });
+        assert_eq!(mails, "");
+    }
+    let mail = site.play(1, |it| it.cluster.machines[0].has_monitor_failed = true);
+    assert_eq!(mail, "");
+    assert_says(&site.play(2, |_| {}), &["1 of 3 monitors down"], &[]);
+}
