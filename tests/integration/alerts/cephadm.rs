@@ -468,3 +468,16 @@ fn third_host_of_a_patch_day_may_lose_its_monitor_before_the_mode_is_reported() 
     assert_eq!(mail, "");
     assert_says(&site.play(2, |_| {}), &["1 of 3 monitors down"], &[]);
 }
+
+#[test]
+fn host_that_is_left_over_from_a_lost_quorum_does_not_ring_again() {
+    let site = Site::new().waking_for_today();
+    site.play(5, |world| {
+        world.has_quorum = false;
+        stop(world, 3, FailureCause::Silence);
+    });
+    assert_eq!(site.rings(), 1);
+    let relief = site.play(10, |it| it.has_quorum = true);
+    assert_says(&relief, &["no longer urgent", "node3"], &[]);
+    assert_eq!(site.rings(), 1);
+}

@@ -163,6 +163,21 @@ impl Site {
         site
     }
 
+    /// Makes the only recipient one whom alerts for today wake, too.
+    pub(crate) fn waking_for_today(mut self) -> Site {
+        self.cluster.recipients(&[]);
+        self.cluster
+            .recipient_with("ops@example.org", "wake = \"today\"");
+        self
+    }
+
+    /// Returns the number of mails that have asked to ring.
+    pub(crate) fn rings(&self) -> usize {
+        let mails = self.cluster.relay.mails();
+        let priorities = mails.iter().filter_map(|it| it.header("X-Priority"));
+        priorities.filter(|it| it.starts_with('1')).count()
+    }
+
     /// Makes a change, and returns the mails of the next passes in one line.
     pub(crate) fn play(&self, passes: usize, change: impl FnOnce(&mut World)) -> String {
         let known = self.cluster.relay.mails().len();
