@@ -498,3 +498,19 @@ fn acknowledgement_takes_the_name_of_a_silent_service_and_prints_all() {
         assert_says(&screen, &["petanotify sees 1 problem"], &["Ceph reports"]);
     }
 }
+
+fn silence_node3(site: &Site, length: &str) {
+    site.cluster
+        .run(&["silence", "add", "--node", "node3", "--for", length])
+        .exits(0);
+}
+
+#[test]
+fn server_on_a_silenced_host_makes_no_restart_of_another_pressing() {
+    let site = Site::set_up(export).waking_for_today();
+    silence_node3(&site, "2h");
+    site.play(30, port(BACKUP[0], Silent));
+    site.play(1, port(HOMES, Silent));
+    site.play(5, port(HOMES, Answered));
+    assert_eq!(site.rings(), 0);
+}
