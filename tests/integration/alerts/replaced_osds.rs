@@ -86,3 +86,26 @@ fn purged_osd_returns_when_it_is_up() {
     let mails = site.play(5, create) + &site.play(5, start(5));
     assert_says(&mails, &["after 8 min: osd.4 is up again"], &BLAME);
 }
+
+/// Lets the map show that the OSD has started in this epoch.
+fn start_in_epoch<const EPOCH: u64>(world: &mut World) {
+    world.edit = |question, answer| {
+        if question == "osd dump" {
+            answer["osds"][4]["up_from"] = json!(EPOCH);
+        }
+    };
+}
+
+#[test]
+fn new_osd_that_runs_and_fails_between_two_passes_is_reported() {
+    let site = Site::new();
+    site.play(0, start_in_epoch::<10>);
+    site.play(20, stop(4));
+    site.play(5, destroy);
+    let mail = site.play(15, |world| {
+        create(world);
+        stop(4)(world);
+        start_in_epoch::<20>(world);
+    });
+    assert_says(&mail, &["osd.4"], &["up again"]);
+}
