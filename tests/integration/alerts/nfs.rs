@@ -514,3 +514,19 @@ fn server_on_a_silenced_host_makes_no_restart_of_another_pressing() {
     site.play(5, port(HOMES, Answered));
     assert_eq!(site.rings(), 0);
 }
+
+#[test]
+fn answer_of_a_server_refutes_a_report_of_cephadm_however_long_that_stays() {
+    let line = "daemon nfs.homes.0.0.node2.abc on node2 is in error state".to_owned();
+    let report = ("1 failed cephadm daemon(s)".to_owned(), vec![line]);
+    let site = with_dead_homes();
+    site.play(5, |it| {
+        _ = it.warnings.insert("CEPHADM_FAILED_DAEMON", report)
+    });
+    assert_says(
+        &site.play(5, port(HOMES, Answered)),
+        &["NFS answers again"],
+        &[],
+    );
+    assert_eq!(site.play(60, |_| {}), "");
+}
