@@ -41,7 +41,7 @@ fn all_clear_says_how_long_clients_were_blocked_even_hours_later() {
     site.play(4, block);
     site.play(1, cure);
     after_minutes(&site, 180);
-    let said = "Clients were blocked for 16 min in all, first at 12:04 UTC.";
+    let said = "Clients were blocked for at least 12 min in all, first seen at 12:05 UTC.";
     assert_says(&site.play(5, start(4)), &[said], &[]);
     site.play(2, stop(0));
     assert_says(&site.play(5, start(0)), &["up again"], &["blocked"]);
@@ -176,4 +176,13 @@ fn osd_that_is_out_is_not_called_empty_while_data_may_move() {
         });
         assert_says(&mail, &["It is out."], &["no data"]);
     }
+}
+
+#[test]
+fn block_that_begins_while_no_run_happens_has_only_a_least_length() {
+    let site = Site::new();
+    site.cluster
+        .advance_time(jiff::SignedDuration::from_hours(3));
+    site.play(13, block);
+    assert_says(&site.play(5, cure), &["for at least 11 min"], &[]);
 }
