@@ -530,3 +530,12 @@ fn answer_of_a_server_refutes_a_report_of_cephadm_however_long_that_stays() {
     );
     assert_eq!(site.play(60, |_| {}), "");
 }
+
+#[test]
+fn server_that_is_left_over_from_an_outage_is_for_today() {
+    let site = Site::set_up(export);
+    let all = [BACKUP[0], BACKUP[1], INGRESS];
+    site.play(5, |it| it.nfs_faults.extend(all.map(|port| (port, Silent))));
+    let relief = site.play(6, |it| it.nfs_faults.retain(|port, _| *port == BACKUP[0]));
+    assert_says(&relief, &["no longer urgent", "but today", "node3"], &[]);
+}
