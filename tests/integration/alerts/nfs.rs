@@ -539,3 +539,12 @@ fn server_that_is_left_over_from_an_outage_is_for_today() {
     let relief = site.play(6, |it| it.nfs_faults.retain(|port, _| *port == BACKUP[0]));
     assert_says(&relief, &["no longer urgent", "but today", "node3"], &[]);
 }
+
+#[test]
+fn spare_server_gets_time_to_start_after_its_silence() {
+    let site = Site::set_up(export);
+    silence_node3(&site, "22m");
+    assert_eq!(site.play(20, port(BACKUP[0], Unreachable)), "");
+    assert_eq!(site.play(6, port(BACKUP[0], Silent)), "");
+    assert_eq!(site.play(10, port(BACKUP[0], Answered)), "");
+}
