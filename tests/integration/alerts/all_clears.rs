@@ -2,7 +2,7 @@
 
 use jiff::SignedDuration;
 
-use super::site::{Site, stop_osd};
+use super::site::{Site, assert_says, stop_osd};
 use super::warning_story::{Story, times};
 use crate::support::ceph::status_used;
 use crate::support::cluster::Cluster;
@@ -64,4 +64,17 @@ fn recipient_without_recovery_gets_each_alert_and_no_all_clear() {
     });
     assert_eq!(end.matches("Urgent:").count(), 1);
     assert_eq!(site.play(1, stop_osd).matches("Urgent:").count(), 2);
+}
+
+#[test]
+fn alert_of_a_check_that_is_turned_off_ends_without_being_called_solved() {
+    let mut site = Site::new();
+    site.play(3, stop_osd);
+    site.cluster.set("checks.osds.enabled", "false");
+    let end = site.play(70, |_| {});
+    assert_says(
+        &end,
+        &["no longer reported", "osd.5"],
+        &["up again", "removed"],
+    );
 }
