@@ -186,3 +186,16 @@ fn block_that_begins_while_no_run_happens_has_only_a_least_length() {
     site.play(13, block);
     assert_says(&site.play(5, cure), &["for at least 11 min"], &[]);
 }
+
+#[test]
+fn block_that_is_only_ignored_is_not_called_past() {
+    let mut site = Site::new();
+    site.play(6, block);
+    site.cluster
+        .set("checks.health.ignore", "[\"MDS_ALL_DOWN\"]");
+    assert_says(
+        &site.play(10, |_| {}),
+        &["no longer reported"],
+        &["were blocked"],
+    );
+}
