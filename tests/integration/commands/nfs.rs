@@ -174,3 +174,15 @@ fn config_check_names_an_ingress_without_an_address() {
         &["ingress of service homes is not watched"],
     );
 }
+
+#[test]
+fn refused_list_is_empty_if_cephadm_has_no_nfs_service() {
+    let cluster = exporting(&[]);
+    let refusal = "echo \"Error ENOTSUP: Module 'nfs' is not enabled\" >&2; exit 95";
+    cluster.ceph.further_script(LIST, refusal);
+    for (kind, status, said) in [("mon", 0, "node2"), ("nfs", 1, "cannot judge NFS services")] {
+        let services = json!([{"service_type": kind, "service_name": kind}]);
+        cluster.ceph.further("orch ls", &services);
+        expect(&cluster, "ok-to-stop node2", status, &[said]);
+    }
+}
