@@ -250,9 +250,12 @@ impl TimeJudge<'_> {
 
     /// Clients must have been harmed at the given time, and since then for as long as the line says.
     fn judge_blocked_time(&self, line: &str) -> Result<(), Fault> {
-        let length = line.split_once(" for ").map_or("", |(_, it)| it);
-        let Some(said) = duration(length.trim_start_matches("at least ").trim_end_matches('.'))
-        else {
+        // A block that only one pass has seen has no length.
+        let said = match line.split_once(" for ") {
+            Some((_, length)) => length.strip_prefix("at least "),
+            None => Some("0 min"),
+        };
+        let Some(said) = said.and_then(|it| duration(it.trim_end_matches('.'))) else {
             return ensure(false, "this test cannot read the line", line);
         };
         let is_possible = line.contains("may have");
