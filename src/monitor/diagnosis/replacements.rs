@@ -60,6 +60,13 @@ impl Replacements {
         )
     }
 
+    /// Returns whether the problem began with a former OSD, and the new one has failed only once.
+    pub(crate) fn is_first_failure(&self, osd: OsdId, problem: &Problem) -> bool {
+        let mut earlier = problem.onsets.iter().rev().skip(1);
+        self.is_replaced_since(osd, problem.since)
+            && earlier.all(|onset| self.is_replaced_since(osd, *onset))
+    }
+
     /// Returns all stored times, so that they can be shifted when the clock jumps.
     pub(crate) fn times_mut(&mut self) -> impl Iterator<Item = &mut Timestamp> {
         self.times.values_mut()

@@ -109,3 +109,14 @@ fn new_osd_that_runs_and_fails_between_two_passes_is_reported() {
     });
     assert_says(&mail, &["osd.4"], &["up again"]);
 }
+
+#[test]
+fn new_osd_that_hangs_is_reported_although_the_old_one_had_returned_once() {
+    let site = Site::new();
+    site.play(20, stop(4));
+    site.play(1, start(4));
+    assert_says(&site.play(20, stop(4)), &["osd.4"], &[]);
+    site.play(5, destroy);
+    site.play(2, create);
+    assert_says(&site.play(15, stop(4)), &["osd.4"], &["up again"]);
+}
