@@ -6,6 +6,7 @@ use petanotify::facts::OsdId;
 use petanotify::simulator::FailureCause;
 use serde_json::{Value, json};
 
+use super::known_facts::{start, stop};
 use super::site::{Site, World, assert_says};
 
 const LIST: &str = "nfs cluster info";
@@ -547,4 +548,21 @@ fn spare_server_gets_time_to_start_after_its_silence() {
     assert_eq!(site.play(20, port(BACKUP[0], Unreachable)), "");
     assert_eq!(site.play(6, port(BACKUP[0], Silent)), "");
     assert_eq!(site.play(10, port(BACKUP[0], Answered)), "");
+}
+
+#[test]
+fn spare_server_rings_only_if_it_stays_stopped_after_its_host_was_patched() {
+    let mut site = Site::set_up(export).waking_for_today();
+    site.cluster.set("checks.osds.hold_while_noout", "\"2h\"");
+    site.play(1, |it| it.cluster.has_noout = true);
+    site.play(25, |world| {
+        port(BACKUP[1], Silent)(world);
+        [6, 7].into_iter().for_each(|id| stop(id)(world));
+    });
+    site.play(5, |world| {
+        [6, 7].into_iter().for_each(|id| start(id)(world))
+    });
+    assert_eq!(site.rings(), 0);
+    assert_says(&site.play(15, |_| {}), &["Today:", "node4"], &[]);
+    assert_eq!(site.rings(), 1);
 }
