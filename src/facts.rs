@@ -18,7 +18,7 @@ pub use self::evidence::{
     LoggedStop, MappedOsd, OsdMap, OsdMetadata, PlacementGroup, Pool, Selection, Stop,
 };
 pub use self::gateway::{Gateway, GatewayKind, GatewayZone};
-pub use self::nfs::{NfsCalls, NfsEndpoint, NfsList, NfsReply, NfsRole};
+pub use self::nfs::{NfsCalls, NfsEndpoint, NfsList, NfsReply, NfsRole, NfsSpec, StoppedNfsServer};
 pub use self::service::{ServiceStart, StartFailure};
 pub use self::survey::{Closure, Part, Rank, Space, Survey, SurveyGap};
 

@@ -156,6 +156,7 @@ pub(crate) enum Action {
     StartUnloadedNfsServers,
     AcknowledgeStoppedNfs,
     RestartNfsIngress,
+    RestartNfsIngressDaemons,
     CheckNfsIngress,
     /// This node cannot reach these servers or virtual addresses.
     CheckWayToNfs(Name, Vec<(Gateway, std::net::SocketAddr)>),

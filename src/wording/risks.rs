@@ -118,9 +118,9 @@ impl<'a> RiskGroup<'a> {
                 (build, *left),
                 trigger.site.as_ref(),
             ),
-            Danger::Service { kind, left, all } => {
-                describe_service(catalog, *kind, &self.subjects(), (*left, *all))
-            }
+            Danger::Service {
+                kind, left, all, ..
+            } => describe_service(catalog, *kind, &self.subjects(), (*left, *all)),
             Danger::OsdRoom(shortage) | Danger::HostRoom(shortage) => {
                 let who = phrases::list(catalog, &trigger.names);
                 let place = describe_shortage(catalog, shortage);
@@ -180,6 +180,10 @@ impl<'a> RiskGroup<'a> {
                     min = build.min_size
                 )
             }
+            Danger::Service {
+                is_keepalive_only: true,
+                ..
+            } => tr!(catalog, "remedy-keepalive-only"),
             Danger::Service { kind, .. } if site.is_some() => {
                 let site = site.unwrap_or_default();
                 tr!(catalog, "remedy-site-service", site, kind = kind.as_str())

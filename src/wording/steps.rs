@@ -236,6 +236,7 @@ pub(crate) fn sentence(catalog: &Catalog, step: &Step) -> String {
         StartUnloadedNfsServers => tr!(catalog, "step-start-unloaded-nfs"),
         AcknowledgeStoppedNfs => tr!(catalog, "step-stopped-nfs", command),
         RestartNfsIngress => tr!(catalog, "step-restart-ingress"),
+        RestartNfsIngressDaemons => tr!(catalog, "step-restart-ingress-daemons", command),
         CheckNfsIngress => tr!(catalog, "step-check-ingress", command),
         CheckWayToNfs(node, daemons) => {
             let names = list_gateways(catalog, daemons.iter().map(|(gateway, _)| gateway));

@@ -59,6 +59,9 @@ pub enum Danger {
         kind: ServiceKind,
         left: usize,
         all: usize,
+        /// Set for an NFS service that can have only one server.
+        #[serde(default, skip_serializing_if = "is_default")]
+        is_keepalive_only: bool,
     },
     /// A pool takes writes when it has no copy or chunk to spare.
     /// One host has up to `shared` of them.

@@ -113,6 +113,7 @@ pub(super) struct Service {
     pub subject: Name,
     pub members: Vec<Member>,
     needed: usize,
+    is_keepalive_only: bool,
 }
 
 #[derive(Debug, Clone)]
@@ -146,6 +147,7 @@ pub(crate) struct ServiceLoss {
     pub subject: Name,
     pub left: usize,
     pub all: usize,
+    pub is_keepalive_only: bool,
 }
 
 impl Service {
@@ -160,6 +162,7 @@ impl Service {
                 1
             },
             members,
+            is_keepalive_only: false,
         }
     }
 
@@ -187,6 +190,7 @@ impl Service {
             subject: self.subject.clone(),
             left,
             all: self.members.len(),
+            is_keepalive_only: self.is_keepalive_only,
         })
     }
 }

@@ -87,15 +87,24 @@ pub(super) fn add_steps(context: Context<'_>, steps: &mut StepList) {
         };
         steps.push(restart.running(shell::restart_nfs_servers(&faults.servers)));
         let services: BTreeSet<&Name> = faults.servers.iter().map(|(it, _)| *it).collect();
-        let starts = services
+        let starts: Vec<Command> = services
             .into_iter()
-            .map(|it| Command::StartService(service_word(it)));
-        steps.push(Action::StartUnloadedNfsServers.running(starts));
+            .filter(|name| nfs.get(name).is_some_and(|it| !it.spec.is_unmanaged))
+            .map(|name| Command::StartService(service_word(name)))
+            .collect();
+        if !starts.is_empty() {
+            steps.push(Action::StartUnloadedNfsServers.running(starts));
+        }
     }
-    if !faults.ingresses.is_empty() {
-        let restart =
-            |name: &&Name| Command::RestartIngress(Word::new(format!("ingress.nfs.{}", name.0)));
-        steps.push(Action::RestartNfsIngress.running(faults.ingresses.iter().map(restart)));
+    let restarts: Vec<Command> = (faults.ingresses.iter())
+        .filter_map(|name| restart_ingress(nfs.get(name)?))
+        .collect();
+    let is_any_left = restarts.len() < faults.ingresses.len();
+    if !restarts.is_empty() {
+        steps.push(Action::RestartNfsIngress.running(restarts));
+    }
+    if is_any_left {
+        steps.push(Action::RestartNfsIngressDaemons.quoting(Command::ListDaemons));
     }
     if !faults.unreachable.is_empty() {
         steps.push(Action::CheckWayToNfs(
@@ -152,6 +161,16 @@ fn hosts_off(cluster: &Cluster) -> BTreeSet<Name> {
 fn check(hosts: &BTreeSet<Name>, action: fn(Vec<Name>) -> Action) -> Option<Step> {
     let commands = hosts.iter().map(|it| Command::CheckHost(it.into()));
     (!hosts.is_empty()).then(|| action(hosts.iter().cloned().collect()).running(commands))
+}
+
+/// Returns `None` if cephadm has not named the ingress, or would not restart it.
+fn restart_ingress(service: &NfsService) -> Option<Command> {
+    let spec = &service.spec;
+    let name = spec
+        .ingress
+        .clone()
+        .filter(|_| !spec.is_ingress_unmanaged)?;
+    Some(Command::RestartIngress(Word::new(name)))
 }
 
 fn service_word(name: &Name) -> Word {

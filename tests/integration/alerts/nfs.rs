@@ -10,6 +10,7 @@ use super::known_facts::{start, stop};
 use super::site::{Site, World, assert_says};
 
 const LIST: &str = "nfs cluster info";
+const SPECS: &str = "orch ls";
 const URGENT: &str = "yes, now";
 
 /// The only server of `homes`, on node2.
@@ -34,6 +35,20 @@ fn export(world: &mut World) {
         },
     });
     world.answers.insert(LIST, services);
+    world
+        .answers
+        .insert(SPECS, specs("ingress.nfs.backup", false));
+}
+
+fn specs(ingress: &str, unmanaged: bool) -> Value {
+    json!([
+        {"service_type": "nfs", "service_name": "nfs.homes", "unmanaged": unmanaged},
+        {"service_type": "nfs", "service_name": "nfs.backup", "spec": {"port": 12049}},
+        {
+            "service_type": "ingress", "service_name": ingress, "unmanaged": unmanaged,
+            "spec": {"backend_service": "nfs.backup"},
+        },
+    ])
 }
 
 fn port(number: u16, reply: NfsReply) -> impl Fn(&mut World) {
@@ -565,4 +580,28 @@ fn spare_server_rings_only_if_it_stays_stopped_after_its_host_was_patched() {
     assert_eq!(site.rings(), 0);
     assert_says(&site.play(15, |_| {}), &["Today:", "node4"], &[]);
     assert_eq!(site.rings(), 1);
+}
+
+#[test]
+fn steps_name_only_services_that_cephadm_knows_and_manages() {
+    let (restart, by_hand) = ("ceph orch restart", "Restart haproxy and keepalived");
+    let named = "ceph orch restart ingress.front";
+    for (answer, silent, said, unsaid) in [
+        (specs("ingress.front", false), INGRESS, named, "ingress.nfs"),
+        (specs("ingress.front", true), INGRESS, by_hand, restart),
+        (json!("garbage"), INGRESS, by_hand, restart),
+        (
+            specs("ingress.front", true),
+            HOMES,
+            "systemctl",
+            "orch start",
+        ),
+    ] {
+        let site = Site::set_up(export);
+        site.play(0, |it| _ = it.answers.insert(SPECS, answer));
+        assert_says(&third_pass(&site, port(silent, Silent)), &[said], &[unsaid]);
+        if said == named {
+            site.cluster.run(&["ack", "ingress.front"]).exits(0);
+        }
+    }
 }

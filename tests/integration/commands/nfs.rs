@@ -186,3 +186,29 @@ fn refused_list_is_empty_if_cephadm_has_no_nfs_service() {
         expect(&cluster, "ok-to-stop node2", status, &[said]);
     }
 }
+
+#[test]
+fn server_that_cephadm_calls_stopped_is_no_spare_behind_a_firewall() {
+    let servers = ["node2", "gate1"].map(Server::on);
+    servers.iter().for_each(Server::stop);
+    let cluster = exporting(&servers);
+    let stopped =
+        |host| json!({"service_name": "nfs.homes", "hostname": host, "status_desc": "stopped"});
+    cluster.ceph.further("orch ps", &json!([stopped("node2")]));
+    expect(&cluster, "ok-to-stop gate1", 1, &[REFUSAL]);
+    expect(&cluster, "risks", 0, &["NFS service homes"]);
+    // An old report alone does not show that the service is down.
+    let both = json!([stopped("node2"), stopped("gate1")]);
+    cluster.ceph.further("orch ps", &both);
+    expect(&cluster, "ok-to-stop node2 gate1", 1, &[REFUSAL]);
+}
+
+#[test]
+fn keepalive_only_service_is_not_advised_a_second_server() {
+    let cluster = exporting(&[]);
+    let service =
+        json!({"backend": [Server::on("node2").listed], "virtual_ip": "127.0.0.1", "port": 9049});
+    cluster.ceph.further(LIST, &json!({"homes": service}));
+    let screen = flat(&cluster.run(&["risks"]).stdout);
+    assert_says(&screen, &["can have only one server"], &["Run a second"]);
+}

@@ -115,17 +115,15 @@ impl Search<'_> {
         let services = after.services.iter();
         let services =
             services.filter(|it| !self.unjudged.contains_key(&it.kind.part_of(&it.subject)));
-        let services = services.map(
-            |ServiceLoss {
-                 kind,
-                 subject,
-                 left,
-                 all,
-             }| {
-                let (kind, left, all) = (*kind, *left, *all);
-                (subject.clone(), Danger::Service { kind, left, all })
-            },
-        );
+        let services = services.map(|loss: &ServiceLoss| {
+            let danger = Danger::Service {
+                kind: loss.kind,
+                left: loss.left,
+                all: loss.all,
+                is_keepalive_only: loss.is_keepalive_only,
+            };
+            (loss.subject.clone(), danger)
+        });
         pools.chain(services).collect()
     }
 

@@ -45,6 +45,13 @@ pub(super) fn find(survey: &Survey, known: &NfsServices, machines: &mut Machines
     let mut services = Vec::new();
     for (name, endpoints) in &survey.nfs.services {
         let sign = SignOfLife::choose(survey, endpoints, known.get(&name.into()));
+        let seems_up = |server: &NfsEndpoint| sign.is_shown_by(server, &survey.nfs);
+        let runs = |server: &NfsEndpoint| {
+            survey.nfs.reply(server) == NfsReply::Answered
+                || (seems_up(server) && !survey.nfs.is_stopped(name, server))
+        };
+        // cephadm's report may be old, so it never leaves a service without a server to protect.
+        let does_any_run = endpoints.iter().any(|it| it.is_server() && runs(it));
         // In the mode keepalive-only, servers share an address, and any one may be answering there.
         let mut by_address = BTreeMap::new();
         for server in endpoints {
@@ -55,7 +62,11 @@ pub(super) fn find(survey: &Survey, known: &NfsServices, machines: &mut Machines
                 .entry(server.address)
                 .or_insert_with(|| Member::new(&format!("nfs.{name} on {host}"), None, false));
             member.machines.insert(machines.find_or_add(host));
-            member.is_up |= sign.is_shown_by(server, &survey.nfs);
+            member.is_up |= if does_any_run {
+                runs(server)
+            } else {
+                seems_up(server)
+            };
         }
         let members: Vec<Member> = by_address.into_values().collect();
         // A service that is down or ignored needs no server, and so keeps no host from stopping.
@@ -67,6 +78,7 @@ pub(super) fn find(survey: &Survey, known: &NfsServices, machines: &mut Machines
         let subject = GatewaySubject::format(GatewayKind::Nfs, Some(name));
         services.push(Service {
             needed: usize::from(is_protected),
+            is_keepalive_only: survey.nfs.keepalive_only.contains(name),
             ..Service::new(ServiceKind::Gateways, &subject, members)
         });
     }
