@@ -43,6 +43,7 @@ pub(crate) enum Consequence<'a> {
     IscsiUnreachable(&'a [Name]),
     Paused,
     NothingReachable,
+    PerhapsNothingReachable,
     PerhapsBlocked,
     Standstill,
     Other(HarmLevel),
@@ -198,6 +199,9 @@ impl<'a> Consequence<'a> {
             Clients::Blocked(_) if assessment.consequences.are_all_groups_idle => {
                 Consequence::NothingReachable
             }
+            Clients::Blocked(_) if assessment.consequences.may_all_groups_be_idle => {
+                Consequence::PerhapsNothingReachable
+            }
             other => Consequence::Other(other.harm()),
         })
     }
@@ -225,6 +229,7 @@ impl<'a> Consequence<'a> {
             }
             Consequence::Paused => fault.restriction() == Some(Restriction::Paused),
             Consequence::NothingReachable
+            | Consequence::PerhapsNothingReachable
             | Consequence::PerhapsBlocked
             | Consequence::Other(HarmLevel::Unreachable) => fault.is_of_pools(),
             Consequence::Standstill => fault.problem.detail.effect() == Some(Effect::Copies),

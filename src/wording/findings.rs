@@ -80,6 +80,9 @@ pub(crate) fn meaning(
         }),
         (.., Some(title)) => Some(catalog.message(title, &[])),
         _ if is_total => Some(tr!(catalog, "effect-everything")),
+        _ if restriction == Some(Restriction::Pools) && found.may_all_groups_be_idle => {
+            Some(tr!(catalog, "effect-perhaps-everything"))
+        }
         (_, None | Some(Effect::SlowDisk | Effect::Hardware | Effect::Daemon), _) => None,
         (_, Some(effect), _) => Some(tr!(catalog, "effect", effect = effect.selector())),
     }

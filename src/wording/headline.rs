@@ -184,6 +184,7 @@ fn describe_consequence(
         }
         Consequence::Paused => tr!(catalog, "health-paused"),
         Consequence::NothingReachable => tr!(catalog, "effect-everything"),
+        Consequence::PerhapsNothingReachable => tr!(catalog, "effect-perhaps-everything"),
         Consequence::PerhapsBlocked => tr!(catalog, "effect-perhaps-blocked"),
         Consequence::Standstill => tr!(catalog, "effect-standstill"),
         Consequence::Other(harm) => tr!(catalog, "effect", effect = harm.selector()),
@@ -208,7 +209,9 @@ fn abbreviate(catalog: &Catalog, consequence: Consequence<'_>) -> Option<String>
         Consequence::Standstill | Consequence::Other(HarmLevel::Copies) => {
             tr!(catalog, "effect-stuck")
         }
-        Consequence::NothingReachable | Consequence::Other(HarmLevel::Unreachable) => {
+        Consequence::NothingReachable
+        | Consequence::PerhapsNothingReachable
+        | Consequence::Other(HarmLevel::Unreachable) => {
             tr!(catalog, "effect-blocked")
         }
         _ => return None,

@@ -68,9 +68,13 @@ pub(crate) fn idle(health: &Health) -> u64 {
     count(health, &[]) - serving
 }
 
+pub(crate) fn may_all_be_idle(health: &Health) -> bool {
+    any(health, &[]) && idle(health) == count(health, &[])
+}
+
 /// A group of which the manager has heard nothing may well serve its clients.
 pub(crate) fn are_all_idle(health: &Health) -> bool {
-    any(health, &[]) && idle(health) == count(health, &[]) && !any(health, &[&UNREPORTED])
+    may_all_be_idle(health) && !any(health, &[&UNREPORTED])
 }
 
 pub(crate) fn is_peering(health: &Health) -> bool {

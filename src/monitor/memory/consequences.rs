@@ -67,6 +67,9 @@ pub(crate) struct Consequences {
     /// groups that are peering, and only changes words.
     #[serde(skip_serializing_if = "is_default")]
     pub are_all_groups_idle: bool,
+    /// Also set if the manager has heard nothing of the other groups. It only changes words.
+    #[serde(skip_serializing_if = "is_default")]
+    pub may_all_groups_be_idle: bool,
     /// Set if groups are remapped, or an OSD was marked out too recently for the figures to show that.
     /// An OSD that is out may then still hold data.
     #[serde(skip_serializing_if = "is_default")]

@@ -199,3 +199,21 @@ fn block_that_is_only_ignored_is_not_called_past() {
         &["were blocked"],
     );
 }
+
+#[test]
+fn groups_that_are_all_down_or_unknown_are_not_called_a_part_of_the_data() {
+    let site = Site::new();
+    let mail = site.play(3, |world| {
+        warn(world, "PG_AVAILABILITY", "32 pgs inactive", []);
+        world.edit = |question, answer| {
+            if question == "status" {
+                answer["pgmap"]["pgs_by_state"] = json!([
+                    {"state_name": "undersized+peered", "count": 28},
+                    {"state_name": "unknown", "count": 4},
+                ]);
+            }
+        };
+    });
+    let said = ["URGENT: clients cannot reach some or all data", "no active"];
+    assert_says(&mail, &said, &["part of the data"]);
+}
