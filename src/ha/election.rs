@@ -77,6 +77,13 @@ pub(super) fn hears_others(replica: &Replica) -> bool {
     heard.any(|(node, (_, passes))| *node != replica.me && *passes < PRESENCE_WINDOW)
 }
 
+/// Returns whether this node has not reached the shared state for much longer than the time between
+/// two passes.
+pub(super) fn was_away(replica: &Replica, now: Timestamp) -> bool {
+    let longest = Duration::from_secs(replica.interval.max(60) * 5 / 2);
+    replica.interval > 0 && (replica.last_quorum).is_some_and(|then| age(then, now) > longest)
+}
+
 /// Returns whether a node other than `me` still runs petanotify.
 pub(super) fn has_peers(members: &BTreeMap<String, Timestamp>, me: &str, now: Timestamp) -> bool {
     let mut others = members.iter().filter(|(node, _)| *node != me);
@@ -159,7 +166,7 @@ impl NodeView<'_> {
     }
 
     fn role_with_quorum(&self) -> Role {
-        let leads = if self.was_away() {
+        let leads = if self.awaits_others() {
             Role::Wait
         } else {
             Role::Leader
@@ -193,17 +200,19 @@ impl NodeView<'_> {
         is_dead || self.replica.is_leader_overdue()
     }
 
-    /// Returns whether this node could not reach the shared state for much longer than the time
-    /// between two passes. Other nodes may have sent mail meanwhile. So this node must not send any
-    /// before it knows what they have reported.
-    fn was_away(&self) -> bool {
-        let Replica {
-            last_quorum,
-            interval,
-            ..
-        } = *self.replica;
-        let longest = Duration::from_secs(interval.max(60) * 5 / 2);
-        interval > 0 && last_quorum.is_some_and(|then| age(then, self.now) > longest)
+    /// Returns whether other nodes may have sent mail while this one was away, and may share that
+    /// by the next pass. A leader that has only made no pass need not wait for nodes that are dead.
+    fn awaits_others(&self) -> bool {
+        let is_own = |node: &String| node == self.own_name;
+        let mut live = self
+            .members
+            .keys()
+            .filter(|it| self.live_nodes.contains(*it));
+        let is_left_alone = self.leader.is_some_and(|it| is_own(&it.node))
+            && self.replica.unshared_passes == 0
+            && self.live_nodes.contains(self.own_name)
+            && live.all(is_own);
+        was_away(self.replica, self.now) && !is_left_alone
     }
 
     /// Returns the node that sends the mail while the state can't be shared. Of this node and those

@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use super::election::{ConsulAccess, MEMBER_REFRESH, NodeView, Role, has_peers, hears_others};
+use super::election::{
+    ConsulAccess, MEMBER_REFRESH, NodeView, Role, has_peers, hears_others, was_away,
+};
 use super::merge::{adopt, merge, shared_part};
 use super::release_0_1::LegacyKeys;
 use crate::facts::kv::KvEntry;
@@ -348,8 +350,8 @@ fn choose_role(
     let is_alone = !knows_others && !hears_others(replica);
     let mut living = BTreeSet::new();
     let mut petasans = None;
-    if !is_alone && reach != ConsulAccess::AgentDown && !(reach == ConsulAccess::Quorum && is_mine)
-    {
+    let leads_on = reach == ConsulAccess::Quorum && is_mine && !was_away(replica, now);
+    if !is_alone && reach != ConsulAccess::AgentDown && !leads_on {
         living = store.live_nodes();
         petasans = store
             .petasan_leader()
@@ -523,7 +525,7 @@ mod tests {
 
     use super::*;
 
-    /// Has the state of node1, which leads as long as it is among the live nodes.
+    /// What node2 finds in Consul: the shared state, and the live nodes. The first leads PetaSAN.
     struct Store(State, &'static [&'static str]);
 
     impl SharedStore for Store {
@@ -570,6 +572,37 @@ mod tests {
         let store = Store(shared, &["node2"]);
         assert!((0..2).any(|_| elect(&store, &mut state, now) == Role::Leader));
         assert_eq!(state.cluster.last_evaluated, Some(now));
+    }
+
+    #[test]
+    fn leader_that_has_missed_passes_waits_only_for_live_nodes() {
+        let now = Timestamp::constant(1_800_000_000, 0);
+        let shared = State {
+            members: ["node1", "node2"].map(|it| (it.to_owned(), now)).into(),
+            leader: Some(Leader {
+                node: "node2".to_owned(),
+                ..Leader::default()
+            }),
+            ..State::default()
+        };
+        for (live, unshared_passes, role) in [
+            (&["node2"][..], 0, Role::Leader),
+            (&["node2", "node1"], 0, Role::Wait),
+            // After a split network, Consul may still call the other side dead.
+            (&["node2"], 15, Role::Wait),
+        ] {
+            let replica = Replica {
+                last_quorum: Some(now - SignedDuration::from_mins(15)),
+                interval: 60,
+                unshared_passes,
+                ..Replica::default()
+            };
+            let mut state = State {
+                replica,
+                ..State::default()
+            };
+            assert_eq!(elect(&Store(shared.clone(), live), &mut state, now), role);
+        }
     }
 
     #[test]
