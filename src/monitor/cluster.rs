@@ -192,6 +192,9 @@ pub struct Cluster {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[serde(rename = "explains")]
     pub explanatory_checks: BTreeMap<String, String>,
+    /// Since when each of these warnings has been there, while it is no problem of its own.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub quoted_since: BTreeMap<Name, Timestamp>,
     /// Since when copies of data have been missing; `None` if none is missing, or if Ceph is
     /// restoring them.
     #[serde(skip_serializing_if = "Option::is_none")]

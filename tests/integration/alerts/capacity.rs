@@ -214,3 +214,27 @@ fn each_pool_has_its_own_threshold() {
         .check()
         .logs(&["for \"images\", \"many\" cannot be used"]);
 }
+
+#[test]
+fn critical_level_is_taken_back_once_it_has_stayed_lower() {
+    let cluster = Cluster::for_story();
+    // Returns the subjects of a pass with this use, and of another so many hours later.
+    let stay = |percent, hours| {
+        cluster.ceph.capacity(status_used(percent));
+        let first = cluster.run_minutes(2);
+        cluster.advance_time(SignedDuration::from_hours(hours));
+        [first, cluster.run_minutes(1)].concat()
+    };
+    assert_eq!(stay(86.0, 1).len(), 1);
+    let eased = stay(70.0, 1);
+    assert!(
+        matches!(&eased[..], [it] if it.starts_with("[prod] no longer critical: storage 70 %")),
+        "{eased:?}"
+    );
+    // A nightly job sends only the mail for its rise.
+    for _ in 0..2 {
+        assert_eq!(stay(86.0, 1).len(), 1);
+        assert_eq!(stay(70.0, 23), [""; 0]);
+    }
+    assert_eq!(stay(70.0, 2).len(), 1);
+}

@@ -217,3 +217,28 @@ fn groups_that_are_all_down_or_unknown_are_not_called_a_part_of_the_data() {
     let said = ["URGENT: clients cannot reach some or all data", "no active"];
     assert_says(&mail, &said, &["part of the data"]);
 }
+
+#[test]
+fn warning_that_a_block_has_hidden_keeps_its_beginning_and_is_not_left_open() {
+    let site = Site::new();
+    site.play(30, |world| {
+        block(world);
+        stop(4)(world);
+        warn(
+            world,
+            "MON_CLOCK_SKEW",
+            "clock skew detected on mon.node2",
+            [],
+        );
+    });
+    let all_clear = site.play(6, |world| {
+        world.warnings.remove("MDS_ALL_DOWN");
+        start(4)(world);
+    });
+    assert_says(
+        &all_clear,
+        &["MON_CLOCK_SKEW since 12:03"],
+        &["problem left"],
+    );
+    assert_says(&site.play(60, |_| {}), &["MON_CLOCK_SKEW since 12:03"], &[]);
+}
