@@ -148,7 +148,7 @@ pub const KEYS: &[Key] = keys! {
     "ceph.settle_timeout" = "15s", LengthOrOff("30s"),
         "Ceph's figures show a failure only after some seconds. A run that finds a new failure waits at most this long for them, \
         so that its mail can say whether clients and data are affected. It also waits this long if clients \
-        pause after the restart of an OSD.";
+        pause after the restart of an OSD, and for cephadm to report the maintenance mode of a host that has gone down.";
     "ceph.timeout" = "20s", Length(HOUR),
         "How long petanotify waits for Ceph's answers. systemd ends a run after 270 seconds. If you set a longer timeout, also increase \
         TimeoutStartSec= of the service.";

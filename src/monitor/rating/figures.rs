@@ -104,7 +104,17 @@ impl Cluster {
         let own_groups = self.diagnosis.pools.own_blocked_groups;
         let is_only_own = !health.is_stale && (1..=own_groups).contains(&pg_states::idle(health));
         let ignores = |code: &str| ignores(code) || (is_only_own && code == PG_AVAILABILITY);
-        let shown = Impact::from_health(health, ignores, self.impact);
+        // A block that the last pass could only suspect or remember goes on like one that it saw.
+        let was_blocked =
+            before.pools.in_doubt.count > 0 || self.last_seen_harm == Some(HarmLevel::Unreachable);
+        let last = self.impact.map(|it| match it.clients {
+            ClientAccess::Unknown if was_blocked => Impact {
+                clients: ClientAccess::Unreachable,
+                ..it
+            },
+            _ => it,
+        });
+        let shown = Impact::from_health(health, ignores, last);
         let known = (&self.diagnosis, &self.clues.stranded);
         let mut found = Consequences::new(health, ignores, shown, known, before, now);
         if found.stranded_groups > 0 {
@@ -127,8 +137,7 @@ impl Cluster {
                 ..health.clone()
             };
             let clients =
-                Impact::from_health(&unmuted, |it| !counts_ignored && ignores(it), self.impact)
-                    .clients;
+                Impact::from_health(&unmuted, |it| !counts_ignored && ignores(it), last).clients;
             // A mere doubt shows no harm, and administrators mute it where it is unfounded.
             clients != shown.clients && clients != ClientAccess::Unknown
         };

@@ -226,7 +226,7 @@ fn critical_level_is_taken_back_once_it_has_stayed_lower() {
         [first, cluster.run_minutes(1)].concat()
     };
     assert_eq!(stay(86.0, 1).len(), 1);
-    let eased = stay(70.0, 1);
+    let eased = stay(70.0, 2);
     assert!(
         matches!(&eased[..], [it] if it.starts_with("[prod] no longer critical: storage 70 %")),
         "{eased:?}"

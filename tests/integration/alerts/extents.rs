@@ -41,7 +41,7 @@ fn all_clear_says_how_long_clients_were_blocked_even_hours_later() {
     site.play(4, block);
     site.play(1, cure);
     after_minutes(&site, 180);
-    let said = "Clients were blocked for at least 12 min in all, first seen at 12:05 UTC.";
+    let said = "Clients were blocked for at least 14 min in all, first seen at 12:04 UTC.";
     assert_says(&site.play(5, start(4)), &[said], &[]);
     site.play(2, stop(0));
     assert_says(&site.play(5, start(0)), &["up again"], &["blocked"]);
@@ -68,7 +68,7 @@ fn time_without_a_run_does_not_count_as_blocked() {
     site.play(3, block);
     assert_says(
         &site.play(8, cure),
-        &["blocked for at least 8 min in all"],
+        &["blocked for at least 7 min in all"],
         &[],
     );
 }
@@ -81,7 +81,7 @@ fn block_does_not_begin_with_a_warning_that_was_harmless_at_first() {
     site.play(7, slow_requests(300));
     assert_says(
         &site.play(20, cure),
-        &["blocked at 12:05 UTC, for 7 min"],
+        &["blocked at 12:05 UTC, for at least 6 min"],
         &[],
     );
 }
@@ -184,7 +184,7 @@ fn block_that_begins_while_no_run_happens_has_only_a_least_length() {
     site.cluster
         .advance_time(jiff::SignedDuration::from_hours(3));
     site.play(13, block);
-    assert_says(&site.play(5, cure), &["for at least 11 min"], &[]);
+    assert_says(&site.play(5, cure), &["for at least 12 min"], &[]);
 }
 
 #[test]

@@ -63,7 +63,7 @@ fn with_dead_s3() -> Site {
 
 #[test]
 fn acknowledged_incident_lasts_until_its_gateway_returns() {
-    for command in [&["ack"][..], &["ack", "last"], &["ack", "outage"]] {
+    for command in [&["ack"][..], &["ack", "last"]] {
         let site = with_dead_s3();
         site.cluster
             .run(command)

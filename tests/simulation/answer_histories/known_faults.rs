@@ -8,10 +8,7 @@ use std::collections::BTreeSet;
 /// The seed, the kind of finding, and the number of its occurrences in the story.
 pub(super) type KnownFaults = &'static [(u64, &'static str, usize)];
 
-const END_AGAIN: &str = "a mail reports an end again";
 const QUIET_HOURS: &str = "a mail breaks the quiet hours";
-const NOBODY_CALLED: &str = "on call: nobody is called";
-const COMFORT: &str = "promise 3: comfort without knowledge";
 const OTHER_THREAD: &str = "promise 5: what is back begins another thread";
 const UNREADABLE: &str = "this test cannot read the line";
 
@@ -27,12 +24,6 @@ pub(super) const JUDGE_ERRORS: KnownFaults = &[
 
 /// Faults of petanotify.
 pub(super) const IN_HISTORIES: KnownFaults = &[
-    // The all-clear to a recipient of critical alerts repeats "Solved" of the mail before it.
-    (9, END_AGAIN, 1),
-    (189, END_AGAIN, 3),
-    (419, END_AGAIN, 1),
-    (437, END_AGAIN, 1),
-    (467, END_AGAIN, 1),
     // A harm that keeps returning waits up to 10 minutes if the last mail was urgent about another.
     (393, "promise 1: no urgent mail says NoMonitor", 11),
     (563, "promise 1: no urgent mail says Blocked", 15),
@@ -48,40 +39,14 @@ pub(super) const IN_HISTORIES: KnownFaults = &[
 
 /// Faults of petanotify.
 pub(super) const IN_RESTLESS_HISTORIES: KnownFaults = &[
-    // The first pass without a monitor sends a calm mail about a hang that has just ended.
-    (38, COMFORT, 1),
-    (228, COMFORT, 1),
-    (317, COMFORT, 1),
-    (366, COMFORT, 1),
-    (388, COMFORT, 1),
-    (407, COMFORT, 1),
-    (408, COMFORT, 1),
-    (527, COMFORT, 1),
-    (537, COMFORT, 1),
-    (595, COMFORT, 1),
-    // The all-clear to a recipient of critical alerts repeats "Solved" of the mail before it.
-    (62, END_AGAIN, 1),
-    (448, END_AGAIN, 1),
-    // A pass is killed before a new recipient's first mail, about a harm that is acknowledged. A
-    // silence follows, so the mail counts as read.
-    (87, "left with Calm: urgency", 2),
-    (87, "promise 1: no urgent mail says Hanging", 3),
     // A silenced OSD fails again, and an urgent mail is repeated.
     (298, "a mail has only what is silenced or acknowledged", 7),
     // An OSD that failed before its node has the node's time.
     (343, "not its own begin (Osd)", 25),
-    // A second person hears that a new hang is over, but not that the acknowledged one is.
-    (375, "left with Alarm: urgency", 2),
-    // A pass is killed after "solved for now", and the next mail gets the same `Message-ID`.
-    (379, "promise 2: what stays down is in no mail", 1),
     // A new recipient's first mail, about acknowledged harms, is calm and no urgent one follows.
     (390, "promise 1: no urgent mail says Hanging", 1),
     // A mail waits for a server that refuses it, and is dropped when a colleague acknowledges.
     (390, "promise 1: no urgent mail says NoMonitor", 2),
-    // A pass is killed before a repeat while a warning comes or goes, and the next pass does not
-    // make up for it.
-    (417, NOBODY_CALLED, 1),
-    (561, NOBODY_CALLED, 1),
     // A hang returns after "no longer critical", and joins the thread of a node that is down.
     (421, OTHER_THREAD, 1),
     // A problem returns in the pass that first reports another, and both get a new thread.
@@ -93,15 +58,13 @@ pub(super) const IN_RESTLESS_HISTORIES: KnownFaults = &[
 ];
 
 /// The kinds that only have to stay rare with new seeds. Only its seed excuses a missing urgent
-/// mail or call, and an unreadable line could be any fault.
+/// mail, and an unreadable line could be any fault.
 pub(super) fn kinds() -> BTreeSet<&'static str> {
     let all = [JUDGE_ERRORS, IN_HISTORIES, IN_RESTLESS_HISTORIES]
         .into_iter()
         .flatten();
     let kinds = all.map(|(_, kind, _)| *kind);
     kinds
-        .filter(|kind| {
-            !kind.starts_with("promise 1") && ![NOBODY_CALLED, UNREADABLE].contains(kind)
-        })
+        .filter(|kind| !kind.starts_with("promise 1") && *kind != UNREADABLE)
         .collect()
 }

@@ -367,7 +367,12 @@ impl<'a> Mailbox<'a> {
         let down = || moment.truth.osds_down.iter();
         let is_partial = down().any(|id| moment.is_acknowledged(Thing::Osd(*id)))
             && !down().all(is_acknowledged);
-        let is_bare = !["osd.", "node"].iter().any(|it| text.contains(it));
+        // It may well cover only something else, such as full storage.
+        let covered = text.split_once(", at ").map_or("", |(it, _)| it);
+        let is_bare = covered
+            .trim_start_matches("Acknowledged:")
+            .trim()
+            .is_empty();
         let quote = format!("{}: {text}", mail.subject);
         ensure(
             !(is_partial && is_bare),

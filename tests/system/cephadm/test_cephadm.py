@@ -74,11 +74,26 @@ class Scenarios(Scenario):
         self.assertRegex(watcher.ask("silence list"), rf"(?is)(?=.*\b{name}\b).*maintenance")
         self.assertRegex(watcher.ask("status"), rf"(?is)silence(?=.*\b{name}\b).*maintenance")
 
+    def enter_with_a_pass_in_the_gap(self, name):
+        """cephadm stops the monitor about 2 s before it reports the mode. This makes the gap wide enough for one pass."""
+        watchers = (self.primary, self.standby)
+        in_parallel(Watcher.stop, watchers)
+        self.hosts[name].shell("systemctl stop 'ceph-*@mon.*'")
+        wait_until(lambda: "MON_DOWN" in self.cluster.json("health")["checks"], "MON_DOWN")
+        for watcher in watchers:
+            watcher.host.shell("systemctl start petanotify.service")
+            self.assertIn("1 of 3 monitors", " ".join(watcher.ask("status").split()))
+        self.cluster.enter_maintenance(name)
+        in_parallel(Watcher.start, watchers)
+
     def test_patch_day(self):
         """each host in turn enters maintenance mode and reboots: no mail, and both watchers show the silence"""
         self.begin()
         for name in ("n3", "n2", "n1"):
-            self.cluster.enter_maintenance(name)
+            if name == "n1":
+                self.enter_with_a_pass_in_the_gap(name)
+            else:
+                self.cluster.enter_maintenance(name)
             # A monitor that is down is reported by the third pass.
             in_parallel(lambda it: it.wait_for_passes(3), (self.primary, self.standby))
             if name == "n3":
