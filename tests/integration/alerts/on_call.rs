@@ -82,6 +82,15 @@ fn urgent_alert_is_repeated_at_night_until_it_is_acknowledged() {
 }
 
 #[test]
+fn repeat_that_missed_its_pass_does_not_delay_the_next() {
+    let cluster = team(&[("ops", "repeat = \"15m\"")]);
+    suffer(&cluster, &[OFFLINE]);
+    assert_eq!(calls(&cluster, 16), ["2 ops"]);
+    cluster.advance_time(SignedDuration::from_mins(1));
+    assert_eq!(calls(&cluster, 30), ["1 ops", "15 ops", "30 ops"]);
+}
+
+#[test]
 fn what_can_wait_is_not_repeated_and_wakes_no_second_person() {
     let cluster = team(&[("ops", "repeat = \"2m\""), ("second", "after = \"2m\"")]);
     cluster.ceph.osds(osds(&[4]));
