@@ -7,6 +7,7 @@ pub(crate) mod damage_log;
 pub(crate) mod entry;
 pub(crate) mod event;
 pub(crate) mod impact;
+pub(crate) mod mistake_log;
 pub(crate) mod plans;
 pub(crate) mod report_log;
 pub(crate) mod risk_log;
@@ -22,6 +23,7 @@ use serde::{Deserialize, Serialize};
 use self::damage_log::DamageLog;
 use self::entry::{Entry, ProblemGroup};
 use self::event::{Event, EventKind, MailOutcome};
+use self::mistake_log::MistakeLog;
 use self::plans::Plans;
 use self::report_log::ReportLog;
 use self::risk_log::RiskLog;
@@ -81,6 +83,11 @@ pub struct History {
         deserialize_with = "deserialize_or_default"
     )]
     pub(crate) damage: DamageLog,
+    #[serde(
+        skip_serializing_if = "is_default",
+        deserialize_with = "deserialize_or_default"
+    )]
+    pub(crate) mistakes: MistakeLog,
 }
 
 impl History {
@@ -219,6 +226,7 @@ impl History {
         self.report.join(other.report);
         self.risks.join(other.risks);
         self.damage.join(other.damage);
+        self.mistakes.join(other.mistakes);
         self.since = self.since.into_iter().chain(other.since).min();
         let is_later = other.revision >= self.revision && other.observed.is_some();
         if is_later {
@@ -295,6 +303,7 @@ impl History {
             .chain(self.report.times_mut())
             .chain(self.risks.times_mut())
             .chain(self.damage.times_mut())
+            .chain(self.mistakes.times_mut())
             .chain(&mut self.observed)
             .chain(&mut self.since)
     }

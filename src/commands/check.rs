@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::silence;
 use crate::cli;
-use crate::mail::damage;
+use crate::mail::{damage, mistakes};
 use crate::monitor::Category;
 use crate::monitor::cluster::CheckState;
 use crate::notify::deadlines::SendReason;
@@ -92,9 +92,20 @@ fn dry_run(context: &Context, format: cli::OutputFormat) -> Result<Completion, C
         reasons.extend(mail.send_reason);
     }
     let others = state.queue.len() - mails.len();
-    for (recipient, news) in pass::damage::due(context, &state, &evaluation.routing) {
+    let (catalog, cluster) = (&context.catalog, context.mail_source(&state).name);
+    let (routing, found) = (&evaluation.routing, &evaluation.mistakes);
+    let of_mistakes = pass::mistakes::due(context, &state, routing, found).into_iter();
+    let of_damage = pass::damage::due(context, &state, routing).into_iter();
+    let bulletins = of_mistakes
+        .map(|to| {
+            (
+                to,
+                mistakes::subject(catalog, cluster, &context.node_name(), found),
+            )
+        })
+        .chain(of_damage.map(|(to, news)| (to, damage::subject(catalog, cluster, &news))));
+    for (recipient, subject) in bulletins {
         let to = recipient_name(Some(&recipient.address));
-        let subject = damage::subject(&context.catalog, context.mail_source(&state).name, &news);
         lines.push(format!(
             "would mail {}: {subject}",
             context.settings.label(&to)

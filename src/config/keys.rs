@@ -502,23 +502,29 @@ pub(super) fn suggest_key(name: &str) -> String {
     {
         return format!("did you mean {key}?");
     }
-    let similarity = |key: &Key| {
-        let own_last = key.name.rsplit('.').next().unwrap_or(key.name);
-        let of_last = normalized_damerau_levenshtein(last, own_last);
-        f64::midpoint(of_last, normalized_damerau_levenshtein(&name, key.name))
-    };
-    // No setting of another section does anything for a single recipient.
-    let nearest = KEYS
-        .iter()
-        .filter(|key| section != "recipient" || key.name.starts_with("recipient."))
-        .map(|key| (similarity(key), key.name))
-        .max_by(|(a, _), (b, _)| a.total_cmp(b));
     let allowed: Vec<&str> = keys_of(section).collect();
-    match nearest.filter(|(rating, _)| *rating >= MIN_SIMILARITY) {
-        Some((_, key)) => format!("did you mean {key}?"),
+    match similar_key(&name) {
+        Some(key) => format!("did you mean {key}?"),
         None if allowed.is_empty() => "petanotify.toml(5) lists all keys".to_owned(),
         None => format!("allowed here: {}", allowed.join(", ")),
     }
+}
+
+/// Returns the key that is most similar to a name without an index, if it is similar enough.
+pub(super) fn similar_key(name: &str) -> Option<&'static str> {
+    let (section, last) = name.rsplit_once('.').unwrap_or(("", name));
+    let similarity = |key: &Key| {
+        let own_last = key.name.rsplit('.').next().unwrap_or(key.name);
+        let of_last = normalized_damerau_levenshtein(last, own_last);
+        f64::midpoint(of_last, normalized_damerau_levenshtein(name, key.name))
+    };
+    // No setting of another section does anything for a single recipient.
+    let (rating, nearest) = KEYS
+        .iter()
+        .filter(|key| section != "recipient" || key.name.starts_with("recipient."))
+        .map(|key| (similarity(key), key.name))
+        .max_by(|(a, _), (b, _)| a.total_cmp(b))?;
+    (rating >= MIN_SIMILARITY).then_some(nearest)
 }
 
 /// Returns the declaration of a key. The name may contain an index: `smtp.relay[1].host` is

@@ -714,6 +714,7 @@ fn password_that_cannot_be_used_is_reported_but_not_shown() {
     let prefix = "petanotify.toml: line 4, smtp.password_file: ";
     for (contents, told) in [
         (&b"\n"[..], "this file is empty or has several lines"),
+        (b"topsecret\t\n", "its line contains a tab; remove that"),
         (
             b"topsecret\nmore",
             "this file is empty or has several lines",

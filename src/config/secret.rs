@@ -24,6 +24,8 @@ pub(crate) const CREDENTIALS: &str = "CREDENTIALS_DIRECTORY";
 /// root runs gets no copies, so it reads the files in these folders.
 pub(crate) const CREDENTIAL_FOLDERS: [&str; 2] = ["/etc/petanotify", "/etc/ceph"];
 
+const NO_SINGLE_LINE: &str = "this file is empty or has several lines";
+
 const HEARTBEAT: &str = "heartbeat-url";
 
 pub(super) fn read_secrets(raw: &mut RawSettings, environment: &Environment) {
@@ -305,7 +307,10 @@ fn read_secret_file(path: &Path) -> Result<Secret, String> {
     }
     match lines[..] {
         [line] if !line.contains(char::is_control) => Ok(Secret::new(line)),
-        _ => Err("this file is empty or has several lines".to_owned()),
+        [line] if line.trim_matches('\t').is_empty() => Err(NO_SINGLE_LINE.to_owned()),
+        [line] if line.contains('\t') => Err("its line contains a tab; remove that".to_owned()),
+        [_] => Err("its line contains a control character; remove that".to_owned()),
+        _ => Err(NO_SINGLE_LINE.to_owned()),
     }
 }
 

@@ -9,6 +9,7 @@ use jiff::tz::TimeZone;
 use serde_json::json;
 
 use super::hours::Hours;
+use super::mistake::MistakeKind;
 use super::raw::RawSettings;
 use super::switch::is_switch_word;
 use super::value::{RawValue, split_scheme};
@@ -182,7 +183,7 @@ fn reject_plaintext_logins(raw: &mut RawSettings) {
 fn build_recipients(raw: &mut RawSettings) -> Vec<Recipient> {
     let mut recipients: Vec<Recipient> = Vec::new();
     let mut places: HashMap<String, usize> = HashMap::new();
-    for (section, line) in raw.repeated("recipient") {
+    for (number, (section, line)) in raw.repeated("recipient").into_iter().enumerate() {
         let addresses: Vec<StoredAddress> = raw.value(&key!("recipient.address").of(&section));
         let chat = webhook::read_webhook(raw, &section);
         let names = [
@@ -204,9 +205,13 @@ fn build_recipients(raw: &mut RawSettings) -> Vec<Recipient> {
                 .filter_map(|name| raw.empty.get(&**name))
                 .collect();
             if !empty.is_empty() && empty.iter().all(is_on_purpose) {
+                if empty.iter().any(|it| it.is_blank()) {
+                    raw.blank_recipients.insert(number, line);
+                }
                 raw.warn_at(&section, &origin, message);
             } else {
-                raw.error(&section, &origin, message);
+                raw.untold_error(&section, &origin, message);
+                raw.note(MistakeKind::NoAddress, "", &origin);
             }
         }
         let quiet_hours: Option<Hours> = raw
@@ -278,6 +283,9 @@ fn build_maintenance(raw: &mut RawSettings) -> Vec<MaintenanceWindow> {
                 why: raw.text(&key!("maintenance.why").of(&section)),
             }),
             None => {
+                if has_mistake {
+                    raw.note(MistakeKind::DoubtfulWindow, "", &Origin::File { line });
+                }
                 let cause = match (has_mistake, is_blank) {
                     (true, _) => "it has a mistake",
                     (_, true) => "its list of nodes is empty",

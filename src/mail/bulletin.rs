@@ -1,5 +1,5 @@
-//! A mail that is about no incident, and can wait: the weekly report, new risks, or disks whose
-//! damage grows.
+//! A mail that is about no incident, and can wait: the weekly report, new risks, disks whose
+//! damage grows, or petanotify's own faults.
 
 use jiff::Timestamp;
 use lettre::Address;

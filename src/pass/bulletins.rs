@@ -28,9 +28,12 @@ pub(super) fn readers<'a>(
     if context.stands_by(state) {
         return Vec::new();
     }
-    let is_reader =
-        |to: &&Recipient| to.severity != Severity::Critical && to.after.is_none() && to.is_person();
-    routing.recipients.iter().filter(is_reader).collect()
+    let all = routing.recipients.iter();
+    all.filter(|to| is_reader(to)).collect()
+}
+
+pub(super) fn is_reader(to: &Recipient) -> bool {
+    to.severity != Severity::Critical && to.after.is_none() && to.is_person()
 }
 
 pub(super) fn is_awake(context: &Context, to: &Recipient) -> bool {

@@ -28,6 +28,8 @@ pub(super) struct PassEnd {
     /// A mail server or webhook that is down while another one works changes only the exit status.
     /// The recipients learn of it through the one that works.
     are_all_channels_up: bool,
+    /// Blank settings can leave no recipient or no way to one. They change only the heartbeat.
+    has_way_out: bool,
     /// A heartbeat from a standby would hide that petanotify has stopped on its primary.
     stands_by: bool,
 }
@@ -82,6 +84,7 @@ pub(super) fn conclude(
     })?;
     saved?;
     Ok(PassEnd {
+        has_way_out: routing.recipients.iter().any(|to| routing.leads_to(to)),
         stands_by: context.stands_by(&locked.state),
         completion: completion(last_pass.complete, &locked)?,
         are_all_channels_up: locked.state.contacts.are_all_channels_up(context.now),
@@ -135,10 +138,13 @@ pub(super) fn send_heartbeat(
     let stands_by = ended
         .as_ref()
         .map_or(context.standby_for().is_some(), |end| end.stands_by);
+    let is_cut_off = ended.as_ref().is_ok_and(|end| !end.has_way_out);
     let completion = ended.map(|end| end.completion);
     let left = PASS_TIME.saturating_sub(begin.elapsed());
     if !stands_by {
-        self_monitoring::send_heartbeat(context, &completion, left);
+        let incomplete = Ok(Completion::Incomplete);
+        let reported = if is_cut_off { &incomplete } else { &completion };
+        self_monitoring::send_heartbeat(context, reported, left);
     }
     let is_complete = completion? == Completion::Complete;
     Ok(Completion::complete_if(is_complete && are_all_channels_up))

@@ -1,5 +1,6 @@
 //! The configuration file, and the settings that are imported from PetaSAN.
 
+mod mistakes;
 mod petasan_import;
 mod petasan_password;
 mod syntax;

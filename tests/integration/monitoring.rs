@@ -266,6 +266,26 @@ fn with_heartbeat(switch: &Switch) -> Cluster {
 }
 
 #[test]
+fn heartbeat_stops_if_a_blank_leaves_no_way_out() {
+    for is_server_blank in [true, false] {
+        let switch = Switch::start();
+        let mut cluster = with_heartbeat(&switch);
+        cluster.set("heartbeat.fail", "true");
+        if is_server_blank {
+            cluster.set("smtp.host", "\"\"");
+        } else {
+            cluster.recipients(&[""]);
+        }
+        cluster.check().exits(0);
+        let beats = switch.beats();
+        assert!(
+            matches!(&beats[..], [it] if it.contains("/fail")),
+            "{beats:?}"
+        );
+    }
+}
+
+#[test]
 fn heartbeat_is_sent_only_after_a_complete_pass() {
     let switch = Switch::start();
     let mut cluster = with_heartbeat(&switch);

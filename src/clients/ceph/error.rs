@@ -213,7 +213,11 @@ fn cannot_run(program: &Path, error: &io::Error) -> ClientError {
 
 /// Returns advice if the error message of `ceph` identifies the cause. Recognizes the messages of
 /// Ceph 14.2, 16.2, 18.2 and 20.2.
-fn advice_for_stderr(settings: &config::Ceph, code: Option<i32>, stderr: &str) -> Option<String> {
+pub(super) fn advice_for_stderr(
+    settings: &config::Ceph,
+    code: Option<i32>,
+    stderr: &str,
+) -> Option<String> {
     let own = settings.name.as_deref();
     let name = own.unwrap_or("client.admin");
     let conf = conf_path(settings).display();
@@ -222,6 +226,8 @@ fn advice_for_stderr(settings: &config::Ceph, code: Option<i32>, stderr: &str) -
         .as_ref()
         .map_or(String::new(), |file| format!(" ({})", file.display()));
     let says = |message: &str| stderr.contains(message);
+    let is_key_unreadable =
+        says("[errno 5]") || says("auth: error parsing file") || says("Malformed input");
     Some(
         if says("calling conf_read_file") && says("InvalidArgument") {
             format!("{conf} can't be understood")
@@ -229,7 +235,11 @@ fn advice_for_stderr(settings: &config::Ceph, code: Option<i32>, stderr: &str) -
             format!("is {conf} there, and may this user read it? else set ceph.conf")
         } else if says("rados_initialize failed with error code: -22") {
             "ceph.name must be a whole name such as client.petanotify".to_owned()
-        } else if says("[errno 5]") || says("auth: error parsing file") || says("Malformed input") {
+        } else if is_key_unreadable && settings.keyring.as_deref().is_some_and(lacks_last_newline) {
+            format!(
+                "the keyring of {name}{keyring} has no newline at the end of its last line, which Ceph needs: add one"
+            )
+        } else if is_key_unreadable {
             // `ceph` can't parse the key in the keyring. Up to release 18.2, it reports this as
             // error 5, whether the key is damaged or of a newer type.
             format!(
@@ -278,6 +288,10 @@ fn advice_for_stderr(settings: &config::Ceph, code: Option<i32>, stderr: &str) -
             return None;
         },
     )
+}
+
+fn lacks_last_newline(keyring: &Path) -> bool {
+    config::admin_file::read(keyring).is_ok_and(|it| it.last().is_some_and(|end| *end != b'\n'))
 }
 
 /// The command is step 1 of the guide.

@@ -622,6 +622,20 @@ fn large_cluster_asks_more_disks_than_fit_at_once() {
 }
 
 #[test]
+fn keyring_without_its_last_newline_is_named() {
+    for (text, is_named) in [("[client.a]\n\tkey = AQ==", true), ("key = AQ\n", false)] {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, text).unwrap();
+        let settings = config::Ceph {
+            keyring: Some(file.path().to_owned()),
+            ..cli("")
+        };
+        let advice = error::advice_for_stderr(&settings, Some(1), "Malformed input").unwrap();
+        assert_eq!(advice.contains("newline"), is_named, "{advice}");
+    }
+}
+
+#[test]
 fn failure_is_reported_in_the_words_of_the_cli_and_what_to_do() {
     let with_name = |script: &str| config::Ceph {
         name: Some("client.petanotify".to_owned()),

@@ -19,6 +19,8 @@ pub(super) struct Document {
     pub(super) broken_headings: Vec<usize>,
     /// The numbers of the lines whose value lacks quotes, and may begin or end elsewhere.
     pub(super) unclear_values: Vec<usize>,
+    /// The numbers of the lines in which a second setting follows a text in quotes.
+    pub(super) joined_lines: Vec<usize>,
     /// The numbers of the lines at which a table in braces begins that is not valid TOML.
     pub(super) invalid_tables: BTreeSet<usize>,
 }
@@ -53,6 +55,7 @@ impl Document {
             invalid_lines: Vec::new(),
             broken_headings: Vec::new(),
             unclear_values: Vec::new(),
+            joined_lines: Vec::new(),
             invalid_tables: BTreeSet::new(),
         };
         document.begin(String::new(), 1);

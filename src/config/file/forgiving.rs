@@ -58,12 +58,23 @@ pub(super) fn read(text: &str) -> Document {
             if !is_toml(&loose) && written.any(|it| has_unclear_bounds(it)) {
                 document.unclear_values.push(number);
             }
+            if has_second_setting(start) {
+                document.joined_lines.push(number);
+            }
             (loose, count)
         });
         add(&mut document, section, key_name(name), &value, number);
         number += more_lines;
     }
     document
+}
+
+fn has_second_setting(value: &str) -> bool {
+    let end = quoted_length(value).filter(|_| value.starts_with(QUOTES));
+    let second = end.and_then(|it| parse_assignment(&value[it..]));
+    second.is_some_and(|(name, _)| {
+        name.starts_with(char::is_alphabetic) && !name.contains(char::is_whitespace)
+    })
 }
 
 /// Returns whether a mark may or may not belong to a value without quotes, as in `a.org/#/osd`,
