@@ -1,6 +1,7 @@
 //! Looks up host names. If no name server answers, the last known addresses stand in (RFC 8767),
 //! because the name server may be a virtual machine on the cluster that has failed.
 
+mod dns;
 #[cfg(test)]
 mod tests;
 
@@ -26,6 +27,10 @@ const SHARED_WAIT: Duration = Duration::from_secs(7);
 
 /// How long each lookup gets after [`SHARED_WAIT`] is used up.
 const MIN_WAIT: Duration = Duration::from_millis(300);
+
+/// The error of the standard library for `EAI_AGAIN`, with glibc.
+const NO_ANSWER: &str =
+    "failed to lookup address information: Temporary failure in name resolution";
 
 /// They enclose an IPv6 address in a URL.
 const BRACKETS: [char; 2] = ['[', ']'];
@@ -77,6 +82,7 @@ type Lookup = io::Result<Vec<SocketAddr>>;
 pub(crate) struct Resolver {
     now: Timestamp,
     ask_system: fn(&str) -> Lookup,
+    is_dns_failing: fn(&str) -> bool,
     uses_stand_ins: bool,
     memory: Arc<Mutex<Memory>>,
     lookup_ended: Arc<Condvar>,
@@ -97,6 +103,7 @@ impl Resolver {
         Resolver {
             now,
             ask_system: |host| (host, 0).to_socket_addrs().map(Vec::from_iter),
+            is_dns_failing: dns::is_failing,
             uses_stand_ins: true,
             memory: Arc::default(),
             lookup_ended: Arc::default(),
@@ -183,12 +190,25 @@ impl Resolver {
         // Locked first, so that the thread cannot end before it is counted.
         let mut memory = self.memory();
         thread::Builder::new().spawn(move || {
-            let answer = (resolver.ask_system)(host.trim_matches(BRACKETS));
+            let answer = resolver.ask(&host);
             resolver.end_lookup(host, &answer);
             let _ = sender.send(answer);
         })?;
         memory.running_lookups += 1;
         Ok(receiver)
+    }
+
+    /// Believes "no such name" of a remembered name only if DNS answers. The address must not simply
+    /// be kept, or the old address of a deleted name would get the password.
+    fn ask(&self, host: &str) -> Lookup {
+        let name = host.trim_matches(BRACKETS);
+        let answer = (self.ask_system)(name);
+        let is_remembered = self.memory().records.contains_key(host);
+        if is_remembered && answer.as_ref().is_err_and(is_not_found) && (self.is_dns_failing)(name)
+        {
+            return Err(io::Error::other(NO_ANSWER));
+        }
+        answer
     }
 
     fn end_lookup(&self, host: String, answer: &Lookup) {
@@ -198,9 +218,8 @@ impl Resolver {
                 let (time, addresses) = (self.now, addresses.clone());
                 memory.records.insert(host, Record { time, addresses });
             }
-            // An error of this machine, such as too many open files, says nothing about the name.
-            Err(error) if is_no_answer(error) || error.raw_os_error().is_some() => {}
-            Err(_) => drop(memory.records.remove(&host)),
+            Err(error) if is_not_found(error) => drop(memory.records.remove(&host)),
+            Err(_) => {}
         }
         memory.running_lookups -= 1;
         self.lookup_ended.notify_all();
@@ -214,6 +233,11 @@ impl Resolver {
 /// Returns `None` for a name.
 pub(crate) fn parse_address(host: &str) -> Option<IpAddr> {
     host.trim_matches(BRACKETS).parse().ok()
+}
+
+/// An error of this machine, such as too many open files, says nothing about the name.
+fn is_not_found(error: &io::Error) -> bool {
+    !is_no_answer(error) && error.raw_os_error().is_none()
 }
 
 /// The standard library keeps only the text of `EAI_AGAIN`. These are those of glibc and musl.

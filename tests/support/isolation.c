@@ -31,12 +31,8 @@ static const char *const HIDDEN[] = {
     "/var/lib/petanotify",
 };
 
-// Replaces a hidden path by the empty path, for which every call fails with ENOENT. $NSSWITCH names
-// a replacement for /etc/nsswitch.conf.
+// Replaces a hidden path by the empty path, for which every call fails with ENOENT.
 static const char *visible(const char *path) {
-    if (path && strcmp(path, "/etc/nsswitch.conf") == 0) {
-        return getenv("NSSWITCH") ? getenv("NSSWITCH") : "";
-    }
     for (size_t i = 0; path && i < sizeof HIDDEN / sizeof *HIDDEN; i++) {
         size_t length = strlen(HIDDEN[i]);
         if (strncmp(path, HIDDEN[i], length) == 0 && (path[length] == '/' || !path[length])) {
@@ -64,8 +60,8 @@ int lstat64(const char *path, void *found) { return REAL(lstat64)(visible(path),
 int mkdir(const char *path, mode_t mode) { return REAL(mkdir)(visible(path), mode); }
 void *opendir(const char *path) { return REAL(opendir)(visible(path)); }
 
-// $NAME_SERVER is the address of every name in example.test, or "fails" or "hangs". Each lookup of
-// such a name is noted on standard error.
+// $NAME_SERVER is the address of every name in example.test, or "fails" or "hangs". With "masked",
+// it fails too, but the lookup finds no such name. Each lookup is noted on standard error.
 int getaddrinfo(const char *host, const char *service, const struct addrinfo *hints,
                 struct addrinfo **found) {
     const char *answer = getenv("NAME_SERVER");
@@ -83,6 +79,13 @@ int getaddrinfo(const char *host, const char *service, const struct addrinfo *hi
     numeric.ai_flags |= AI_NUMERICHOST;
     int is_local = host && strcmp(host, "localhost") == 0;
     return REAL(getaddrinfo)(is_local ? "127.0.0.1" : host, service, &numeric, found);
+}
+
+int res_search(const char *host, int class, int type, unsigned char *answer, int size) {
+    (void)host, (void)class, (void)type, (void)answer, (void)size;
+    const char *server = getenv("NAME_SERVER");
+    h_errno = server && strcmp(server, "masked") == 0 ? TRY_AGAIN : HOST_NOT_FOUND;
+    return -1;
 }
 
 int connect(int socket, const struct sockaddr *address, socklen_t length) {

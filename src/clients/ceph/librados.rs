@@ -1,8 +1,7 @@
 //! The helper process that asks Ceph through its C library, over one connection for all questions.
 //! It reports failures in the words of the `ceph` command.
 //!
-//! The library is loaded at run time, so petanotify starts and works without it. This is the only
-//! module with `unsafe` code.
+//! The library is loaded at run time, so petanotify starts and works without it.
 
 #![allow(unsafe_code, reason = "librados is a C library")]
 

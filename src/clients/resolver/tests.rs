@@ -29,6 +29,7 @@ fn at(address: &str, port: u16) -> Vec<SocketAddr> {
 fn knowing(address: &str, hours_ago: i64, ask_system: fn(&str) -> Lookup) -> Resolver {
     let resolver = Resolver {
         ask_system,
+        is_dns_failing: |_| false,
         ..Resolver::new(NOW)
     };
     let record = Record {

@@ -10,7 +10,6 @@ mod first_run;
 mod hosts;
 mod ignored;
 mod mail;
-mod name_service;
 mod nfs;
 mod ports;
 mod schedules;

@@ -38,7 +38,7 @@ fn config_show_prints_what_auto_resolves_to() {
 }
 
 #[test]
-fn unsafe_code_is_in_one_module_alone() {
+fn unsafe_code_is_only_in_the_modules_that_call_c_libraries() {
     fn files(folder: &Path, found: &mut Vec<PathBuf>) {
         for entry in fs::read_dir(folder).unwrap().flatten() {
             if entry.file_type().unwrap().is_dir() {
@@ -54,7 +54,9 @@ fn unsafe_code_is_in_one_module_alone() {
     // Cargo.toml denies this lint, so every file with such code must allow it.
     let allowing = |file: &PathBuf| fs::read_to_string(file).unwrap().contains("unsafe_code");
     found.retain(allowing);
-    assert_eq!(found, [source.join("clients/ceph/librados.rs")]);
+    found.sort();
+    let allowed = ["clients/ceph/librados.rs", "clients/resolver/dns.rs"];
+    assert_eq!(found, allowed.map(|it| source.join(it)));
 }
 
 #[test]

@@ -35,7 +35,7 @@ fn outage(cluster: &mut Cluster, name_server: &str) -> Run {
 
 #[test]
 fn mail_goes_to_a_remembered_address_but_the_heartbeat_stops() {
-    for name_server in ["fails", "hangs"] {
+    for name_server in ["fails", "hangs", "masked"] {
         let mut cluster = with_named_relay(Cluster::new());
         let server = cluster
             .consul
@@ -65,25 +65,6 @@ fn broken_name_server_is_mailed_through_the_only_mail_server() {
     let mails = cluster.relay.mails();
     assert_eq!(mails.len(), 1);
     assert!(mails[0].text().contains("DNS"), "{}", mails[0].text());
-}
-
-#[test]
-fn config_check_warns_if_a_failed_name_server_would_look_like_a_deleted_name() {
-    for (sources, server, warns) in [
-        ("files dns myhostname", "relay.example.test", true),
-        ("files resolve dns", "relay.example.test", true),
-        ("files myhostname dns", "relay.example.test", false),
-        ("files dns myhostname", "localhost", false),
-        ("files dns myhostname", "127.0.0.1", false),
-    ] {
-        let mut cluster = with_named_relay(Cluster::new());
-        cluster.set("smtp.host", &format!("{server:?}"));
-        let file = cluster.file("nsswitch.conf", &format!("hosts: {sources}\n"), 0o644);
-        cluster.env("NSSWITCH", file.to_str().unwrap());
-        let run = cluster.run(&["config", "check"]);
-        let screen = &run.exits(0).stdout;
-        assert_eq!(screen.contains("nsswitch.conf"), warns, "{screen}");
-    }
 }
 
 #[test]

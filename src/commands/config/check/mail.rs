@@ -119,7 +119,6 @@ pub(super) fn diagnose(context: &Context, log: &Log) -> Vec<Diagnostic> {
         &context.settings.checks,
     ));
     found.extend(check_replaced_users(context, log));
-    found.extend(super::name_service::diagnose(routing.server_names()));
     found
 }
 
