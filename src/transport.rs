@@ -1,6 +1,7 @@
-//! The interface of everything that can send messages: mail servers, webhooks and the sendmail
-//! command.
+//! The interface of everything that can send messages: mail servers, Microsoft Graph, webhooks and
+//! the sendmail command.
 
+pub(crate) mod graph;
 pub(crate) mod sendmail;
 pub(crate) mod simulated;
 pub(crate) mod smtp;

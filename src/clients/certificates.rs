@@ -49,6 +49,13 @@ pub(crate) fn system_roots() -> anyhow::Result<RootCerts> {
     Ok(RootCerts::from(found.certs.iter().map(to_ureq_certificate)))
 }
 
+/// Like [`system_roots`], with those of a PEM file, which the setting `key` names.
+pub(crate) fn system_roots_and(path: &Path, key: &str) -> anyhow::Result<RootCerts> {
+    let mut all = read_pem_certificates(path, key)?;
+    all.extend(rustls_native_certs::load_native_certs().certs);
+    Ok(RootCerts::from(all.iter().map(to_ureq_certificate)))
+}
+
 pub(crate) fn to_ureq_certificate(certificate: &CertificateDer<'_>) -> Certificate<'static> {
     Certificate::from_der(certificate).to_owned()
 }

@@ -265,6 +265,9 @@ pub const KEYS: &[Key] = keys! {
     "mail.time_zone" e.g. "Europe/Berlin", Parsed(value::parse_time_zone, "a time zone such as \"Europe/Berlin\""),
         "The time zone for mails, for petanotify status and for quiet hours. The default is the time zone of the machine.";
 
+    "smtp.protocol" = "smtp", Word(&["smtp", "graph"]),
+        "With \"graph\", mails leave through Microsoft Graph. username then names the mailbox, and [smtp.oauth2] is needed. The defaults \
+        are then the host graph.microsoft.com, the port 443 with TLS, and the scope https://HOST/.default.";
     "smtp.host" e.g. "mail.example.org", Parsed(value::parse_host, "a host name or IP address"),
         "The name or address of the mail server. The certificate of the server must contain it. A port may follow, as in \
         \"mail.example.org:2525\". With smtps:// in front, the default of security is \"tls\".";

@@ -87,7 +87,8 @@ fn warn_if_missing(raw: &mut RawSettings, needed: &[&KeyName], keys: &[&KeyName]
 
 fn check_servers(raw: &mut RawSettings) {
     for (section, line) in raw.repeated("smtp.relay") {
-        if !raw.is_configured(&key!("smtp.host").of(&section)) {
+        let host = key!("smtp.host").of(&section);
+        if !raw.is_configured(&host) && !raw.is_set(&host) {
             let message = "left out, because it has no host";
             raw.warn_at(&section, &Origin::File { line }, message);
         }

@@ -2,7 +2,7 @@ use jiff::civil::Date;
 
 use super::keys::keys_of;
 use super::raw::RawSettings;
-use super::{KeyName, key};
+use super::{KeyName, graph, key};
 use super::{Origin, Secret, Severity};
 
 #[derive(Debug, Clone)]
@@ -88,11 +88,17 @@ pub(super) fn read_login(
     server: &str,
     number: &str,
 ) -> Result<Option<Login>, String> {
+    let is_graph = graph::is_used(raw, server);
     let Some(username) = raw.text(&key!("smtp.username").of(server)) else {
+        if is_graph {
+            return Err(format!(
+                "Graph needs the mailbox that sends; name it in {server}.username"
+            ));
+        }
         return Ok(None);
     };
     let is_petasans = raw.origin(&key!("smtp.username").of(server)) == Origin::Petasan;
-    let proof = if uses_oauth2(raw, server) && !is_petasans {
+    let proof = if (is_graph || uses_oauth2(raw, server)) && !is_petasans {
         let section = format!("{server}.oauth2");
         Credential::OAuth2(read_oauth2(raw, server).map_err(|missing| {
             format!(

@@ -15,12 +15,13 @@ use super::switch::is_switch_word;
 use super::value::{RawValue, split_scheme};
 use super::{
     Ceph, Checks, Consul, Heartbeat, KeyName, Labels, Mail, MaintenanceWindow, Metrics, Notify,
-    Origin, Recipient, Settings, duration, key, lint, secret, webhook, zone,
+    Origin, Recipient, Settings, duration, graph, key, lint, secret, webhook, zone,
 };
 use crate::address::StoredAddress;
 
 pub(super) fn build_settings(mut raw: RawSettings) -> Settings {
     strip_host_schemes(&mut raw);
+    graph::complete_servers(&mut raw);
     reject_unordered_limits(&mut raw);
     reject_plaintext_logins(&mut raw);
     reject_standby_with_shared_state(&mut raw);
@@ -167,6 +168,7 @@ fn reject_plaintext_logins(raw: &mut RawSettings) {
         let is_open =
             raw.text(&security).as_deref() == Some("none") && !raw.value::<bool>(&allowed);
         if is_open
+            && !graph::is_used(raw, &server)
             && raw.is_set(&key!("smtp.host").of(&server))
             && raw.is_set(&key!("smtp.username").of(&server))
         {

@@ -8,13 +8,14 @@ use crate::clients::http;
 use crate::clients::resolver::Resolver;
 use crate::config::transports::FallbackCommand;
 use crate::config::webhook::Webhook;
-use crate::config::{Credential, Destination, Relay, Security, is_loopback};
+use crate::config::{Credential, Destination, Protocol, Relay, Security, is_loopback};
 use crate::logging::Log;
 use crate::notify::outcome::DeliveryOutcome;
 use crate::runtime::context::Context;
 use crate::state::certificates::{CertificateHistory, Verification};
 use crate::text::one_line;
 use crate::transport::Transport;
+use crate::transport::graph::{self, Graph};
 use crate::transport::sendmail::{self, Sendmail};
 use crate::transport::smtp::Session;
 use crate::transport::webhook::WebhookTransport;
@@ -43,6 +44,9 @@ impl<'a> Channel<'a> {
         match self {
             Channel::Webhook(_, webhook) => {
                 Box::new(WebhookTransport::new(webhook, resolver.clone()))
+            }
+            Channel::Server(relay) if relay.protocol == Protocol::Graph => {
+                Box::new(Graph::new(relay, resolver.clone()))
             }
             Channel::Server(relay) => Box::new(Session::new(
                 history.apply(relay),
@@ -83,7 +87,10 @@ impl<'a> Channel<'a> {
     pub(crate) fn hosts(self) -> Vec<String> {
         match self {
             Channel::Server(relay) => {
-                let mut hosts = Vec::from_iter(to_ascii(&relay.host));
+                let mut hosts = match relay.protocol {
+                    Protocol::Smtp => Vec::from_iter(to_ascii(&relay.host)),
+                    Protocol::Graph => http::hosts_for(&graph::base_url(relay)),
+                };
                 if let Some(login) = &relay.login
                     && let Credential::OAuth2(source) = &login.credential
                 {
@@ -139,7 +146,7 @@ impl<'a> Channel<'a> {
     /// Returns whether mails go into the queue of a mail server on this machine.
     pub(crate) fn is_on_this_machine(self) -> bool {
         match self {
-            Channel::Server(relay) => is_loopback(&relay.host),
+            Channel::Server(relay) => relay.protocol == Protocol::Smtp && is_loopback(&relay.host),
             Channel::Fallback(command) => command
                 .argv
                 .first()
@@ -153,6 +160,9 @@ impl<'a> Channel<'a> {
         let message = match self {
             Channel::Server(relay) => {
                 let login = match &relay.login {
+                    Some(login) if relay.protocol == Protocol::Graph => {
+                        format!("Graph for {}", login.username)
+                    }
                     Some(login) => format!("login as {}", login.username),
                     None => "no login".to_owned(),
                 };

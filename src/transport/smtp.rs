@@ -37,7 +37,7 @@ use tls::Tls;
 use self::stage::Stage;
 use crate::address;
 use crate::clients::resolver::Resolver;
-use crate::config::{Credential, Login, Relay, Security, TrustPolicy};
+use crate::config::{Credential, Login, OAuth2, Relay, Secret, Security, TrustPolicy};
 use crate::error::ClientError;
 use crate::logging::Log;
 use crate::notify::outcome::DeliveryOutcome;
@@ -341,6 +341,16 @@ impl Transport for Session {
     fn verification(&self) -> Option<&Verification> {
         self.verification.as_ref()
     }
+}
+
+/// Fetches an access token for a server that is not reached by SMTP. It fails as a login does.
+pub(super) fn fetch_token(
+    resolver: &Resolver,
+    relay: &Relay,
+    source: &OAuth2,
+    time: Duration,
+) -> Result<Secret, ClientError> {
+    oauth2::fetch_token(resolver, source, time).map_err(|it| it.to_client_error(relay))
 }
 
 fn refuse_plaintext_login(relay: &Relay) -> Result<(), SmtpError> {

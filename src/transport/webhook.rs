@@ -3,14 +3,13 @@
 //! Anyone who knows a webhook's URL can post to it, so errors show only its beginning, such as
 //! `https://hooks.slack.com/...`.
 
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
 use lettre::Address;
-use ureq::http::header::{DATE, RETRY_AFTER};
 use ureq::http::{Request, Response, StatusCode};
 
-use crate::clients::http::{self, HttpError, HttpErrorKind};
+use crate::clients::http::{self, HttpError, HttpErrorKind, MAX_RETRY_AFTER, retry_after};
 use crate::clients::resolver::Resolver;
 use crate::config::webhook::{Webhook, WebhookId};
 use crate::error::ClientError;
@@ -23,10 +22,6 @@ use crate::webhook::{self, Acceptance, Alert, Answer, Certainty, Service};
 /// longer than the one before. The limit is short, because other messages wait meanwhile, and
 /// services usually answer within a second.
 const FIRST_ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// A service that is busy can ask for a pause with the header `Retry-After`. petanotify waits at
-/// most this long.
-const MAX_RETRY_AFTER: Duration = Duration::from_secs(3600);
 
 /// A longer answer to a message that was taken is not logged.
 const MAX_CONFIRMATION_BYTES: usize = 120;
@@ -199,19 +194,6 @@ impl<'a> WebhookTransport<'a> {
         let message = format!("{}: {}", self.webhook.url.redacted_url(), error.message);
         ClientError { message, ..error }
     }
-}
-
-/// Reads `Retry-After`, which has seconds or a date (RFC 9110, section 10.2.3). A date is compared
-/// with the clock of the service if the answer shows it.
-fn retry_after(response: &Response<String>) -> Duration {
-    let header = |name| Some(response.headers().get(name)?.to_str().ok()?.trim());
-    let date = |name| httpdate::parse_http_date(header(name)?).ok();
-    let seconds = header(RETRY_AFTER).and_then(|it| it.parse().ok());
-    let now = date(DATE).unwrap_or_else(SystemTime::now);
-    seconds
-        .map(Duration::from_secs)
-        .or_else(|| date(RETRY_AFTER)?.duration_since(now).ok())
-        .unwrap_or_default()
 }
 
 impl Transport for WebhookTransport<'_> {

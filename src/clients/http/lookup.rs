@@ -21,9 +21,9 @@ pub(super) struct UrlResolver {
 }
 
 impl UrlResolver {
-    pub(super) fn new(resolver: &Resolver, has_tls: bool, proxy: Option<&Proxy>) -> Self {
+    pub(super) fn new(resolver: &Resolver, is_verified: bool, proxy: Option<&Proxy>) -> Self {
         // Any URL may be a secret, and the login for a proxy is sent before TLS begins.
-        let scope = if has_tls && proxy.is_none_or(|it| it.username().is_none()) {
+        let scope = if is_verified && proxy.is_none_or(|it| it.username().is_none()) {
             AddressScope::Any
         } else {
             AddressScope::Private

@@ -12,7 +12,7 @@ use super::diagnostic::{Diagnostic, Subject, split_advice};
 use crate::clients::process::join_or_panic;
 use crate::config::petasan::{self, Import};
 use crate::config::transports::mail_transports;
-use crate::config::{CheckName, Checks, Recipient, Relay, Security, Settings};
+use crate::config::{CheckName, Checks, Protocol, Recipient, Relay, Security, Settings};
 use crate::error::ClientError;
 use crate::logging::Log;
 use crate::notify::contacts::Contacts;
@@ -27,6 +27,7 @@ use crate::state::certificates::Verification;
 use crate::state::certificates::{CertificateHistory, list_as_verified};
 use crate::text::{count, list_first};
 use crate::transport::Transport as _;
+use crate::transport::graph::Graph;
 use crate::transport::smtp::Session;
 use crate::transport::smtp::certificate::Handshake;
 
@@ -98,6 +99,9 @@ pub(super) fn diagnose(context: &Context, log: &Log) -> Vec<Diagnostic> {
         let recipients = &recipients;
         let ask = |channel| {
             scope.spawn(move || match channel {
+                Channel::Server(relay) if relay.protocol == Protocol::Graph => {
+                    vec![check_graph(relay, context)]
+                }
                 Channel::Server(relay) => {
                     check_server(&history.apply(relay), recipients, context, log)
                 }
@@ -283,6 +287,23 @@ fn check_server(
         }
     }
     found
+}
+
+fn check_graph(relay: &Relay, context: &Context) -> Diagnostic {
+    let mut graph = Graph::new(relay, context.resolver.clone());
+    let message = format!(
+        "{}, has a token; test-mail shows whether it may send",
+        Channel::Server(relay).describe()
+    );
+    match graph.probe(&[], Instant::now() + MAX_MAIL_TIME) {
+        Ok(_) if !relay.verify && relay.security != Security::None => {
+            SERVER.warning(message, VERIFY)
+        }
+        Ok(_) => SERVER.ok(message),
+        Err(cause) => SERVER
+            .failed(cause, ASK)
+            .blame_unreadable_file(&[relay.ca_file.as_deref()], &context.environment),
+    }
 }
 
 fn describe_accepted_probe(
