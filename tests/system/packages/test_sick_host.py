@@ -185,6 +185,26 @@ class Debian12(SickHost):
         self.expect_mail("osd.2", make_pass=lambda: self.start(result="timeout"))
         self.assertRegex(self.petanotify("config", "check"), "smaller sandbox.* has not set it up within")
 
+    def test_misspelt_key(self):
+        """a misspelt key gives one mail, in each language"""
+        for language, words in {"en": "mistake", "de": "Fehler", "zh": "配置有误"}.items():
+            settings = self.alone(mail={"language": language})
+            self.configure(settings)
+            self.start()
+            self.configure(settings | {"notify": settings.get("notify", {}) | {"remind_evry": "2h"}})
+            self.fail_to_start()
+            # Instead of waiting ten minutes.
+            backdate = r's/("key[/][^}]*"since":")[0-9]+/\12020/'
+            self.machine.run("sed", "--regexp-extended", "--in-place", backdate, f"{STATE}/state.json")
+            for _ in range(2):
+                self.fail_to_start()
+            (mail,) = self.mail.read("ops")
+            self.mail.clear()
+            text = mail.get_body(("plain",)).get_content()
+            print(mail["Subject"], text, sep="\n")
+            self.assertIn(words, mail["Subject"])
+            self.assertIn("notify.remind_every", text)
+
     def test_frozen_name_server(self):
         """while a real name server is frozen, the alert reaches the mail server, and config check fails"""
         settings = self.alone()
