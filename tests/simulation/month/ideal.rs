@@ -355,9 +355,17 @@ impl Reader<'_> {
                         until: critical + 20 * MINUTE,
                         ..raise.clone()
                     };
+                    // At 6 points an hour, the usage has left the critical level's margin 250
+                    // minutes before that of the warning. That is reported after 90 minutes.
+                    let fallen = outages[0].ends - 250 * MINUTE;
+                    let no_longer_critical = Expected {
+                        from: fallen + 90 * MINUTE,
+                        until: fallen + 120 * MINUTE,
+                        ..update.clone()
+                    };
                     raise.until = raise.from + 20 * MINUTE;
                     clear.until += 20 * MINUTE;
-                    mails.push(update);
+                    mails.extend([update, no_longer_critical]);
                 }
                 mails
             }
