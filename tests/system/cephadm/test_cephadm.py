@@ -82,7 +82,7 @@ class Scenarios(Scenario):
         wait_until(lambda: "MON_DOWN" in self.cluster.json("health")["checks"], "MON_DOWN")
         for watcher in watchers:
             watcher.host.shell("systemctl start petanotify.service")
-            self.assertIn("1 of 3 monitors", " ".join(watcher.ask("status").split()))
+            self.assertIn("MON_DOWN", watcher.ask("status"))
         self.cluster.enter_maintenance(name)
         in_parallel(Watcher.start, watchers)
 
