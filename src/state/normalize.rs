@@ -24,6 +24,11 @@ impl State {
         }
         for mail in &mut self.queue.0 {
             mail.subscription.reader = mail.address().map(recipient_key).unwrap_or_default().into();
+            // Otherwise, its recipient would count as told of what the mail is not about.
+            let topic = mail.topic();
+            if let Some(sent) = &mut mail.unconfirmed {
+                sent.listed.restrict_to(topic);
+            }
         }
         for last_notified in self.notified.values_mut() {
             last_notified.trim_mails();

@@ -80,6 +80,19 @@ fn revision_of_an_unconfirmed_mail_hides_no_later_problem() {
 }
 
 #[test]
+fn unconfirmed_mail_lists_no_problem_of_another_topic() {
+    let play = Play::small().down("osd.1").pass("02:14").in_flight();
+    let listed = |state: &State| {
+        let sent = state.queue.0[0].unconfirmed.as_ref().unwrap();
+        sent.listed.iter().count()
+    };
+    let state = edited(&play.state, |document| {
+        document["queue"][0]["topic"] = json!("capacity");
+    });
+    assert_eq!([&play.state, &state].map(listed), [1, 0]);
+}
+
+#[test]
 fn incident_keeps_the_id_that_it_was_loaded_with() {
     // The part with the earlier id claims to have begun later.
     let state = edited(&told(), |document| {
