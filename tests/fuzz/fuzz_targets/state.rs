@@ -31,8 +31,9 @@ fuzz_target!(init: write_seeds(), |text: &[u8]| {
         }
         deliver(&mut after, minutes_later(1));
         let seen = all_up(&after);
-        // A failure that comes back often is over only after a while.
-        for minute in [2, 24 * 60, 24 * 60 + 1] {
+        // A failure that comes back often is over only after a while, and a smaller size of the
+        // storage is believed only by a later pass.
+        for minute in [2, 60, 24 * 60, 24 * 60 + 1] {
             set_clock(&mut after, minute);
             after = pass(after, seen.clone(), minutes_later(minute));
             deliver(&mut after, minutes_later(minute));
