@@ -43,7 +43,7 @@ fn complete(raw: &mut RawSettings, server: &str) {
     if raw.value::<Security>(&security) == Security::Starttls {
         raw.set(&security, json!("tls"), raw.origin(&security));
     }
-    // Graph refuses another sender than the mailbox, so that of the first server is not inherited.
+    // Graph may refuse any sender but the mailbox, so `from` is not inherited from the first server.
     let mailbox = raw
         .text(&username)
         .and_then(|it| normalize_address(&it).ok());

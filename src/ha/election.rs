@@ -201,7 +201,7 @@ impl NodeView<'_> {
     }
 
     /// Returns whether other nodes may have sent mail while this one was away, and may share that
-    /// by the next pass. A leader that has only made no pass need not wait for nodes that are dead.
+    /// by the next pass. A leader that has merely missed passes does not wait for dead nodes.
     fn awaits_others(&self) -> bool {
         let is_own = |node: &String| node == self.own_name;
         let mut live = self
