@@ -115,7 +115,8 @@ pub const SECTIONS: &[(&str, &str)] = &[
     ),
     (
         "maintenance",
-        "A silence that returns every week. It hides restarts, but never harm to clients. What is still wrong at its end is reported.",
+        "A silence that returns every week. It hides restarts, but the check health still reports blocked clients. What is still \
+        wrong at its end is reported.",
     ),
     ("metrics", "Metrics for Prometheus."),
     (
@@ -238,8 +239,8 @@ pub const KEYS: &[Key] = keys! {
         "How long after the last mail petanotify sends a reminder of unsolved problems. The time until the next reminder doubles each \
         time, up to a month. For example, 24h sends reminders after 1, 3, 7 and 15 days, and then once a month.";
     "notify.blind_after" = "5m", Length(YEAR),
-        "An alert is sent when a check could not run for this time. If no monitor of Ceph answers, it is sent by the second run, \
-        unless this is more than 5m.";
+        "An alert is sent when a check could not run for this time. If no monitor of Ceph answers, it is sent by the second run, or \
+        the third if nodes share a state, unless this is more than 5m.";
     "notify.maintenance_mode" = "2h", LengthOrOff(WEEK),
         "A host in cephadm's maintenance mode is silenced for this time, and for 10 minutes after its exit. The time counts from \
         the run that first saw the mode. Blocked clients are still reported.";
