@@ -15,6 +15,7 @@ use crate::facts::{
 use crate::monitor::Category;
 use crate::monitor::harm::Urgency;
 use crate::monitor::problems::entity::Entity;
+use crate::notify::queue::MailKind;
 
 pub(crate) type Story = (&'static str, fn() -> Play);
 
@@ -784,6 +785,14 @@ fn failed_job(play: Play, failure: u64) -> Play {
         modify_index: failure,
     };
     play.with(|play| _ = play.jobs.insert("00012".to_owned(), job))
+}
+
+#[test]
+fn mail_is_the_all_clear_if_its_last_event_expires_in_the_same_pass() {
+    let told = failed_job(Play::small().down("osd.1"), 1).told("02:14");
+    let next_day = told.up("osd.1").pass("02:15").pass("2026-11-24T02:14:00Z");
+    let kinds: Vec<_> = next_day.due().iter().map(|it| it.kind).collect();
+    assert_eq!(kinds, [MailKind::Cleared]);
 }
 
 /// Adds two iSCSI disks with two paths each. If `is_served` is false, no node serves them.
