@@ -115,7 +115,7 @@ fn get(
                 http::HttpErrorKind::TimedOut => {
                     "if the service is that slow, raise heartbeat.timeout"
                 }
-                _ if error.message == http::NO_HTTP => "is this the address of a web server?",
+                http::HttpErrorKind::NoHttp => "is this the address of a web server?",
                 _ => return error,
             };
             ClientError::new(error.message, advice)
