@@ -164,7 +164,7 @@ pub(crate) fn classify_tls_error(error: &Error) -> (TlsFault, String) {
 
 /// Returns the kind of fault, and words that continue "its certificate ..." in an error message,
 /// such as "expired 11 days ago".
-fn classify_certificate_error(error: &CertificateError) -> (TlsFault, String) {
+pub(crate) fn classify_certificate_error(error: &CertificateError) -> (TlsFault, String) {
     if let CertificateError::Other(OtherError(cause)) = error {
         if let Some(CertificateFault(fault, message)) = cause.downcast_ref() {
             return (*fault, message.clone());

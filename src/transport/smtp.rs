@@ -358,7 +358,7 @@ fn refuse_plaintext_login(relay: &Relay) -> Result<(), SmtpError> {
         return Ok(());
     }
     let message = "without TLS the login would be readable on the way, so it was not sent";
-    let advice = r#"set smtp.security to "starttls" or "tls", or smtp.allow_plain_login = true if the way to it is trusted"#;
+    let advice = r#"set {smtp}.security to "starttls" or "tls", or {smtp}.allow_plain_login = true if the way to it is trusted"#;
     Err(SmtpError::new(Stage::Login, SmtpFault::Other, message).with_advice(advice))
 }
 
@@ -518,7 +518,7 @@ impl Connection {
         }
         let from = self.envelope_address(mail.from).map_err(|why| {
             SmtpError::new(Stage::Mail, SmtpFault::Other, why)
-                .with_advice("choose another smtp.from")
+                .with_advice("choose another {smtp}.from")
         })?;
         let to = self
             .envelope_address(mail.to)

@@ -1,13 +1,16 @@
 //! What administrators can do about a failure of the mail server.
 //!
-//! The advice names the keys of the section `[smtp]`. The caller adapts them to the server.
+//! In an advice, [`SECTION`] stands for the section with the server's settings.
 
 use super::stage::Stage;
 use crate::clients::certificates::TlsFault;
 use crate::config::is_placeholder;
 use crate::config::{Credential, Relay, Security};
 
-pub(super) const ACCEPT_ANY: &str = "smtp.verify = false";
+/// The placeholder for a section such as `smtp` or `smtp.relay[0]`.
+pub(super) const SECTION: &str = "{smtp}";
+
+pub(super) const ACCEPT_ANY: &str = "{smtp}.verify = false";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Advice<'a> {
@@ -34,15 +37,15 @@ impl Advice<'_> {
             CheckLogin(sign) => sign,
         };
         let check = if relay.login.is_some() && password(relay).is_none() {
-            "check smtp.username and whether smtp.oauth2 gives the right to send as it"
+            "check {smtp}.username and whether {smtp}.oauth2 gives the right to send as it"
         } else {
-            "check smtp.username and the password"
+            "check {smtp}.username and the password"
         };
         match sign {
             WrongLoginSign::Refusal => check.to_owned(),
             WrongLoginSign::HangUp => format!("some do so at a wrong login: {check}"),
             WrongLoginSign::Silence => {
-                format!("some let a wrong login wait: {check}, or raise smtp.timeout")
+                format!("some let a wrong login wait: {check}, or raise {{smtp}}.timeout")
             }
         }
     }
@@ -52,7 +55,7 @@ const ALLOW_PLAIN_LOGIN: &str = "PetaSAN's password goes to another host only ov
     TLS: choose TLS in PetaSAN's mail settings, or set smtp.share_petasan_password = true if the \
     network is trusted";
 
-const CHECK_SENDER: &str = "check smtp.from: may it send through this server?";
+const CHECK_SENDER: &str = "check {smtp}.from: may it send through this server?";
 
 const WANTS_LOGIN: &str = "530 |535 |auth |authenticate|authentication required|\
     authentication is required|authentication needed|authentication first|\
@@ -105,7 +108,7 @@ const REFUSALS: &[(&[Condition], Advice<'static>)] = &[
     ),
     (
         &[NoTls, Says("tls |starttls |encrypt|secure conn")],
-        Plain(r#"set smtp.security = "starttls""#),
+        Plain(r#"set {smtp}.security = "starttls""#),
     ),
     (
         &[Says("smtpclientauthentication is disabled")],
@@ -118,7 +121,7 @@ const REFUSALS: &[(&[Condition], Advice<'static>)] = &[
             SaysNone("credentials were incorrect"),
         ],
         Plain(
-            "log in with smtp.oauth2 in place of a password, as the guide's mail-and-chat.md says, or ask the \
+            "log in with {smtp}.oauth2 in place of a password, as the guide's mail-and-chat.md says, or ask the \
          administrator of the Microsoft 365 tenant",
         ),
     ),
@@ -137,7 +140,7 @@ const REFUSALS: &[(&[Condition], Advice<'static>)] = &[
         )],
         Plain(
             "the server wants a PTR record (reverse DNS) for this node's public address: have one \
-         added, or set smtp.host to your provider's mail server",
+         added, or set {smtp}.host to your provider's mail server",
         ),
     ),
     (
@@ -154,7 +157,7 @@ const REFUSALS: &[(&[Condition], Advice<'static>)] = &[
     (
         &[Says("spf |dkim |dmarc |5.7.515 ")],
         Plain(
-            "the domain of smtp.from lets only certain servers send for it: set smtp.host to one of \
+            "the domain of {smtp}.from lets only certain servers send for it: set {smtp}.host to one of \
          them",
         ),
     ),
@@ -164,7 +167,7 @@ const REFUSALS: &[(&[Condition], Advice<'static>)] = &[
     ),
     (
         &[NoLogin, Says(WANTS_LOGIN)],
-        Plain("the server wants a login: set smtp.username and smtp.password_file"),
+        Plain("the server wants a login: set {smtp}.username and {smtp}.password_file"),
     ),
     (
         &[
@@ -188,7 +191,7 @@ const REFUSALS: &[(&[Condition], Advice<'static>)] = &[
     (
         &[AboutMail, NoLogin, LoginOffered, Says(NO_RELAYING)],
         Plain(
-            "the server passes mail on for known senders only: set smtp.username, or allow this node \
+            "the server passes mail on for known senders only: set {smtp}.username, or allow this node \
          there",
         ),
     ),
@@ -203,7 +206,7 @@ const REFUSALS: &[(&[Condition], Advice<'static>)] = &[
         ],
         Plain(
             "a filter refuses the content: ask the server's administrator to accept mails from \
-         smtp.from",
+         {smtp}.from",
         ),
     ),
 ];
@@ -241,32 +244,34 @@ pub(super) fn tls_advice(fault: TlsFault, relay: &Relay) -> Option<Advice<'stati
              key of RSA, P-256, P-384 or Ed25519",
         ),
         TlsFault::NoTls if relay.security == Security::Tls => {
-            Plain(r#"set smtp.security = "starttls", or the port for TLS (465)"#)
+            Plain(r#"set {smtp}.security = "starttls", or the port for TLS (465)"#)
         }
         // The certificate has been accepted, so the advice is how to make it valid.
         TlsFault::UnknownAuthority | TlsFault::UnsupportedKind | TlsFault::KeyMismatch
             if !relay.verify =>
         {
-            Plain("name it or its authority in smtp.ca_file")
+            Plain("name it or its authority in {smtp}.ca_file")
         }
         TlsFault::NameMismatch if !relay.verify => {
-            Plain("set smtp.host to a name in the certificate")
+            Plain("set {smtp}.host to a name in the certificate")
         }
         TlsFault::ShortKey if !relay.verify => Plain("give the server a new key and certificate"),
-        TlsFault::KeyMismatch if relay.ca_file.is_some() => Plain("is smtp.ca_file out of date?"),
+        TlsFault::KeyMismatch if relay.ca_file.is_some() => Plain("is {smtp}.ca_file out of date?"),
         TlsFault::UnknownAuthority | TlsFault::UnsupportedKind | TlsFault::KeyMismatch => {
-            WithAcceptAny("name it or its authority in smtp.ca_file, or set smtp.verify = false")
+            WithAcceptAny(
+                "name it or its authority in {smtp}.ca_file, or set {smtp}.verify = false",
+            )
         }
         TlsFault::IncompleteChain => Plain(
             "if that is an intermediate certificate, make the server send it; otherwise name it \
-             in smtp.ca_file",
+             in {smtp}.ca_file",
         ),
         TlsFault::ShortKey => WithAcceptAny(
-            "give the server a new key and certificate; until then smtp.verify = false lets mail \
+            "give the server a new key and certificate; until then {smtp}.verify = false lets mail \
              through",
         ),
         TlsFault::NameMismatch => {
-            WithAcceptAny("set smtp.host to a name in the certificate, or smtp.verify = false")
+            WithAcceptAny("set {smtp}.host to a name in the certificate, or {smtp}.verify = false")
         }
         TlsFault::Expired => Plain("renew it (or is this node's clock wrong?)"),
         TlsFault::NotYetValid => Plain("is this node's clock right?"),

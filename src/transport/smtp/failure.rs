@@ -4,7 +4,7 @@
 use std::io::{self, ErrorKind};
 use std::time::Duration;
 
-use super::advice::{self, ACCEPT_ANY, Advice, Refusal, WrongLoginSign, contains_any};
+use super::advice::{self, ACCEPT_ANY, Advice, Refusal, SECTION, WrongLoginSign, contains_any};
 use super::reply::Reply;
 use super::secrets::mask_secrets;
 use super::stage::Stage;
@@ -66,6 +66,7 @@ impl SmtpError {
         }
     }
 
+    /// In `advice`, [`SECTION`] stands for the section with the server's settings.
     pub(super) fn with_advice(self, advice: impl Into<String>) -> SmtpError {
         let advice = Some(advice.into());
         SmtpError { advice, ..self }
@@ -85,7 +86,7 @@ impl SmtpError {
         let advice = if is_hidden {
             "a firewall on the way hides it: switch off its inspection of SMTP (on Cisco's: no inspect esmtp)"
         } else {
-            r#"set smtp.security = "tls" if it has a port for that (465), or "none" if the way to it is trusted"#
+            r#"set {smtp}.security = "tls" if it has a port for that (465), or "none" if the way to it is trusted"#
         };
         let message = "not offered by the server";
         SmtpError::new(Stage::Starttls, SmtpFault::Other, message).with_advice(advice)
@@ -298,9 +299,8 @@ impl SmtpError {
                 *text += &format!("; to accept any certificate, set {ACCEPT_ANY}");
             }
         }
-        // The settings of this server may be in another section, such as `smtp.relay[0]`.
         ClientError {
-            advice: words.map(|text| text.replace("smtp.", &format!("{}.", relay.section))),
+            advice: words.map(|text| text.replace(SECTION, &relay.section)),
             ..ClientError::from(message)
         }
     }
@@ -325,7 +325,7 @@ impl SmtpError {
     fn hint(&self, message: &str, relay: &Relay) -> Option<Advice<'static>> {
         use SmtpFault::{Garbled, Lost, Silence};
         const USE_TLS: &str =
-            r#"it expects TLS from the first byte there: set smtp.security = "tls""#;
+            r#"it expects TLS from the first byte there: set {smtp}.security = "tls""#;
         let starts_plain = relay.security != Security::Tls;
         let is_tls_port = relay.port == Security::Tls.default_port();
         // The bytes 21 and 22 begin a TLS alert and a TLS handshake (RFC 8446, section 5.1).
@@ -334,21 +334,21 @@ impl SmtpError {
             (_, SmtpFault::Tls(fault)) => return advice::tls_advice(fault, relay),
             (_, SmtpFault::Reply(_)) => return self.hint_for_reply(message, relay),
             (Stage::Connect, Lost | Silence) => {
-                "nothing answers there: check smtp.host and smtp.port, and the firewalls on the way"
+                "nothing answers there: check {smtp}.host and {smtp}.port, and the firewalls on the way"
             }
             (Stage::Greeting, Lost | Silence) if starts_plain && is_tls_port => USE_TLS,
             (Stage::Greeting | Stage::Ehlo, Garbled) if starts_plain && is_tls_record => USE_TLS,
             (Stage::Greeting, Silence) if starts_plain => {
-                r#"if the server expects TLS from the first byte there, set smtp.security = "tls"; if it is slow, raise smtp.timeout"#
+                r#"if the server expects TLS from the first byte there, set {smtp}.security = "tls"; if it is slow, raise {smtp}.timeout"#
             }
             (Stage::Greeting | Stage::Ehlo, Garbled) => {
-                "is that a mail server? check smtp.host and smtp.port"
+                "is that a mail server? check {smtp}.host and {smtp}.port"
             }
             (Stage::Tls, Lost) => return advice::tls_advice(TlsFault::NoCommonProtocol, relay),
             (Stage::Login, Lost) => return Some(Advice::CheckLogin(WrongLoginSign::HangUp)),
             (Stage::Login, Silence) => return Some(Advice::CheckLogin(WrongLoginSign::Silence)),
             (_, Silence) if self.has_had_full_timeout => {
-                "does it take so long over each mail? then raise smtp.timeout"
+                "does it take so long over each mail? then raise {smtp}.timeout"
             }
             _ => return None,
         };
@@ -362,7 +362,7 @@ impl SmtpError {
             offers_login: self.offers_login,
             relay,
         };
-        let set_name = "set smtp.hello to the name by which the server shall know this machine";
+        let set_name = "set {smtp}.hello to the name by which the server shall know this machine";
         refusal
             .advice()
             .or(self.is_about_ehlo_name().then_some(Advice::Plain(set_name)))
@@ -681,7 +681,8 @@ mod tests {
     fn firewall_that_hides_starttls_is_recognized() {
         for (extension, advice) in [("XXXXXXXA", "a firewall"), ("SIZE", "set smtp.security")] {
             let failure = SmtpError::no_starttls(&[extension.to_owned()]);
-            assert!(failure.advice.unwrap().starts_with(advice));
+            let told = failure.to_client_error(&Relay::example()).advice;
+            assert!(told.unwrap().starts_with(advice));
         }
     }
 

@@ -98,7 +98,7 @@ impl Negotiation {
         let failure = |message: &str| SmtpError::new(Stage::Login, SmtpFault::Other, message);
         if offered.is_empty() {
             return Err(failure("the server offers no login (AUTH)").with_advice(
-                "set no smtp.username if this server needs none; many offer a login only with TLS (smtp.security)",
+                "set no {smtp}.username if this server needs none; many offer a login only with TLS ({smtp}.security)",
             ));
         }
         let mut usable: Vec<&str> = self.logins.iter().map(|form| form.mechanism).collect();
@@ -110,10 +110,11 @@ impl Negotiation {
         ));
         Err(if self.has_tls || !offers_starttls {
             unusable.with_advice(
-                "let the server accept this machine without a login and set no smtp.username, or send through a local Postfix that can log in there",
+                "let the server accept this machine without a login and set no {smtp}.username, or send through a local Postfix that can log in there",
             )
         } else {
-            unusable.with_advice(r#"many offer them only with TLS: set smtp.security = "starttls""#)
+            unusable
+                .with_advice(r#"many offer them only with TLS: set {smtp}.security = "starttls""#)
         })
     }
 

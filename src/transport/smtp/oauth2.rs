@@ -65,7 +65,7 @@ pub(super) fn fetch_token(
             let failure = token_error(source, SmtpFault::Other, &error.message);
             Err(match error.advice {
                 Some(advice) if fault == http::HttpErrorKind::Redirected => {
-                    failure.with_advice(format!("{advice} in smtp.oauth2.token_url"))
+                    failure.with_advice(format!("{advice} in {{smtp}}.oauth2.token_url"))
                 }
                 Some(advice) => failure.with_advice(advice),
                 None => failure,
@@ -119,12 +119,12 @@ fn refusal_error(status: StatusCode, answer: &Value, source: &OAuth2) -> SmtpErr
     // waits before it tries the login again.
     token_error(source, SmtpFault::Reply(535), message).with_advice(match error.as_str() {
         _ if description.contains(EXPIRED_SECRET) => {
-            "the client secret has expired: make a new one in Entra, and put it in the place of the old one (smtp.oauth2.client_secret_file)"
+            "the client secret has expired: make a new one in Entra, and put it in the place of the old one ({smtp}.oauth2.client_secret_file)"
         }
         "invalid_grant" if source.refresh_token.is_some() => {
-            "the refresh token is not valid any more: have a new one handed out (smtp.oauth2.refresh_token_file)"
+            "the refresh token is not valid any more: have a new one handed out ({smtp}.oauth2.refresh_token_file)"
         }
-        _ => "compare smtp.oauth2 with the steps in the guide's mail-and-chat.md",
+        _ => "compare {smtp}.oauth2 with the steps in the guide's mail-and-chat.md",
     })
 }
 

@@ -22,7 +22,8 @@ use super::failure::{SmtpError, SmtpFault, bare_host};
 use super::stage::Stage;
 use crate::address::to_ascii;
 use crate::clients::certificates::{
-    self, TlsFault, certificate_error, classify_tls_error, crypto_provider,
+    self, TlsFault, certificate_error, classify_certificate_error, classify_tls_error,
+    crypto_provider,
 };
 use crate::config::{Relay, TrustPolicy};
 
@@ -126,7 +127,7 @@ impl CertificateVerifier {
                 SmtpFault::Tls(TlsFault::UnknownAuthority),
                 message,
             )
-            .with_advice("install the package ca-certificates, or set smtp.ca_file");
+            .with_advice("install the package ca-certificates, or set {smtp}.ca_file");
             if trust.is_required {
                 return Err(failure);
             }
@@ -269,11 +270,14 @@ fn check_name(shown: &CertificateDer<'_>, name: &ServerName<'_>) -> Result<(), E
 /// Adds to an error that the certificate is also for another name. rustls stops at the first fault,
 /// and administrators should know of this one before they decide to trust the certificate.
 fn with_other_name(error: Error, shown: &CertificateDer<'_>, name: &ServerName<'_>) -> Error {
-    let (fault, message) = classify_tls_error(&error);
-    match check_name(shown, name).map_err(|other| classify_tls_error(&other)) {
-        Err((TlsFault::NameMismatch, names)) if fault != TlsFault::NameMismatch => {
-            let both = [&message, &names].map(|it| it.trim_start_matches("its certificate "));
-            certificate_error(fault, both.join(", and "))
+    let (Error::InvalidCertificate(first), Err(Error::InvalidCertificate(second))) =
+        (&error, check_name(shown, name))
+    else {
+        return error;
+    };
+    match [first, &second].map(classify_certificate_error) {
+        [(fault, words), (TlsFault::NameMismatch, names)] if fault != TlsFault::NameMismatch => {
+            certificate_error(fault, format!("{words}, and {names}"))
         }
         _ => error,
     }
