@@ -1,6 +1,7 @@
 //! Finds out whether permissions keep petanotify from reading a file, and names the command that
 //! changes them.
 
+use std::fmt;
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
@@ -15,30 +16,50 @@ use crate::text::shell_quote;
 
 const PACKAGED_UNIT: &str = "/usr/lib/systemd/system/petanotify.service";
 
-/// Returns an error message with advice if this process lacks the permission to read the file.
+/// Says that this process may not read a file, and what to do about it.
+#[derive(Debug)]
+pub(crate) struct Unreadable {
+    pub problem: String,
+    pub remedy: Remedy,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Remedy {
+    Command(String),
+    Advice(String),
+}
+
+impl fmt::Display for Unreadable {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.remedy {
+            Remedy::Command(command) => write!(f, "{}; run: {command}", self.problem),
+            Remedy::Advice(advice) => write!(f, "{}; {advice}", self.problem),
+        }
+    }
+}
+
 /// Returns `None` if the file is readable, and also if it does not exist.
-pub(crate) fn explain_unreadable(file: &Path, environment: &Environment) -> Option<String> {
+pub(crate) fn explain_unreadable(file: &Path, environment: &Environment) -> Option<Unreadable> {
     let is_kept = access(file, Access::READ_OK) == Err(Errno::ACCESS);
     is_kept.then(|| explain_refusal(&file.display().to_string(), file, environment))
 }
 
-/// Returns an error message with advice. `what` names the file that this process may not read.
-pub(super) fn explain_refusal(what: &str, file: &Path, environment: &Environment) -> String {
+/// `what` names the file that this process may not read.
+pub(super) fn explain_refusal(what: &str, file: &Path, environment: &Environment) -> Unreadable {
     let is_service = environment.is_root
         || environment.text("STATE_DIRECTORY").is_some()
         || environment
             .text("LOGNAME")
             .is_some_and(|it| it == "petanotify");
-    if is_service {
-        format!(
-            "petanotify may not read {what}; {}",
-            permission_advice(file)
-        )
+    let (who, remedy) = if is_service {
+        ("petanotify", find_remedy(file))
     } else {
-        format!(
-            "this user may not read {what}; the service may have other rights, which root can test: sudo petanotify config check"
-        )
-    }
+        let advice =
+            "the service may have other rights, which root can test: sudo petanotify config check";
+        ("this user", Remedy::Advice(advice.to_owned()))
+    };
+    let problem = format!("{who} may not read {what}");
+    Unreadable { problem, remedy }
 }
 
 /// Returns a warning with advice if everybody may read this file, which contains a secret.
@@ -83,26 +104,28 @@ pub(crate) fn is_world_readable(file: &Path) -> bool {
     lets_in(file, 0o004) && folders.all(|folder| lets_in(folder, 0o001))
 }
 
-fn permission_advice(file: &Path) -> String {
+fn find_remedy(file: &Path) -> Remedy {
     if let Some(advice) = proxmox::advise_copy(file) {
-        return advice;
+        return Remedy::Advice(advice);
     }
     if let Some(keyring) = BorrowedKeyring::by_content(file) {
-        return keyring.advise(KeyringFault::Unusable);
+        return Remedy::Advice(keyring.advise(KeyringFault::Unusable));
     }
     let word = shell_quote(&file.to_string_lossy());
     let Ok(data) = fs::metadata(file) else {
-        return format!(
+        return Remedy::Advice(format!(
             "put it below /etc/petanotify, because the service sees no /home and no /root; what else is in the way shows: namei -l {word}"
-        );
+        ));
     };
     // If the group of the file may read it, advise to add petanotify to this group. If the file got
     // another group instead, other users might no longer be able to read it. The command calls
     // `stat` for the name of the group, because the sandbox hides that name from petanotify.
     if data.gid() != 0 && data.mode() & 0o040 != 0 {
-        return format!("run: usermod --append --groups \"$(stat -Lc %G {word})\" petanotify");
+        return Remedy::Command(format!(
+            "usermod --append --groups \"$(stat -Lc %G {word})\" petanotify"
+        ));
     }
-    format!("run: {}", command_to_restrict(file, true))
+    Remedy::Command(command_to_restrict(file, true))
 }
 
 #[cfg(test)]
@@ -132,7 +155,7 @@ mod tests {
             let unreadable = format!("/missing/ceph.client.{user}.keyring");
             for path in [&file, Path::new(&unreadable)] {
                 assert_eq!(
-                    permission_advice(path) == USE_OWN_KEY,
+                    find_remedy(path) == Remedy::Advice(USE_OWN_KEY.to_owned()),
                     is_borrowed,
                     "{path:?}"
                 );
@@ -171,9 +194,10 @@ mod tests {
         ] {
             chown(&file, Some(0), Some(group)).unwrap();
             fs::set_permissions(&file, fs::Permissions::from_mode(mode)).unwrap();
-            assert_eq!(permission_advice(&file), format!("run: {expected}"));
+            assert_eq!(find_remedy(&file), Remedy::Command(expected));
         }
-        let hidden = permission_advice(Path::new("/root/there/is/none"));
-        assert!(hidden.starts_with("put it below /etc"), "{hidden}");
+        let hidden = find_remedy(Path::new("/root/there/is/none"));
+        let is_moved = matches!(&hidden, Remedy::Advice(it) if it.starts_with("put it below /etc"));
+        assert!(is_moved, "{hidden:?}");
     }
 }

@@ -94,6 +94,7 @@ pub(crate) fn read_config(
                         &path,
                         environment,
                     )
+                    .to_string()
                 } else {
                     format!(
                         "cannot read {file}: {error}, so the defaults and PetaSAN's settings count"

@@ -242,7 +242,10 @@ fn read_secret(raw: &mut RawSettings, key: &KeyName, name: &str, environment: &E
                     // The package's generator lists these files for systemd.
                     let is_new = file.as_deref().is_some_and(is_passed_after_reload);
                     let advice = "; or let systemd pass it: systemctl daemon-reload";
-                    raw.reject(key, &(message + if is_new { advice } else { "" }));
+                    raw.reject(
+                        key,
+                        &(message.to_string() + if is_new { advice } else { "" }),
+                    );
                 }
                 return;
             };

@@ -266,7 +266,7 @@ fn check_metrics(context: &Context) -> Vec<Diagnostic> {
             METRICS.failed(format!("cannot write {file}: {error}"), advice)
         }
     };
-    let clash = clash.map(|it| METRICS.warning(split_advice(&it), "See metrics.labels."));
+    let clash = clash.map(|it| METRICS.warning(it, "See metrics.labels."));
     [written].into_iter().chain(clash).collect()
 }
 

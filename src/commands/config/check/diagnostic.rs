@@ -5,7 +5,7 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-use crate::config::access;
+use crate::config::access::{self, Remedy};
 use crate::config::environment::Environment;
 use crate::error::ClientError;
 use crate::terminal::Style;
@@ -88,7 +88,10 @@ impl Diagnostic {
         if self.outcome == Grade::Failed
             && let Some(kept) = files.find_map(|file| access::explain_unreadable(file, environment))
         {
-            self.advice = Some(kept.replace("; run: ", ". Let it:\n  "));
+            self.advice = Some(match &kept.remedy {
+                Remedy::Command(command) => format!("{}. Let it:\n  {command}", kept.problem),
+                Remedy::Advice(_) => kept.to_string(),
+            });
         }
         self
     }
@@ -123,6 +126,9 @@ impl Diagnostic {
 
 /// Splits an error message into the problem and the advice. In a message such as
 /// `cannot read the file; run: chmod 640 FILE`, the advice follows the last semicolon.
+///
+/// It is for errors that exist only as text, above all those of the settings. It changes only the
+/// layout. Where there is a [`ClientError`], pass that.
 pub(super) fn split_advice(message: &str) -> ClientError {
     match message.rsplit_once("; ") {
         Some((words, hint)) => ClientError::new(words, hint),

@@ -115,8 +115,11 @@ pub(super) fn diagnose(context: &Context, log: &Log) -> Vec<Diagnostic> {
     let failures = contacts.channels_down(context.now);
     let refusing = failures.filter(|(_, failure)| failure.refused.is_some());
     found.extend(refusing.map(|(_, failure)| {
-        let message = format!("the last alert was refused: {}", failure.cause);
-        SERVER.warning(split_advice(&message), FLUSH)
+        let refusal = ClientError {
+            message: format!("the last alert was refused: {}", failure.cause.message),
+            ..failure.cause.clone()
+        };
+        SERVER.warning(refusal, FLUSH)
     }));
     found.extend(check_coverage(
         &routing.recipients,
@@ -207,7 +210,7 @@ fn check_channel(
     }
     let mut faults = contacts.failures(context.now);
     match faults.find(|(known, _)| *known == name) {
-        Some((_, fault)) => edge.failed(split_advice(&fault.describe(&name)), TRY),
+        Some((_, fault)) => edge.failed(fault.describe(&name), TRY),
         None => edge.ok(format!("{name} is there; test-mail tries it")),
     }
 }
