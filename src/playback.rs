@@ -182,6 +182,7 @@ impl PlayedPass<'_> {
     pub fn record_failure(&self, state: &mut State, mail: &QueuedMail, message: &str) {
         let failed = FailedAttempt {
             message: message.to_owned(),
+            contact: None,
             wait: Duration::ZERO,
         };
         state.record_failed_attempt(mail, failed, mail.unconfirmed.clone(), self.now);

@@ -72,6 +72,8 @@ impl DeliveryOutcome {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FailedAttempt {
     pub message: String,
+    /// The server or recipient whose failure `message` is. `None` if several servers were tried.
+    pub contact: Option<String>,
     /// The pause before the next attempt. If it is zero, the next pass tries again.
     pub wait: Duration,
 }
@@ -129,6 +131,7 @@ impl FailedAttempt {
         let wait = wait.max(asked.min().unwrap_or_default()).min(longest);
         Some(FailedAttempt {
             message: words,
+            contact: None,
             wait,
         })
     }

@@ -82,6 +82,10 @@ pub struct QueuedMail {
     /// `None` if the next pass tries to send the mail.
     pub next_attempt: Option<Timestamp>,
     pub last_error: Option<String>,
+    /// The server or recipient whose failure `last_error` is. `None` if it is not of a single one,
+    /// or if an earlier release has written the state.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failed_contact: Option<String>,
     /// The revision of the newest change in the mail when it was last tried. If there is a newer
     /// one, the next pass tries again at once.
     #[serde(default)]
@@ -123,6 +127,7 @@ impl QueuedMail {
             last_attempt: None,
             next_attempt: None,
             last_error: None,
+            failed_contact: None,
             tried: 0,
             held_until: None,
             released: None,
@@ -275,8 +280,17 @@ impl Queue {
     }
 
     pub(crate) fn last_error(&self) -> Option<&str> {
-        let latest = self.0.iter().max_by_key(|queued| queued.last_attempt)?;
-        latest.last_error.as_deref()
+        self.last_tried()?.last_error.as_deref()
+    }
+
+    /// Returns whose failure [`Queue::last_error`] is, and when it happened.
+    pub(crate) fn last_failed_contact(&self) -> Option<(&str, Timestamp)> {
+        let mail = self.last_tried()?;
+        mail.failed_contact.as_deref().zip(mail.last_attempt)
+    }
+
+    fn last_tried(&self) -> Option<&QueuedMail> {
+        self.0.iter().max_by_key(|queued| queued.last_attempt)
     }
 
     /// Returns the reasons why mails are pending, with the number of mails for each. Mails held
@@ -345,6 +359,7 @@ impl Queue {
         let next = now.checked_add(attempt.wait).ok();
         queued.next_attempt = next.filter(|next| *next > now);
         queued.last_error = Some(attempt.message);
+        queued.failed_contact = attempt.contact;
         queued.tried = last_change;
         queued.unconfirmed = sent;
     }

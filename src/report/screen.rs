@@ -684,10 +684,11 @@ impl<'a> Screen<'a> {
     /// Lists servers, webhooks and recipients that accept no alerts. Leaves out an error that the
     /// screen already shows beside the waiting mails.
     fn write_contacts(&mut self) {
-        let faults = self.state.contacts.failures(self.view.now);
-        let text = self.state.queue.last_error();
+        let faults = || self.state.contacts.failures(self.view.now);
+        let of_queue = self.state.queue.last_failed_contact();
+        let quoted = faults().find(|(name, it)| Some((*name, it.last)) == of_queue);
         let (mut shown, others): (Vec<_>, Vec<_>) =
-            faults.partition(|(_, fault)| Some(fault.cause.to_string().as_str()) == text);
+            faults().partition(|(_, fault)| quoted.is_some_and(|(_, it)| it.cause == fault.cause));
         // If several contacts have this error, list them, because the error alone does not name
         // them.
         if shown.len() == 1 {

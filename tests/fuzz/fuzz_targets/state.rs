@@ -61,6 +61,7 @@ fn try_queue(mut state: State) {
     for mail in due {
         let attempt = FailedAttempt {
             message: "451 later".to_owned(),
+            contact: None,
             wait: Duration::ZERO,
         };
         let sent = mail.unconfirmed;
