@@ -14,7 +14,9 @@ use crate::config::Severity;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::Urgency;
 use crate::text::sanitize_name;
+use crate::tr;
 use crate::wording::answers::AnswerWriter;
+use crate::wording::selector::Selector as _;
 use crate::wording::subjects::format_subject;
 
 pub(crate) struct Bulletin<'a> {
@@ -98,4 +100,16 @@ pub(super) fn calm_answer(cluster: &Cluster, sender: &SenderSettings) -> String 
         zone: &sender.zone,
     };
     writer.calm()
+}
+
+/// Like [`calm_answer`], for a mail about something that should be mended soon.
+pub(super) fn answer_beside_task(cluster: &Cluster, sender: &SenderSettings) -> String {
+    let urgent = calm_answer(cluster, sender);
+    let is_calm = cluster.assessment().unattended().urgency() == Urgency::No;
+    tr!(
+        &sender.catalog,
+        "damage-urgent",
+        urgent,
+        calm = is_calm.selector()
+    )
 }

@@ -4,16 +4,14 @@ use std::path::Path;
 
 use jiff::Timestamp;
 
-use super::bulletin::Bulletin;
+use super::bulletin::{Bulletin, answer_beside_task};
 use super::render::blocks::Block;
 use super::{MailSource, SenderSettings, footer};
 use crate::config::mistake::{Mistake, MistakeKind};
 use crate::i18n::Catalog;
-use crate::monitor::harm::Urgency;
 use crate::text::{fnv1a, one_line, sanitize_name};
 use crate::tr;
 use crate::triage::shell::Command;
-use crate::wording::selector::Selector as _;
 use crate::wording::steps::StepText;
 use crate::wording::subjects::{fit_subject, format_subject, message_id_domain};
 
@@ -35,9 +33,7 @@ pub(crate) fn write<'a>(
 ) -> Bulletin<'a> {
     let (catalog, mistakes) = (&*sender.catalog, notice.mistakes);
     let node = &sanitize_name(&sender.node);
-    let urgent = super::bulletin::calm_answer(source.cluster, sender);
-    let is_calm = source.cluster.assessment().unattended().urgency() == Urgency::No;
-    let urgent = tr!(catalog, "damage-urgent", urgent, calm = is_calm.selector());
+    let urgent = answer_beside_task(source.cluster, sender);
     let cause = tr!(catalog, "impaired-cause", what = part(mistakes), node);
     let shown = mistakes.iter().take(MAX_MISTAKES);
     let mut lines: Vec<String> = shown.map(|it| describe(catalog, notice, *it)).collect();
