@@ -48,9 +48,8 @@ pub const SECTIONS: &[(&str, &str)] = &[
     ("cluster", "The name of the cluster."),
     (
         "ceph",
-        "The connection to Ceph. The key needs the capabilities mon 'allow r' and mgr 'allow r'. Without mgr 'allow r', mails \
-        cannot say which pools are blocked, how many copies are left or why an OSD has crashed, and no disk that may fail soon \
-        is reported.",
+        "The connection to Ceph. The key needs the capabilities mon 'allow r' and mgr 'allow r'. Without mgr 'allow r', mails lack \
+        details, and no disk that may fail soon is reported.",
     ),
     (
         "consul",
@@ -128,24 +127,21 @@ pub const SECTIONS: &[(&str, &str)] = &[
 
 pub const KEYS: &[Key] = keys! {
     "cluster.name" e.g. "prod", Text,
-        "The name in the subject of each mail. The default is the name in PetaSAN. If there is none, petanotify uses the name of Consul's \
-        datacenter. Without Consul, it uses the word ceph.";
+        "The name in the subject of each mail. The default is the name in PetaSAN, or else that of Consul's datacenter, or else ceph.";
 
     "ceph.command" = ["ceph"], List(&Text),
-        "The ceph command, with its first arguments. petanotify adds further arguments.";
+        "The ceph command, with its first arguments. petanotify adds further ones, among them --conf, --name and --keyring.";
     "ceph.conf" e.g. "/etc/ceph/ceph.conf", File,
-        "The configuration file of Ceph. librados uses it, and the command gets it as --conf.";
+        "The configuration file of Ceph.";
     "ceph.name" e.g. "client.petanotify", Parsed(value::parse_ceph_name, "a Ceph user such as \"client.petanotify\""),
-        "The Ceph user. librados uses it, and the command gets it as --name. If the file in keyring has a single key, the default is \
-        its name. Otherwise, it is client.petanotify if the service has its keyring, or else client.admin.";
+        "The Ceph user. If the file in keyring has a single key, the default is its name. Otherwise, it is client.petanotify if the \
+        service has its keyring, or else client.admin.";
     "ceph.keyring" e.g. "/etc/ceph/ceph.client.petanotify.keyring", File,
-        "The keyring of the Ceph user. librados uses it, and the command gets it as --keyring. The default is the keyring that \
-        systemd passes to the service.";
+        "The keyring of the Ceph user. The default is the keyring that systemd passes to the service.";
     "ceph.via" = "auto", Word(&["cli ceph", "librados", "auto"]),
-        "How Ceph is asked. Its library librados (package librados2) needs one connection and a twentieth of the processor time of \
-        the command. With \"auto\", the command is used if the library fails or if command is set. If the library \
-        hangs, the next run asks both. The admin socket and the log file of ceph.conf are not created, unless the command runs \
-        through ssh or sudo.";
+        "How Ceph is asked. Its library librados (package librados2) is faster than the command. With \"auto\", the command is used \
+        if the library fails or if command is set. If the library hangs, the next run asks both. The admin socket and the log file \
+        of ceph.conf are not created, unless the command runs through ssh or sudo.";
     "ceph.settle_timeout" = "15s", LengthOrOff("30s"),
         "Ceph's figures show a failure only after some seconds. A run that finds a new failure waits at most this long for them, \
         so that its mail can say whether clients and data are affected. It also waits this long if clients \
@@ -233,8 +229,7 @@ pub const KEYS: &[Key] = keys! {
         "A problem is reported only when it has also existed for this time.";
 
     "notify.recovery" = true, Flag,
-        "Whether a mail is sent when a problem is solved. If other problems remain, it is sent an hour after the problem was solved, \
-        or after three minutes if the incident is no longer urgent.";
+        "Whether a mail is sent when a problem is solved.";
     "notify.remind_every" = "off", LengthOrOff(YEAR),
         "How long after the last mail petanotify sends a reminder of unsolved problems. The time until the next reminder doubles each \
         time, up to a month. For example, 24h sends reminders after 1, 3, 7 and 15 days, and then once a month.";
