@@ -302,8 +302,8 @@ pub struct SilenceAdd {
     /// Silence these OSDs: 4, osd.4 or 4-9
     #[arg(long = "osd", value_name = "ID", num_args = 1.., value_delimiter = ',', value_hint = ValueHint::Other)]
     pub osds: Vec<OsdRange>,
-    /// Plan the silence for later: 02:00, "sat 02:00" or "2026-11-24 02:00"; it then hides no harm to
-    /// clients
+    /// Plan the silence for later: 02:00, "sat 02:00" or "2026-11-24 02:00"; the check health then
+    /// still reports blocked clients
     #[arg(long, value_name = "TIME", value_hint = ValueHint::Other)]
     pub from: Option<String>,
     /// How long the silence lasts: 30m, 2h or 1d; at most 30 days

@@ -38,7 +38,7 @@ pub struct Silence {
     pub why: Option<String>,
     pub by: Option<String>,
     /// Set for a silence of `--from`, `[[maintenance]]` or cephadm's maintenance mode. Nobody may be
-    /// watching while it lasts, so it hides no harm to clients.
+    /// watching while it lasts, so the check `health` still reports blocked clients.
     #[serde(default, skip_serializing_if = "is_default")]
     pub is_planned: bool,
 }

@@ -355,6 +355,21 @@ fn matrix_gets_the_same_transaction_until_it_has_taken_it() {
     assert_ne!(server.only_request().path, first);
 }
 
+/// From room version 12 on.
+#[test]
+fn matrix_room_needs_no_domain() {
+    const PATH: &str = "/_matrix/client/v3/rooms/!31hneApxJ_1o-63DmFrpeqnkFfWppnzWso1JvH3ogLM/send/m.room.message";
+    let matrix = Description {
+        path: PATH,
+        ..SERVICES[3]
+    };
+    let (server, cluster) = matrix.start();
+    cluster.pass(0);
+    let request = server.only_request();
+    assert!(request.path.starts_with(PATH), "{}", request.path);
+    assert!((matrix.shown)(&request).unwrap().contains("osd.1"));
+}
+
 #[test]
 fn pause_may_be_a_date() {
     let (server, cluster) = SERVICES[0].start();
