@@ -169,7 +169,7 @@ impl<'a> Graph<'a> {
             cause.message += &format!(": {said}");
         }
         cause.advice = match ADVICE.iter().find(|(known, _)| Some(*known) == code) {
-            Some((_, advice)) => Some(advice.replace("{smtp}", &self.relay.section)),
+            Some((_, advice)) => Some(advice.replace(smtp::SECTION, &self.relay.section)),
             None if status.is_success() => {
                 Some("Graph accepts a mail only with 202; is this a proxy's page?".to_owned())
             }

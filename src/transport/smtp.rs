@@ -34,6 +34,7 @@ use reply::Reply;
 use stream::{Deadline, Stream};
 use tls::Tls;
 
+pub(super) use self::advice::SECTION;
 use self::stage::Stage;
 use crate::address;
 use crate::clients::resolver::Resolver;

@@ -8,7 +8,7 @@ use crate::config::is_placeholder;
 use crate::config::{Credential, Relay, Security};
 
 /// The placeholder for a section such as `smtp` or `smtp.relay[0]`.
-pub(super) const SECTION: &str = "{smtp}";
+pub(crate) const SECTION: &str = "{smtp}";
 
 pub(super) const ACCEPT_ANY: &str = "{smtp}.verify = false";
 
