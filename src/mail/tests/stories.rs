@@ -822,6 +822,13 @@ fn unserved() -> Play {
 }
 
 #[test]
+fn clients_are_not_called_served_after_the_check_of_their_disks_is_turned_off() {
+    let off = unserved().with(|play| play.checks.nodes = None);
+    let text = super::order::mail(&off.pass("02:15").pass("02:19").pass("03:30"));
+    assert!(text.contains("iSCSI disks are not checked"), "{text}");
+}
+
+#[test]
 fn disk_that_is_started_again_still_has_its_problem() {
     let stopped = unserved()
         .with(|play| play.iscsi.disks.clear())

@@ -9,7 +9,7 @@ use super::play::{Play, sender};
 use super::subjects;
 use super::suspects::{OF_CEPH, with_monitors, without_monitor_of_node2};
 use crate::config::Language;
-use crate::facts::{NO_MONITOR, Stop};
+use crate::facts::{HealthSeverity, NO_MONITOR, Stop};
 use crate::i18n::Catalog;
 use crate::mail::render::webhook_message::WebhookMessage;
 use crate::monitor::harm::Urgency;
@@ -225,4 +225,39 @@ fn host_is_not_called_down_without_consul() {
         assert!(subject.contains("OSDs down"), "{sign}: {subject}");
         assert_eq!(subject.contains("all 12"), sign != "an OSD", "{subject}");
     }
+}
+
+/// Returns a cluster whose storage was critical, and has been lower since 02:20.
+fn eased() -> Play {
+    let critical = Play::small().used(860).told("02:14");
+    critical.used(700).told("02:20").told("02:24")
+}
+
+#[test]
+fn no_longer_critical_is_not_said_of_a_dead_host() {
+    let dead = eased().down("node5").told("02:30").told("02:45");
+    assert_eq!(
+        subjects(&dead.pass("04:00")),
+        ["[prod] no longer critical: storage 70 % full (warning threshold 60 %)"]
+    );
+}
+
+#[test]
+fn no_longer_critical_waits_for_the_end_of_an_outage() {
+    let blocked = eased().with(|play| _ = play.health.pg_states.insert("down".into(), 1));
+    let told = blocked.down("node5 osd.1").told("03:40").told("03:41");
+    assert_eq!(subjects(&told.pass("04:00")), [""; 0]);
+}
+
+#[test]
+fn full_osd_is_not_solved_by_turning_its_check_off() {
+    let full = Play::small().detailed("OSD_FULL", "osd.17 is full");
+    let full = full.reports(HealthSeverity::Error, "OSD_FULL", "1 full osd(s)");
+    let off = full
+        .told("02:14")
+        .told("02:15")
+        .with(|play| play.checks.capacity = None);
+    let subject = subjects(&off.pass("02:16")).concat();
+    assert!(subject.to_lowercase().contains("no longer"), "{subject}");
+    assert!(!subject.contains("Solved"), "{subject}");
 }

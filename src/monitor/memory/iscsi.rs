@@ -30,7 +30,8 @@ pub struct IscsiState {
     is_growing: bool,
     forgotten: BTreeMap<Name, Timestamp>,
     is_fencing_on: bool,
-    /// Set if Consul did not answer, or if PetaSAN stores its disks in an unknown format.
+    /// Set if Consul did not answer or is no longer asked, or if PetaSAN stores its disks in an
+    /// unknown format.
     pub is_unknown: bool,
     looked: Option<Timestamp>,
 }
@@ -39,6 +40,14 @@ impl IscsiState {
     /// Returns all stored times, so that they can be shifted when the clock jumps.
     pub(crate) fn times_mut(&mut self) -> impl Iterator<Item = &mut Timestamp> {
         self.forgotten.values_mut().chain(&mut self.looked)
+    }
+
+    /// Forgets the disks. If there were any, their clients no longer count as served.
+    pub(crate) fn stop_watching(&mut self) {
+        *self = IscsiState {
+            is_unknown: self.is_unknown || !self.running.is_empty() || !self.forgotten.is_empty(),
+            ..IscsiState::default()
+        };
     }
 
     /// Returns what is wrong with the iSCSI disks. `alive` contains the nodes that Consul calls
