@@ -358,7 +358,8 @@ fn matrix_gets_the_same_transaction_until_it_has_taken_it() {
 /// From room version 12 on.
 #[test]
 fn matrix_room_needs_no_domain() {
-    const PATH: &str = "/_matrix/client/v3/rooms/!31hneApxJ_1o-63DmFrpeqnkFfWppnzWso1JvH3ogLM/send/m.room.message";
+    const PATH: &str =
+        "/_matrix/client/v3/rooms/!31hneApxJ_1o-63DmFrpeqnkFfWppnzWso1JvH3ogLM/send/m.room.message";
     let matrix = Description {
         path: PATH,
         ..SERVICES[3]
