@@ -246,7 +246,16 @@ fn no_longer_critical_is_not_said_of_a_dead_host() {
 fn no_longer_critical_waits_for_the_end_of_an_outage() {
     let blocked = eased().with(|play| _ = play.health.pg_states.insert("down".into(), 1));
     let told = blocked.down("node5 osd.1").told("03:40").told("03:41");
-    assert_eq!(subjects(&told.pass("04:00")), [""; 0]);
+    let during = told.pass("04:00");
+    assert_eq!(subjects(&during), [""; 0]);
+    let served = during.with(|play| play.health.pg_states.clear());
+    let paused = served.up("node5 osd.1").pass("04:01");
+    assert_eq!(subjects(&paused), [""; 0]);
+    let later = subjects(&paused.told("04:05").pass("05:02")).concat();
+    assert!(
+        later.contains("no longer critical: storage 70 %"),
+        "{later}"
+    );
 }
 
 #[test]
