@@ -58,6 +58,7 @@ impl State {
         }
         for last_notified in self.notified.values_mut() {
             clamp(&mut last_notified.revision);
+            clamp(&mut last_notified.updated);
             if let Some(dropped) = &mut last_notified.dropped {
                 clamp(&mut dropped.revision);
             }

@@ -21,6 +21,10 @@ pub(crate) struct Outline<'a> {
     pub eased: Vec<ProblemRef<'a>>,
     /// The problems that disappeared only minutes ago, and may return.
     pub recovering: Vec<ProblemRef<'a>>,
+    /// The problems that are over.
+    pub ended: Vec<ProblemRef<'a>>,
+    /// The past failures of nodes and OSDs that are down again, while that is held or silenced.
+    pub down_again: Vec<ProblemRef<'a>>,
 }
 
 impl<'a> Outline<'a> {
@@ -49,6 +53,8 @@ impl<'a> Outline<'a> {
         let (mut told, recovering_told) = partition_active(&diff.unchanged);
         told.retain(|(entity, _)| !is_included(entity, &diff.new));
         let (eased, recovering_eased) = partition_active(&diff.eased);
+        let (down_again, ended) = (diff.resolved.iter())
+            .partition(|(entity, it)| !it.is_removed() && cluster.is_active(entity));
         Outline {
             cluster,
             agenda,
@@ -57,6 +63,8 @@ impl<'a> Outline<'a> {
             told,
             eased,
             recovering: [recovering_new, recovering_told, recovering_eased].concat(),
+            ended,
+            down_again,
         }
     }
 
@@ -95,8 +103,7 @@ impl<'a> Outline<'a> {
     /// Returns the OSDs that run again, without those that were replaced.
     pub(super) fn osds_back(&self) -> impl Iterator<Item = ProblemRef<'a>> {
         let replacements = &self.cluster.crashes.replacements;
-        let resolved = self.reader.diff.resolved.iter().copied();
-        resolved.filter(|(entity, problem)| {
+        self.ended.iter().copied().filter(|(entity, problem)| {
             !problem.is_removed()
                 && entity
                     .osd()
