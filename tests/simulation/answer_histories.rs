@@ -9,8 +9,8 @@
 //! other. [`known_faults`] lists the stories that break a rule today; a fix deletes its entries.
 //!
 //! It plays a fiftieth of `HISTORIES` seeds, beginning with `FIRST`, and prints a shortened story
-//! for each kind of fault, unless `NO_SHORTENING` is set. As a judge, the world shares no code with
-//! the program's simulator.
+//! for each kind of fault, unless `NO_SHORTENING` is set. `SHOW_LOGS` prints the whole log of each
+//! finding instead. As a judge, the world shares no code with the program's simulator.
 
 mod account;
 mod answers;
@@ -144,7 +144,12 @@ fn judge_histories(series: &Series) {
             }
         }
         for (kind, finding) in &findings {
-            if std::env::var_os("NO_SHORTENING").is_none()
+            if std::env::var_os("SHOW_LOGS").is_some() {
+                println!(
+                    "## {kind}\nSeed {seed}: {story}\n{}\n",
+                    finding.log.join("\n")
+                );
+            } else if std::env::var_os("NO_SHORTENING").is_none()
                 && printed.lock().unwrap().insert(kind.clone())
             {
                 print_shortened(&story, kind, finding.minute);

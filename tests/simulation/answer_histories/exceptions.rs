@@ -15,6 +15,9 @@ pub(super) const HOUR: Minute = 60;
 /// "Everything is over: after 3 minutes of rest".
 pub(super) const REST: Minute = 3;
 
+/// "Blocked anew" and "update": after 10 minutes.
+pub(super) const BACKSTOP_WAIT: Minute = 10;
+
 /// Things share a line if their times agree within 90 s.
 pub(super) const GROUPING: Minute = 1;
 

@@ -100,6 +100,7 @@ fn judge_text(text: &Text, is_critical: bool, moment: Moment<'_>) -> Vec<Result<
         now: moment.world.now,
         clock_ahead: moment.world.clock_ahead,
         interval: moment.settings.interval,
+        hold_passes: moment.settings.hold_passes.unwrap_or(1),
     };
     let mut verdicts: Vec<_> = text.details.iter().map(|it| times.judge_line(it)).collect();
     match &text.answers {

@@ -29,11 +29,13 @@ pub(super) struct Knowledge<'a> {
     pub recipient: &'a Recipient,
     /// The last mail about an outage.
     pub last: Option<&'a Mail>,
+    /// The same without updates, each of which "changes no other deadline".
+    pub last_counted: Option<&'a Mail>,
     /// Set if petanotify cannot know which mail was the last to arrive.
     pub is_in_doubt: bool,
     /// Set if a pass since the last mail could not deliver.
     pub was_unreachable: bool,
-    /// Set if a mail since the last all-clear was urgent.
+    /// Set if the last all-clear or a mail since then was urgent.
     pub was_woken: bool,
     /// When a mail last said that a thing is over.
     pub ended: BTreeMap<Thing, Minute>,
@@ -53,6 +55,7 @@ impl<'a> Knowledge<'a> {
         Knowledge {
             recipient,
             last: None,
+            last_counted: None,
             is_in_doubt: false,
             was_unreachable: false,
             was_woken: false,
@@ -119,8 +122,11 @@ impl<'a> Knowledge<'a> {
             .filter(|_| listing.is_cut)
             .collect();
         self.last = Some(mail);
-        (self.is_in_doubt, self.was_unreachable) = (false, false);
-        self.was_woken = !mail.is_all_clear() && (self.was_woken || mail.is_urgent());
+        if !mail.is_update {
+            self.last_counted = Some(mail);
+            (self.is_in_doubt, self.was_unreachable) = (false, false);
+        }
+        self.was_woken = mail.is_urgent() || (self.was_woken && !mail.is_all_clear());
         if !mail.is_unconfirmed {
             self.ended
                 .extend(listing.over.iter().map(|it| (*it, mail.at)));

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use petanotify::facts::Flag;
 
-use super::story::{Ailment, CODES, Level, Minute};
+use super::story::{Ailment, CODES, Level, Minute, Scope};
 use super::truth::{PoolTruth, Sight, Truth};
 use super::world::{NEARFULL_PERCENT, World};
 
@@ -59,6 +59,17 @@ pub(super) struct Spell {
     pub last_wrong: Minute,
     pub first_well: Option<Minute>,
     pub passes: u32,
+    /// The number of the last of these passes in which it was not silenced, or 0.
+    pub last_unsilenced: u32,
+}
+
+pub(super) fn silenced_until(world: &World, thing: Thing) -> Option<Minute> {
+    let until = |scope| world.silenced_until.get(&scope).copied();
+    match thing {
+        Thing::Node(number) => until(Scope::Node(number - 1)),
+        Thing::Osd(id) => until(Scope::Osd(id)).max(until(Scope::Node(world.osds[id].node))),
+        _ => until(Scope::Health),
+    }
 }
 
 #[derive(Debug, Default)]
@@ -126,11 +137,12 @@ impl Ledger {
             truth.are_clients_hindered() || truth.passes_without_monitor > 1,
         ));
         for (thing, is_wrong) in seen {
-            self.see(thing, is_wrong, truth.now);
+            let is_silenced = Some(truth.now) < silenced_until(world, thing);
+            self.see(thing, is_wrong, is_silenced, truth.now);
         }
     }
 
-    fn see(&mut self, thing: Thing, is_wrong: bool, now: Minute) {
+    fn see(&mut self, thing: Thing, is_wrong: bool, is_silenced: bool, now: Minute) {
         let spells = self.0.entry(thing).or_default();
         match spells.last_mut().filter(|it| it.first_well.is_none()) {
             Some(open) if is_wrong => (open.last_wrong, open.passes) = (now, open.passes + 1),
@@ -140,8 +152,12 @@ impl Ledger {
                 last_wrong: now,
                 first_well: None,
                 passes: 1,
+                last_unsilenced: 0,
             }),
             None => {}
+        }
+        if let Some(open) = spells.last_mut().filter(|_| is_wrong && !is_silenced) {
+            open.last_unsilenced = open.passes;
         }
     }
 

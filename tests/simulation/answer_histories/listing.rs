@@ -20,6 +20,8 @@ pub(super) struct Listing {
     pub eased: Things,
     pub resting: Things,
     pub over: Things,
+    /// What has failed earlier, and is down again while that is held or silenced.
+    pub down_again: Things,
     /// Set if the mail only counts some things.
     pub is_cut: bool,
     /// Set if something else is solved or no longer critical.
@@ -41,6 +43,10 @@ impl Listing {
                     unfold_table(rows.lines())
                         .iter()
                         .for_each(|it| listing.read_row(it));
+                    continue;
+                }
+                "Failed earlier, and down again" => {
+                    listing.down_again.extend(rows.lines().flat_map(things_in));
                     continue;
                 }
                 "In Ceph's words" => (&mut listing.new, false),
@@ -85,7 +91,13 @@ impl Listing {
     }
 
     pub(super) fn names(&self, thing: Thing) -> bool {
-        let others = [&self.included, &self.eased, &self.resting, &self.over];
+        let others = [
+            &self.included,
+            &self.eased,
+            &self.resting,
+            &self.over,
+            &self.down_again,
+        ];
         self.wrong().any(|it| it == thing) || others.iter().any(|it| it.contains(&thing))
     }
 }

@@ -3,9 +3,9 @@
 use petanotify::config::{Recipient, Severity};
 
 use super::exceptions::{HOUR, NODE_WITH_OSDS, REST};
-use super::ledger::{Ledger, Spell, Thing};
+use super::ledger::{Ledger, Spell, Thing, silenced_until};
 use super::recipients::is_asleep;
-use super::story::{Minute, Scope, Settings};
+use super::story::{Minute, Settings};
 use super::truth::{Stop, Truth};
 use super::world::World;
 
@@ -77,23 +77,12 @@ impl Moment<'_> {
         }
     }
 
-    fn silenced_until(self, thing: Thing) -> Option<Minute> {
-        let until = |scope| self.world.silenced_until.get(&scope).copied();
-        match thing {
-            Thing::Node(number) => until(Scope::Node(number - 1)),
-            Thing::Osd(id) => {
-                until(Scope::Osd(id)).max(until(Scope::Node(self.world.osds[id].node)))
-            }
-            _ => until(Scope::Health),
-        }
-    }
-
     pub(super) fn is_silenced(self, thing: Thing) -> bool {
-        Some(self.world.now) < self.silenced_until(thing)
+        Some(self.world.now) < silenced_until(self.world, thing)
     }
 
     pub(super) fn has_silence_ended_since(self, thing: Thing, minute: Minute) -> bool {
-        self.silenced_until(thing) > Some(minute) && !self.is_silenced(thing)
+        silenced_until(self.world, thing) > Some(minute) && !self.is_silenced(thing)
     }
 
     /// Returns whether it was reportable at the last acknowledgement, and has not changed since.
@@ -101,7 +90,7 @@ impl Moment<'_> {
         let hold = Minute::from(self.settings.hold_passes.unwrap_or(1)) * self.settings.interval;
         self.is_wrong(thing)
             && self.last_onset(thing).map(|it| it + hold) <= self.world.last_ack
-            && self.silenced_until(thing) < self.world.last_ack
+            && silenced_until(self.world, thing) < self.world.last_ack
     }
 
     /// Also true of what was wrong in the hour before the last acknowledgement, or has been gone
@@ -144,6 +133,14 @@ impl Moment<'_> {
             _ => was_acknowledged(thing_of(stop)),
         };
         self.world.last_ack.is_some() && self.truth.visible_stops().into_iter().all(is_known)
+    }
+
+    /// Returns for how long the oldest stop has lasted that began after a mail in this minute.
+    pub(super) fn untold_for(self, mailed: Minute) -> Option<Minute> {
+        let things = self.truth.visible_stops().into_iter().map(thing_of);
+        let onsets = things.filter_map(|it| Some(self.open_spell(it)?.first_wrong));
+        let first = onsets.filter(|it| *it > mailed).min()?;
+        Some(self.world.now - first)
     }
 
     /// Only unacknowledged harm passes quiet hours.

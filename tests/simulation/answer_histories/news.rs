@@ -3,7 +3,7 @@
 use petanotify::notify::queue::MailKind;
 
 use super::account::{Fault, ensure};
-use super::exceptions::HOUR;
+use super::exceptions::{BACKSTOP_WAIT, HOUR};
 use super::knowledge::Knowledge;
 use super::ledger::Thing;
 use super::listing::things_in;
@@ -68,6 +68,7 @@ pub(super) fn judge_news(
             ),
             (news.repeats_recovery(), "a mail reports an end again"),
             (news.is_empty(), "a mail reports nothing"),
+            (news.is_early_update(), "an update comes too early"),
         ]);
     }
     let verdicts = faults
@@ -83,18 +84,23 @@ struct News<'a> {
 }
 
 impl News<'_> {
+    /// Returns the mail with which this one is compared. Only an update follows from another.
+    fn last(&self) -> Option<&Mail> {
+        if self.mail.is_update {
+            self.known.last
+        } else {
+            self.known.last_counted
+        }
+    }
+
     fn has_begun_since_last_mail(&self, thing: Thing) -> bool {
-        self.moment.last_onset(thing) > self.known.last.map(|it| it.at)
+        self.moment.last_onset(thing) > self.last().map(|it| it.at)
     }
 
     /// Returns what is wrong, unless the last mail has this very failure.
     fn failures(&self) -> impl Iterator<Item = Thing> {
         self.mail.listing.wrong().filter(|thing| {
-            let mut told = self
-                .known
-                .last
-                .into_iter()
-                .flat_map(|it| it.listing.wrong());
+            let mut told = self.last().into_iter().flat_map(|it| it.listing.wrong());
             // As a warning, a former symptom is a problem of its own.
             let was_symptom =
                 self.known.symptoms.contains(thing) && !self.moment.is_symptom(*thing);
@@ -102,9 +108,10 @@ impl News<'_> {
         })
     }
 
-    /// Returns whether the answers differ from the last ones, or the harm is back after an hour.
+    /// Returns whether the answers differ from the last ones, or the harm is back: after an hour
+    /// ("more of the same"), or for ten minutes ("blocked anew" and "update").
     fn has_new_answers(&self) -> bool {
-        self.known.last.is_none_or(|last| {
+        self.last().is_none_or(|last| {
             let mut harms = [Thing::Clients, Thing::Requests, Thing::AllMonitors].into_iter();
             let is_discounted =
                 |it: &Mail| it.text.answers.as_ref().is_ok_and(|it| it.is_discounted);
@@ -112,14 +119,26 @@ impl News<'_> {
             last.gist() != self.mail.gist()
                 || (is_discounted(last) && !is_discounted(self.mail))
                 || (is_back && self.mail.at - last.at >= HOUR)
+                || self.moment.untold_for(last.at) >= Some(BACKSTOP_WAIT)
         })
+    }
+
+    /// Returns whether the figures in the answers show that more is blocked.
+    fn has_larger_block(&self) -> bool {
+        let answers = |it: &Mail| it.text.answers.as_ref().ok().map(|it| it.text.clone());
+        self.mail.is_update && self.last().and_then(answers) != answers(self.mail)
+    }
+
+    /// An update needs blocked clients, and an earlier mail that is at least ten minutes old.
+    fn is_early_update(&self) -> bool {
+        let is_due = |last: &Mail| self.mail.at - last.at >= BACKSTOP_WAIT;
+        self.mail.is_update && !(self.mail.is_urgent() && self.last().is_some_and(is_due))
     }
 
     /// Returns whether something has failed that no listing has.
     fn has_other_failure(&self) -> bool {
         let told = self
-            .known
-            .last
+            .last()
             .map(|last| {
                 let mut wrong = named_as_wrong(&last.text.details);
                 // A mail about something else quotes even a gap that is too short for an alert.
@@ -134,7 +153,7 @@ impl News<'_> {
     }
 
     fn is_repeat_due(&self) -> bool {
-        let asked = self.known.recipient.repeat.zip(self.known.last);
+        let asked = self.known.recipient.repeat.zip(self.last());
         asked.is_some_and(|(every, last)| 60 * self.mail.at.abs_diff(last.at) >= every.as_secs())
     }
 
@@ -142,9 +161,11 @@ impl News<'_> {
     fn has_other_reason(&self) -> bool {
         let is_overdue = |it: &Mail| it.subject.contains("not back after maintenance");
         let listing = &self.mail.listing;
-        let has_good_news =
-            listing.has_other_good_news || !listing.eased.is_empty() || !listing.over.is_empty();
-        let is_newly_overdue = is_overdue(self.mail) && !self.known.last.is_some_and(is_overdue);
+        let has_good_news = listing.has_other_good_news
+            || [&listing.eased, &listing.over, &listing.down_again]
+                .iter()
+                .any(|it| !it.is_empty());
+        let is_newly_overdue = is_overdue(self.mail) && !self.last().is_some_and(is_overdue);
         // What made the mail due may be over when it can be delivered.
         let has_waited = self.known.was_unreachable
             || self
@@ -152,6 +173,7 @@ impl News<'_> {
                 .body
                 .contains("Your quiet hours held this mail back");
         self.has_new_answers()
+            || self.has_larger_block()
             || self.has_other_failure()
             || has_good_news
             || is_newly_overdue
@@ -189,17 +211,19 @@ impl News<'_> {
 
     fn wakes_needlessly(&self) -> bool {
         let News { mail, known, .. } = self;
-        let was_urgent = known.last.is_some_and(Mail::is_urgent);
+        let was_urgent = self.last().is_some_and(Mail::is_urgent);
         let may_wake = if mail.is_all_clear() {
             known.was_woken || self.has_begun_since_last_mail(Thing::Clients)
+        } else if mail.is_update {
+            known.was_woken
         } else if mail.is_urgent() {
             let mut failures = self.failures();
             self.has_new_answers()
                 || failures.any(|it| !matches!(it, Thing::Code(_)) || self.moment.is_symptom(it))
                 || self.has_other_failure()
                 || self.is_repeat_due()
-                || known
-                    .last
+                || self
+                    .last()
                     .is_some_and(|it| self.moment.has_silence_ended_since(Thing::Requests, it.at))
                 || (mail.is_takeover && was_urgent)
         } else {

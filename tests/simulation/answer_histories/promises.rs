@@ -1,4 +1,4 @@
-//! Judges one recipient's mails by the five promises of the guide.
+//! Judges one recipient's mails by the promises of the guide.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -9,7 +9,7 @@ use petanotify::notify::queue::MailKind;
 use super::account::{Fault, ensure};
 use super::answers::Answers;
 use super::claims::Claim;
-use super::exceptions::{HOUR, REST, USUAL_PASSES};
+use super::exceptions::{BACKSTOP_WAIT, HOUR, REST, USUAL_PASSES};
 use super::ledger::{Ledger, Spell, Thing};
 use super::moment::{Moment, thing_of};
 use super::recipients::is_asleep;
@@ -53,6 +53,7 @@ struct Letter {
     /// Set if the recipient has asked for it by `repeat` or `remind_every`.
     is_requested: bool,
     is_unconfirmed: bool,
+    is_update: bool,
 }
 
 impl Letter {
@@ -92,6 +93,7 @@ impl Letter {
             is_requested: mail.is_call
                 || (mail.kind == MailKind::Reminder && moment.settings.remind_every.is_some()),
             is_unconfirmed: mail.is_unconfirmed,
+            is_update: mail.is_update,
             has_solved: mail.text.details.iter().any(|it| it == "Solved:"),
         }
     }
@@ -192,6 +194,11 @@ impl<'a> Mailbox<'a> {
         }
     }
 
+    /// An update "does not ring, and changes no other deadline".
+    fn counted(&self) -> impl DoubleEndedIterator<Item = &Letter> {
+        self.letters.iter().filter(|it| !it.is_update)
+    }
+
     fn last_about(&self, topic: &str) -> Option<&Letter> {
         self.letters.iter().rfind(|it| it.topic == topic)
     }
@@ -222,7 +229,9 @@ impl<'a> Mailbox<'a> {
         last_ack: Option<Minute>,
     ) -> Result<(), Fault> {
         let last = self.last_about(&letter.topic);
-        let is_first = last.is_none_or(|it| it.is_all_clear) && !self.may_miss_mail;
+        // An all-clear that names a silenced harm is followed by the end of that harm.
+        let is_first =
+            last.is_none_or(|it| it.is_all_clear && !it.is_urgent) && !self.may_miss_mail;
         let needs_urgency =
             mail.is_call || mail.is_takeover || (is_first && self.recipient.after.is_some());
         ensure(
@@ -249,7 +258,7 @@ impl<'a> Mailbox<'a> {
                 && !moment.are_all_stops_acknowledged()
                 && (last_ack.is_none() || matches!(stop, Stop::Paused | Stop::NoMonitor))
         });
-        let last = self.letters.iter().rfind(|it| it.is_urgent).map(|it| it.at);
+        let last = self.counted().rfind(|it| it.is_urgent).map(|it| it.at);
         let is_late = |(since, passes): Run| match (self.recipient.after, self.recipient.repeat) {
             (Some(after), _) => {
                 passes > minutes(after) + URGENT_BY
@@ -408,8 +417,9 @@ impl<'a> Mailbox<'a> {
             .down
             .iter()
             .map(|(thing, run)| self.judge_down(*thing, *run, moment));
-        // `after` takes a recipient out of the first two promises.
-        let in_time = stops.chain(down).filter(|_| self.recipient.after.is_none());
+        // `after` takes a recipient out of these promises.
+        let in_time = (stops.chain(down).chain([self.judge_backstop(moment)]))
+            .filter(|_| self.recipient.after.is_none());
         let verdicts = in_time.chain([
             self.judge_end(moment),
             self.judge_call(moment),
@@ -461,11 +471,7 @@ impl<'a> Mailbox<'a> {
         let counts =
             |it: &Letter| stop == Stop::NoMonitor || !it.claims.contains(&Claim::NoMonitor);
         let before = self.letters.iter().rfind(|it| it.at < since && counts(it));
-        let mut letters = self
-            .letters
-            .iter()
-            .filter(|it| it.at >= since)
-            .chain(before);
+        let mut letters = self.counted().filter(|it| it.at >= since).chain(before);
         let due = if moment.settings.hold_passes == Some(1) {
             URGENT_WITHOUT_HOLD_BY
         } else {
@@ -478,6 +484,30 @@ impl<'a> Mailbox<'a> {
             &format!("promise 1: no urgent mail says {stop:?}"),
             &format!("seen in {passes} passes"),
         )
+    }
+
+    /// Promise 6, for a stop that has begun since the last mail. The wait doubles with each mail of
+    /// the backstop, and any urgent mail but the first may have been one.
+    fn judge_backstop(&self, moment: Moment<'_>) -> Result<(), Fault> {
+        let Some(last) = self.letters.last() else {
+            return Ok(());
+        };
+        let incident = self.letters.iter().rev().take_while(|it| !it.is_all_clear);
+        let alerts = incident.filter(|it| it.is_urgent).skip(1);
+        let wait = alerts.fold(BACKSTOP_WAIT, |wait, _| HOUR.min(2 * wait));
+        let due = wait + URGENT_BY * moment.settings.interval;
+        // A silence, or a pass that cannot see a stop, interrupts its run.
+        let has_lasted = |(since, _): &Run| moment.world.now - since >= due;
+        if self.stops.values().all(has_lasted)
+            && !self.stops.is_empty()
+            && moment.untold_for(last.at) >= Some(due)
+        {
+            return self.fault(
+                "promise 6: no mail says what is blocked",
+                &format!("{:?}", self.stops),
+            );
+        }
+        Ok(())
     }
 
     /// Promise 2.

@@ -166,6 +166,8 @@ pub(super) struct TimeJudge<'a> {
     pub clock_ahead: Minute,
     /// The time between passes. A gap in the checks is dated from the first pass that fails.
     pub interval: Minute,
+    /// How many passes must see a node or an OSD down before a mail reports it.
+    pub hold_passes: u32,
 }
 
 const HARMS: [Thing; 4] = [
@@ -193,6 +195,9 @@ impl TimeJudge<'_> {
     pub(super) fn judge_line(&self, line: &str) -> Result<(), Fault> {
         if line.contains("not come back from the maintenance") {
             return self.judge_maintenance(line);
+        }
+        if let Some((past, present)) = line.split_once(", down again since ") {
+            return self.judge_down_again(past, present);
         }
         if line.starts_with("Clients were blocked between") {
             return self.judge_missed_harm(line);
@@ -237,6 +242,15 @@ impl TimeJudge<'_> {
             }
         }
         Ok(())
+    }
+
+    /// The first part must have the end of an earlier failure, and the second the begin of this one.
+    fn judge_down_again(&self, past: &str, since: &str) -> Result<(), Fault> {
+        things_in(past).into_iter().try_for_each(|thing| {
+            self.judge_end(self.reportable_spells(thing), past)
+                .and_then(|()| self.judge_since(thing, since, &(-GROUPING..=GROUPING)))
+                .map_err(|kind| Fault::new(&format!("down again: {kind}"), past))
+        })
     }
 
     /// Clients must have been harmed between the two times.
@@ -370,8 +384,31 @@ impl TimeJudge<'_> {
         }
     }
 
+    /// Leaves out the latest spells as far as they were held or silenced to their end.
+    fn reportable_spells(&self, thing: Thing) -> &[Spell] {
+        let spells = self.ledger.spells(thing);
+        let is_reportable = |it: &Spell| it.last_unsilenced >= self.hold_passes;
+        &spells[..spells
+            .iter()
+            .rposition(is_reportable)
+            .map_or(0, |it| it + 1)]
+    }
+
+    /// "A restart that no mail reports does not replace the failure before it."
     fn judge_recovery(&self, thing: Thing, line: &str) -> Result<(), &'static str> {
         let spells = self.ledger.spells(thing);
+        let is_up = matches!(thing, Thing::Node(_) | Thing::Osd(_))
+            && spells.last().is_some_and(|it| it.first_well.is_some());
+        let reportable = self.reportable_spells(thing).len();
+        let mut before_restarts = (reportable..spells.len()).filter(|_| is_up);
+        if before_restarts.any(|number| self.judge_end(&spells[..number], line).is_ok()) {
+            return Ok(());
+        }
+        self.judge_end(spells, line)
+    }
+
+    /// Judges a line about the end of the last of these spells.
+    fn judge_end(&self, spells: &[Spell], line: &str) -> Result<(), &'static str> {
         let Some(&Spell {
             last_wrong,
             first_well: Some(end),
