@@ -8,6 +8,7 @@ mod causes;
 mod cephadm;
 mod clock_jumps;
 mod coinciding_events;
+mod crew;
 mod dead_osds_shown_up;
 mod deployments;
 mod disks;

@@ -7,4 +7,4 @@ mod oauth2;
 mod queue;
 mod services;
 mod transports;
-mod webhook;
+pub(crate) mod webhook;

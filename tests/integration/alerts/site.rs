@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 
 use jiff::{SignedDuration, Timestamp};
 use petanotify::clients::ceph::SimulatedCeph;
-use petanotify::facts::{NfsReply, OsdId};
+use petanotify::facts::{NfsReply, OsdId, Stop};
 use petanotify::simulator::{FailureCause, Machine, Pool, SimulatedCluster};
 use serde_json::{Value, json};
 
@@ -28,9 +28,13 @@ pub(crate) struct World {
     pub walled_off: Vec<i64>,
     /// Set if no OSD can be tried, as when `osd dump` fails.
     pub lacks_addresses: bool,
+    /// How OSDs have gone down according to Ceph's log, see [`stop_osds`].
+    pub stops: BTreeMap<i64, Stop>,
     pub greetings_asked: usize,
     /// Further health checks by their codes, each with its summary and its details.
     pub warnings: BTreeMap<&'static str, (String, Vec<String>)>,
+    /// The numbers of the hosts that run an S3 gateway; `None` if Ceph has no service map.
+    pub s3_hosts: Option<Vec<i64>>,
     pub has_cephadm: bool,
     pub has_quorum: bool,
     pub edit: Edit,
@@ -51,9 +55,13 @@ impl World {
                 if self.has_cephadm {
                     answer["mgrmap"]["modules"] = json!(["cephadm"]);
                 }
+                if let Some(hosts) = &self.s3_hosts {
+                    answer["servicemap"] = service_map(hosts);
+                }
                 &mut answer["health"]
             }
             "health detail" => answer,
+            _ if question.starts_with("log last") => return self.amend_log(answer),
             _ => return,
         };
         for (code, (summary, lines)) in &self.warnings {
@@ -61,6 +69,29 @@ impl World {
             health["checks"][code] = json!({"severity": "HEALTH_WARN", "summary": {"message": summary}, "detail": detail});
         }
     }
+
+    fn amend_log(&self, log: &mut Value) {
+        for line in log.as_array_mut().into_iter().flatten() {
+            let message = line["message"].as_str().unwrap_or_default();
+            let is_about = |id: &i64| message.starts_with(&format!("osd.{id} "));
+            line["message"] = json!(match self.stops.iter().find(|(id, _)| is_about(id)) {
+                Some((id, Stop::Orderly)) => format!("osd.{id} marked itself down and dead"),
+                Some((_, Stop::Ended)) => {
+                    let (failure, _) = message.rsplit_once(" (").unwrap();
+                    format!("{failure} (connection refused reported by osd.0)")
+                }
+                Some((_, Stop::Silent)) | None => continue,
+            });
+        }
+    }
+}
+
+fn service_map(s3_hosts: &[i64]) -> Value {
+    let gateway = |host: &i64| {
+        let metadata = json!({"id": format!("s3.node{host}"), "hostname": format!("node{host}")});
+        (host.to_string(), json!({"metadata": metadata}))
+    };
+    json!({"services": {"rgw": {"daemons": s3_hosts.iter().map(gateway).collect::<Value>()}}})
 }
 
 #[derive(Debug)]
@@ -144,8 +175,10 @@ impl Site {
             unheard: Vec::new(),
             walled_off: Vec::new(),
             lacks_addresses: false,
+            stops: BTreeMap::new(),
             greetings_asked: 0,
             warnings: BTreeMap::new(),
+            s3_hosts: None,
             has_cephadm: false,
             has_quorum: true,
             edit: |_, _| {},
@@ -248,4 +281,27 @@ pub(crate) fn block_groups(question: &str, answer: &mut Value, groups: usize) {
 
 pub(crate) fn stop_osd(world: &mut World) {
     world.cluster.stop_osd(OsdId(5), FailureCause::Silence);
+}
+
+pub(crate) fn stop_osds(ids: &[i64], how: Stop) -> impl Fn(&mut World) {
+    move |world| {
+        for id in ids {
+            world.cluster.stop_osd(OsdId(*id), FailureCause::Silence);
+            world.stops.insert(*id, how);
+        }
+    }
+}
+
+pub(crate) fn start_osds(ids: &[i64]) -> impl Fn(&mut World) {
+    move |world| {
+        for id in ids {
+            world.cluster.start_osd(OsdId(*id));
+            world.stops.remove(id);
+        }
+    }
+}
+
+pub(crate) fn take_file_system_offline(world: &mut World) {
+    let summary = "1 filesystem is offline".to_owned();
+    world.warnings.insert("MDS_ALL_DOWN", (summary, Vec::new()));
 }

@@ -15,7 +15,7 @@ use crate::support::cluster::Cluster;
 use crate::support::consul::{Request, read, respond_with};
 use crate::support::lab::{install_recorded_state, lab, lab_for_story, make_healthy, osds};
 use crate::support::relay::{self, Stage};
-use crate::support::socket::{Closed, Socket, listen};
+use crate::support::socket::{Closed, Socket, closed_port, listen};
 
 const SECRET: &str = "T0000-B1111-s3cretPart";
 /// PagerDuty's keys have 32 characters.
@@ -34,14 +34,14 @@ struct Script {
     is_closing: bool,
 }
 
-struct Service {
+pub(crate) struct Service {
     format: &'static str,
     address: SocketAddr,
     script: Arc<Mutex<Script>>,
 }
 
 impl Service {
-    fn start(format: &'static str) -> Self {
+    pub(crate) fn start(format: &'static str) -> Self {
         let is_closing = |script: &Mutex<Script>| script.lock().unwrap().is_closing;
         let script = Arc::new(Mutex::new(Script::default()));
         let address = listen("127.0.0.1", &script, is_closing, move |stream, script| {
@@ -62,7 +62,7 @@ impl Service {
     }
 
     /// Returns the lines of the configuration that make it a recipient.
-    fn recipient(&self, cluster: &Cluster) -> String {
+    pub(crate) fn recipient(&self, cluster: &Cluster) -> String {
         let key = match self.format {
             "ntfy" | "pagerduty" => {
                 cluster.file("webhook-key", KEY, 0o600);
@@ -81,7 +81,7 @@ impl Service {
     }
 
     /// Returns the accepted requests since the last call.
-    fn take(&self) -> Vec<Request> {
+    pub(crate) fn take(&self) -> Vec<Request> {
         std::mem::take(&mut self.script.lock().unwrap().taken)
     }
 }
@@ -196,7 +196,7 @@ fn with(service: &Service) -> Cluster {
 }
 
 /// Returns the subject and the text of a request, with single blanks.
-fn read_by_a_person(format: &str, request: &Request) -> (String, String) {
+pub(crate) fn read_by_a_person(format: &str, request: &Request) -> (String, String) {
     let string = |value: &Value| value.as_str().unwrap().to_owned();
     let (subject, text) = match format {
         "ntfy" => (
@@ -709,4 +709,36 @@ fn pager_gets_an_acknowledge_for_its_open_alert_once() {
     let actions: Vec<&Value> = events.iter().map(|event| &event["event_action"]).collect();
     assert_eq!(actions, ["trigger", "acknowledge"]);
     assert_eq!(events[0]["dedup_key"], events[1]["dedup_key"]);
+}
+
+/// Returns a healthy cluster whose mailbox has just been told that the chat's server is down.
+fn with_dead_chat() -> Cluster {
+    let mut cluster = lab_for_story();
+    let url = format!("http://127.0.0.1:{}/chat", closed_port());
+    cluster.recipient_from_toml(&format!("webhook = \"{url}\"\nformat = \"slack\""));
+    assert_eq!(cluster.run_minutes(19).len(), 1);
+    cluster
+}
+
+#[test]
+fn webhook_that_stays_down_gets_no_all_clear_when_runs_are_far_apart() {
+    let cluster = with_dead_chat();
+    for _ in 0..4 {
+        cluster.advance_time(SignedDuration::from_mins(29));
+        assert_eq!(cluster.run_minutes(1), [""; 0]);
+    }
+}
+
+#[test]
+fn webhook_that_is_corrected_or_removed_gets_its_all_clear() {
+    let service = Service::start("slack");
+    for is_corrected in [true, false] {
+        let mut cluster = with_dead_chat();
+        cluster.recipients(&["ops@example.org"]);
+        if is_corrected {
+            cluster.recipient_from_toml(&service.recipient(&cluster));
+        }
+        assert_eq!(cluster.run_minutes(6).len(), 1);
+        cluster.run(&["status", "--nagios"]).exits(0);
+    }
 }
