@@ -1,11 +1,11 @@
 //! Clusters of cephadm. The health checks and their order are those of a real cephadm 18.2.
 
 use jiff::SignedDuration;
-use petanotify::facts::OsdId;
+use petanotify::facts::{OsdId, Stop};
 use petanotify::simulator::FailureCause;
 use serde_json::json;
 
-use super::site::{Site, World, assert_says};
+use super::site::{Site, World, assert_says, stop_osds};
 
 const EXIT: &str = "ceph orch host maintenance exit node3";
 const STARTS: [&str; 4] = ["daemon start", "unit restart", "systemctl", "power it on"];
@@ -53,7 +53,7 @@ fn announce(world: &mut World, name: &str) {
     flag_node3(world);
 }
 
-fn enter(world: &mut World) {
+pub(super) fn enter(world: &mut World) {
     announce(world, "node3");
     stop(world, 3, FailureCause::Silence);
 }
@@ -480,4 +480,43 @@ fn host_that_is_left_over_from_a_lost_quorum_does_not_ring_again() {
     let relief = site.play(10, |it| it.has_quorum = true);
     assert_says(&relief, &["no longer urgent", "node3"], &[]);
     assert_eq!(site.rings(), 1);
+}
+
+/// The daemons of node3 were started by hand hours ago, and nobody has exited its maintenance mode.
+fn with_mode_left_over() -> Site {
+    let site = orchestrated();
+    site.play(3, enter);
+    site.play(2, |it| start(it, 3));
+    for _ in 0..3 {
+        site.cluster.advance_time(SignedDuration::from_hours(2));
+        site.play(1, |_| {});
+    }
+    site
+}
+
+const MODE_AS_CAUSE: &str = "Cause: node3 is in maintenance mode";
+
+#[test]
+fn mode_that_was_never_exited_is_not_blamed_for_a_dead_osd() {
+    let mail = with_mode_left_over().play(2, stop_osds(&[4], Stop::Ended));
+    assert_says(&mail, &[], &[MODE_AS_CAUSE]);
+    assert_says(steps(&mail), &["osd.4"], &[]);
+}
+
+#[test]
+fn mode_that_was_never_exited_is_not_blamed_for_a_dead_host_but_its_exit_is_a_step() {
+    let mail = with_mode_left_over().play(2, |it| stop(it, 3, FailureCause::Silence));
+    assert_says(&mail, &[], &[MODE_AS_CAUSE]);
+    assert_says(steps(&mail), &["power", EXIT], &[]);
+}
+
+#[test]
+fn mode_is_still_the_cause_after_a_short_trial_of_the_daemons() {
+    let site = orchestrated();
+    site.play(3, enter);
+    wait(&site, 100);
+    site.play(10, |it| start(it, 3));
+    let mail = site.play(2, |it| stop(it, 3, FailureCause::Silence)) + &wait(&site, 30);
+    assert_says(&mail, &[MODE_AS_CAUSE], &[]);
+    assert_says(steps(&mail), &[EXIT], &STARTS);
 }

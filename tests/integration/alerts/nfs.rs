@@ -6,15 +6,18 @@ use petanotify::facts::OsdId;
 use petanotify::simulator::FailureCause;
 use serde_json::{Value, json};
 
+use super::cephadm;
+use super::crew::{Crew, OPS, PAGER};
 use super::known_facts::{start, stop};
-use super::site::{Site, World, assert_says};
+use super::site::{Site, World, assert_says, take_file_system_offline};
 
 const LIST: &str = "nfs cluster info";
 const SPECS: &str = "orch ls";
+const HOSTS: &str = "orch host ls";
 const URGENT: &str = "yes, now";
 
 /// The only server of `homes`, on node2.
-const HOMES: u16 = 1;
+pub(super) const HOMES: u16 = 1;
 /// The servers of `backup` on node3 and node4, and their virtual address.
 const BACKUP: [u16; 2] = [2, 3];
 const INGRESS: u16 = 4;
@@ -23,7 +26,7 @@ fn server(host: &str, port: u16) -> Value {
     json!({"hostname": host, "ip": "127.0.0.1", "port": port})
 }
 
-fn export(world: &mut World) {
+pub(super) fn export(world: &mut World) {
     world.has_cephadm = true;
     let pools = json!({"pools": [{"name": ".nfs", "stats": {"percent_used": 0}}]});
     world.answers.insert("df detail", pools);
@@ -35,6 +38,7 @@ fn export(world: &mut World) {
         },
     });
     world.answers.insert(LIST, services);
+    world.answers.insert(HOSTS, json!([]));
     world
         .answers
         .insert(SPECS, specs("ingress.nfs.backup", false));
@@ -51,7 +55,7 @@ fn specs(ingress: &str, unmanaged: bool) -> Value {
     ])
 }
 
-fn port(number: u16, reply: NfsReply) -> impl Fn(&mut World) {
+pub(super) fn port(number: u16, reply: NfsReply) -> impl Fn(&mut World) {
     move |world| _ = world.nfs_faults.insert(number, reply)
 }
 
@@ -61,11 +65,6 @@ fn place_homes(servers: Value) -> impl FnOnce(&mut World) {
 
 fn remove_all(world: &mut World) {
     world.answers.insert(LIST, json!({}));
-}
-
-fn block(world: &mut World) {
-    let summary = "1 filesystem is offline".to_owned();
-    world.warnings.insert("MDS_ALL_DOWN", (summary, Vec::new()));
 }
 
 /// Returns the mail of the third pass, after none in the first two.
@@ -147,7 +146,7 @@ fn unreachable_service_is_urgent_only_if_its_host_is_offline() {
     );
     let hosts = json!([{"hostname": "node2", "status": "Offline"}]);
     assert_says(
-        &site.play(1, |it| _ = it.answers.insert("orch host ls", hosts)),
+        &site.play(1, |it| _ = it.answers.insert(HOSTS, hosts)),
         &[URGENT],
         &[],
     );
@@ -335,7 +334,12 @@ fn acknowledgement_retires_no_service_but_its_removal_does() {
 fn silence_behind_blocked_storage_counts_only_afterwards() {
     let site = Site::set_up(export);
     site.play(0, port(HOMES, Silent));
-    assert_says(&site.play(20, block), &[URGENT], &["nfs.homes"]);
+    let said = [
+        URGENT,
+        "nfs.homes on node2, perhaps because storage is blocked",
+    ];
+    let alert = site.play(20, take_file_system_offline);
+    assert_says(&alert, &said, &["cannot use NFS", "@nfs.homes"]);
     let status = site.cluster.run(&["status"]).stdout;
     assert_says(&status, &["nfs.homes on node2"], &["backup"]);
     site.cluster.run(&["ack"]).exits(0);
@@ -349,7 +353,7 @@ fn silence_behind_blocked_storage_counts_only_afterwards() {
 fn old_block_hides_no_outage() {
     for is_acknowledged in [true, false] {
         let site = Site::set_up(export);
-        site.play(3, block);
+        site.play(3, take_file_system_offline);
         if is_acknowledged {
             site.cluster.run(&["ack"]).exits(0);
         }
@@ -447,7 +451,7 @@ fn offline_host_is_checked_first_or_after_its_boot() {
     ] {
         let mail = third_pass(&Site::set_up(export), |world| {
             let hosts = json!([{"hostname": "node2", "status": "Offline"}]);
-            world.answers.insert("orch host ls", hosts);
+            world.answers.insert(HOSTS, hosts);
             world.nfs_faults.insert(HOMES, reply);
         });
         assert_says(
@@ -604,4 +608,99 @@ fn steps_name_only_services_that_cephadm_knows_and_manages() {
             site.cluster.run(&["ack", "ingress.front"]).exits(0);
         }
     }
+}
+
+fn lose_node2(world: &mut World) {
+    let hosts = json!([{"hostname": "node2", "status": "Offline"}]);
+    world.answers.insert(HOSTS, hosts);
+}
+
+fn reach_all_hosts(world: &mut World) {
+    world.answers.insert(HOSTS, json!([]));
+}
+
+fn lose_cephadm(world: &mut World) {
+    world.answers.remove(HOSTS);
+}
+
+#[test]
+fn host_that_dies_with_the_only_manager_is_not_taken_for_a_firewall() {
+    let mail = third_pass(&Site::set_up(export), |world| {
+        world.cluster.has_manager = false;
+        lose_cephadm(world);
+        port(HOMES, Unreachable)(world);
+    });
+    let said = [URGENT, "cannot use NFS service homes"];
+    assert_says(&mail, &said, &["because of a firewall"]);
+}
+
+#[test]
+fn only_server_that_is_switched_off_in_maintenance_mode_is_urgent() {
+    let site = Site::set_up(|world| {
+        export(world);
+        place_homes(json!([server("node3", HOMES)]))(world);
+    });
+    let mail = third_pass(&site, |world| {
+        cephadm::enter(world);
+        port(HOMES, Unreachable)(world);
+    });
+    let said = [URGENT, "ceph orch host maintenance exit node3"];
+    assert_says(&mail, &said, &["restart"]);
+}
+
+#[test]
+fn spare_server_that_is_switched_off_in_maintenance_mode_gets_no_mail() {
+    let mails = Site::set_up(export).play(20, |world| {
+        cephadm::enter(world);
+        port(BACKUP[0], Unreachable)(world);
+    });
+    assert_eq!(mails, "");
+}
+
+/// A firewall has kept petanotify from the only server of `homes` until minute 200.
+fn behind_a_known_firewall() -> Crew {
+    let mut crew = Crew::at(Site::set_up(export), &[OPS, PAGER]);
+    crew.play([1, 2, 3, 30, 200], port(HOMES, Unreachable));
+    assert_says(&crew.text(OPS, ..), &["because of a firewall"], &[URGENT]);
+    crew
+}
+
+#[test]
+fn known_firewall_is_still_blamed_while_cephadm_does_not_answer() {
+    let mut crew = behind_a_known_firewall();
+    crew.play(201..=204, lose_cephadm);
+    assert!(crew.told(OPS, 201..).is_empty());
+}
+
+#[test]
+fn service_behind_a_known_firewall_is_no_longer_urgent_after_its_reboot() {
+    let mut crew = behind_a_known_firewall();
+    crew.play(201..=203, lose_node2);
+    assert!(crew.has_open_page());
+    crew.play([204, 205, 208, 214], reach_all_hosts);
+    assert_says(
+        &crew.text(OPS, 204..),
+        &["no longer urgent"],
+        &["answers again"],
+    );
+    assert!(!crew.has_open_page());
+}
+
+#[test]
+fn service_behind_a_known_firewall_stays_urgent_while_its_host_is_dead() {
+    let mut crew = behind_a_known_firewall();
+    crew.play(201..=203, lose_node2);
+    crew.play([204, 205, 208, 214, 230], lose_cephadm);
+    assert_says(&crew.text(OPS, 201..), &[URGENT], &["no longer urgent"]);
+    assert!(crew.has_open_page());
+}
+
+#[test]
+fn service_that_stays_unreachable_after_a_crash_of_its_host_stays_urgent() {
+    let mut crew = Crew::at(Site::set_up(export), &[OPS, PAGER]);
+    crew.play(1..=5, port(HOMES, Unreachable));
+    crew.play([6, 7, 30], lose_node2);
+    crew.play([31, 32, 35, 50], reach_all_hosts);
+    assert_says(&crew.text(OPS, 6..), &[URGENT], &["no longer urgent"]);
+    assert!(crew.has_open_page());
 }

@@ -1,11 +1,11 @@
 //! Restarts that Ceph announces: cephadm's upgrade, and `noout` on single OSDs or hosts.
 
 use jiff::SignedDuration;
-use petanotify::facts::OsdId;
+use petanotify::facts::{OsdId, Stop};
 use petanotify::simulator::FailureCause;
 use serde_json::{Value, json};
 
-use super::site::{Site, World, assert_says};
+use super::site::{Site, World, assert_says, start_osds, stop_osds};
 
 /// Copies the progress events from this recorded answer of a real cephadm 18.2.
 fn add_events(recorded: &str, question: &str, answer: &mut Value) {
@@ -20,20 +20,17 @@ fn upgrade(question: &str, answer: &mut Value) {
     add_events(running, question, answer);
 }
 
+fn paused_upgrade(question: &str, answer: &mut Value) {
+    let paused = include_str!("../../fixtures/cephadm/upgrade/status-paused.json");
+    add_events(paused, question, answer);
+}
+
 fn stop(ids: &[i64]) -> impl Fn(&mut World) {
-    move |world| {
-        for id in ids {
-            world.cluster.stop_osd(OsdId(*id), FailureCause::Silence);
-        }
-    }
+    stop_osds(ids, Stop::Orderly)
 }
 
 fn restart(site: &Site, ids: &[i64]) -> String {
-    let start = |world: &mut World| {
-        ids.iter()
-            .for_each(|id| world.cluster.start_osd(OsdId(*id)))
-    };
-    site.play(2, stop(ids)) + &site.play(1, start)
+    site.play(2, stop(ids)) + &site.play(1, start_osds(ids))
 }
 
 #[test]
@@ -47,10 +44,7 @@ fn upgrade_may_restart_each_osd_twice() {
 
 #[test]
 fn osd_that_stays_down_in_an_upgrade_is_mailed_after_ten_minutes() {
-    let site = Site::with_edit(|question, answer| {
-        let paused = include_str!("../../fixtures/cephadm/upgrade/status-paused.json");
-        add_events(paused, question, answer);
-    });
+    let site = Site::with_edit(paused_upgrade);
     assert_eq!(site.play(10, stop(&[4])), "");
     let status = site.cluster.run(&["status"]).stdout;
     assert_says(
@@ -207,4 +201,47 @@ fn upgrade_is_not_finished_while_an_osd_is_down() {
     site.cluster.advance_time(SignedDuration::from_hours(12));
     let said = ["Do not finish the upgrade", "ceph osd tree down"];
     assert_says(&site.play(3, |_| {}), &said, &["require-osd-release"]);
+}
+
+#[test]
+fn paused_upgrade_does_not_hide_a_host_that_loses_power() {
+    let site = Site::with_edit(paused_upgrade);
+    let alert = site.play(2, |world| {
+        stop_osds(&[4, 5], Stop::Silent)(world);
+        world.cluster.machines[2].has_monitor_failed = true;
+    });
+    assert_says(&alert, &["2 OSDs down on node3"], &[]);
+    let all_clear = site.play(5, |world| {
+        start_osds(&[4, 5])(world);
+        world.cluster.machines[2].has_monitor_failed = false;
+    });
+    assert_says(&all_clear, &["up again"], &[]);
+}
+
+#[test]
+fn upgrade_holds_back_osds_of_which_ceph_logs_only_a_refused_connection() {
+    let site = Site::with_edit(upgrade);
+    assert_eq!(site.play(5, stop_osds(&[4, 5], Stop::Ended)), "");
+    assert_eq!(site.play(5, start_osds(&[4, 5])), "");
+}
+
+/// Returns a site in an upgrade, whose pool serves clients from the last of so many copies.
+fn upgrade_with_min_size_1(copies: usize) -> Site {
+    Site::set_up(|world| {
+        world.edit = upgrade;
+        world.cluster.pools[0].size = copies;
+        world.cluster.pools[0].min_size = 1;
+    })
+}
+
+#[test]
+fn upgrade_does_not_hide_two_dead_osds_that_leave_one_copy() {
+    let alert = upgrade_with_min_size_1(3).play(2, stop_osds(&[0, 2], Stop::Ended));
+    assert_says(&alert, &["2 OSDs down", "1 of 3 copies"], &[]);
+}
+
+#[test]
+fn upgrade_of_a_pool_with_two_copies_sends_no_mail() {
+    let site = upgrade_with_min_size_1(2);
+    assert_eq!(restart(&site, &[2, 3]) + &site.play(4, |_| {}), "");
 }
