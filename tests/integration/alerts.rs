@@ -3,6 +3,7 @@
 mod acknowledgements;
 mod all_clears;
 mod answers;
+mod backstop;
 mod capacity;
 mod causes;
 mod cephadm;
