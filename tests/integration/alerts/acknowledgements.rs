@@ -2,11 +2,14 @@
 
 use std::time::Duration;
 
-use petanotify::facts::OsdId;
+use petanotify::facts::{OsdId, Stop};
 use petanotify::simulator::FailureCause;
 use serde_json::{Value, json};
 
-use super::site::{Edit, Site, add_group, assert_says, block_groups, warn};
+use super::crew::{Crew, OPS};
+use super::site::{
+    Edit, Site, add_group, assert_says, block_groups, stop_osds, take_file_system_offline, warn,
+};
 use super::warning_story::{Story, times};
 
 #[test]
@@ -151,4 +154,39 @@ fn acknowledged_problem_may_flap_but_not_get_worse() {
     story.acknowledge();
     let looks = [times(9, &["4 7"]), vec!["7", "4 7", "4! 7"]].concat();
     assert_eq!(story.play(2, &looks), ["13 ops updated +4 =7"]);
+}
+
+#[test]
+fn acknowledgement_keeps_the_queued_mail_about_a_second_outage() {
+    let mut crew = Crew::of(&[OPS]);
+    crew.play([1, 2, 3, 20], take_file_system_offline);
+    crew.site
+        .cluster
+        .relay
+        .refuse("ops@example.org", "451 later");
+    crew.play(21..=23, stop_osds(&[0, 2], Stop::Ended));
+    crew.run("ack");
+    crew.wait([24]);
+    crew.site.cluster.relay.heal();
+    crew.wait([25, 26, 30]);
+    assert_eq!(crew.told(OPS, 21..).len(), 1);
+    assert!(crew.rung(OPS, 21..).is_empty());
+    assert_says(&crew.text(OPS, 21..), &["osd.0", "osd.2"], &[]);
+}
+
+#[test]
+fn acknowledgement_keeps_a_queued_repeat_from_ringing() {
+    let mut crew = Crew::of(&[("ops", "repeat = \"25m\""), ("colleague", "")]);
+    crew.play([1, 2, 3, 20], take_file_system_offline);
+    crew.site
+        .cluster
+        .relay
+        .refuse("ops@example.org", "451 later");
+    crew.wait(27..=29);
+    crew.run("ack");
+    crew.wait([30]);
+    crew.site.cluster.relay.heal();
+    crew.wait([31, 32, 35, 45, 100]);
+    assert!(crew.rung(OPS, 21..).is_empty());
+    assert!(crew.told(OPS, 21..).len() <= 1, "at most the takeover");
 }

@@ -1,8 +1,10 @@
 //! Who hears that a problem is solved.
 
 use jiff::SignedDuration;
+use petanotify::facts::Stop;
 
-use super::site::{Site, assert_says, stop_osd};
+use super::crew::{Crew, DAY, MORNING, OPS, PAGER, Recipient, SECOND, SLEEPER};
+use super::site::{Site, assert_says, start_osds, stop_osd, stop_osds, take_file_system_offline};
 use super::warning_story::{Story, times};
 use crate::support::ceph::status_used;
 use crate::support::cluster::Cluster;
@@ -77,4 +79,34 @@ fn alert_of_a_check_that_is_turned_off_ends_without_being_called_solved() {
         &["no longer reported", "osd.5"],
         &["up again", "removed"],
     );
+}
+
+/// A file system is offline under a silence. A dead host has rung, and is back. It is minute 100.
+fn beside_a_silenced_harm(recipients: &[Recipient]) -> Crew {
+    let mut crew = Crew::of(recipients);
+    crew.run("silence add --check health --for 7d");
+    crew.play(1..=3, take_file_system_offline);
+    crew.play([4, 5, 6, 7, 18, 25, 26], stop_osds(&[6, 7], Stop::Silent));
+    assert!(!crew.rung(OPS, ..).is_empty());
+    crew.play([31, 32, 35, 36, 45, 100], start_osds(&[6, 7]));
+    crew
+}
+
+#[test]
+fn page_closes_when_its_host_is_back_beside_a_silenced_harm() {
+    let crew = beside_a_silenced_harm(&[OPS, PAGER]);
+    assert!(!crew.rung(PAGER, ..).is_empty());
+    assert!(!crew.has_open_page());
+}
+
+#[test]
+fn restart_beside_a_silenced_harm_disturbs_nobody_at_night() {
+    let phone = ("ntfy", "after = \"1m\"");
+    let mut crew = beside_a_silenced_harm(&[OPS, SLEEPER, SECOND, phone, PAGER]);
+    crew.wait([DAY]);
+    crew.play([DAY + 1, DAY + 2], stop_osds(&[2], Stop::Orderly));
+    crew.play([3, 4, 7, 20, 80, 310].map(|it| DAY + it), start_osds(&[2]));
+    for who in [SLEEPER, SECOND, phone, PAGER] {
+        assert!(crew.told(who, DAY..DAY + MORNING).is_empty(), "{who:?}");
+    }
 }

@@ -3,6 +3,8 @@
 use jiff::SignedDuration;
 use serde_json::{Value, json};
 
+use super::crew::{Crew, DAY, OPS};
+use super::known_facts;
 use super::site::{Site, World, assert_says, warn};
 use crate::support::ceph::{recorded, status, status_used};
 use crate::support::cluster::Cluster;
@@ -133,7 +135,7 @@ fn check_named(document: &serde_json::Value, name: &str) -> serde_json::Value {
         .clone()
 }
 
-fn fill_pool(question: &str, answer: &mut Value) {
+pub(super) fn fill_pool(question: &str, answer: &mut Value) {
     if question == "df detail" {
         let stats = json!({"stored": 885, "objects": 1, "max_avail": 115, "percent_used": 0.885});
         answer["pools"] = json!([{"name": "vms", "id": 1, "stats": stats}]);
@@ -237,4 +239,54 @@ fn critical_level_is_taken_back_once_it_has_stayed_lower() {
         assert_eq!(stay(70.0, 23), [""; 0]);
     }
     assert_eq!(stay(70.0, 2).len(), 1);
+}
+
+fn fill(percent: f64) -> impl Fn(&mut World) {
+    move |world| world.cluster.used_percent = percent
+}
+
+#[test]
+fn acknowledged_critical_level_rings_again_a_week_after_its_fall() {
+    let mut crew = Crew::of(&[("ops", "wake = \"today\"")]);
+    crew.play([300, 301, 302], fill(86.0));
+    crew.run("ack");
+    crew.play([320, 321, 325, 415, 420, 1500], fill(75.0));
+    for (day, percent) in (2..).zip([77.0, 79.0, 81.0, 83.0, 84.5, 86.5]) {
+        crew.play([day * DAY, day * DAY + 1], fill(percent));
+    }
+    assert_eq!(crew.rung(OPS, 303..), [7 * DAY]);
+    assert_says(&crew.text(OPS, 7 * DAY..), &["86 % full"], &["Urgent: no,"]);
+}
+
+#[test]
+fn acknowledged_level_that_a_nightly_job_reaches_does_not_ring_again() {
+    let mut crew = Crew::of(&[("ops", "wake = \"today\"")]);
+    crew.play([1, 2], fill(86.0));
+    crew.run("ack");
+    for night in [DAY, 2 * DAY] {
+        crew.play([60, 61, 155, 600].map(|it| night - DAY + it), fill(80.0));
+        crew.play([night, night + 1, night + 16], fill(86.0));
+    }
+    assert_eq!(crew.rung(OPS, ..), [1]);
+}
+
+#[test]
+fn storage_is_not_called_no_longer_critical_while_an_osd_needs_somebody_today() {
+    let fill_unevenly = |percent, fullest: u32| {
+        move |world: &mut World| {
+            fill(percent)(world);
+            let details = ["osd.5 is backfill full".to_owned()];
+            known_facts::warn(world, "OSD_BACKFILLFULL", "1 backfillfull osd(s)", details);
+            let osd =
+                |id| json!({"id": id, "kb": 1000, "kb_used": if id == 5 { fullest } else { 810 }});
+            world.answers.insert(
+                "osd df",
+                json!({"nodes": (0..8).map(osd).collect::<Value>()}),
+            );
+        }
+    };
+    let mut crew = Crew::of(&[OPS]);
+    crew.play([1, 2, 16], fill_unevenly(86.0, 940));
+    crew.play([20, 21, 25, 115, 120, 200, 1600], fill_unevenly(82.0, 905));
+    assert_says(&crew.text(OPS, ..), &["Today: "], &["no longer critical"]);
 }

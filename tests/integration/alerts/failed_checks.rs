@@ -2,6 +2,8 @@
 
 use jiff::SignedDuration;
 
+use super::capacity::fill_pool;
+use super::site::{Site, World, assert_says};
 use crate::support::ceph::{Behaviour, Query, status_used};
 use crate::support::cluster::Cluster;
 use crate::support::consul::Fault;
@@ -94,4 +96,29 @@ fn blindness_is_itself_an_alert_after_blind_after() {
     cluster.calms_down();
     assert_eq!(cluster.pass(0).len(), 1, "the all-clear");
     assert!(cluster.pass(0).is_empty());
+}
+
+fn fail_df(world: &mut World) {
+    world.edit = |question, answer| {
+        if question.starts_with("df") {
+            answer.take();
+        }
+    };
+}
+
+#[test]
+fn df_that_keeps_failing_is_reported_without_a_ring() {
+    let site = Site::new();
+    assert_says(&site.play(15, fail_df), &["cannot check capacity"], &[]);
+    assert_says(&site.play(5, |it| it.edit = fill_pool), &["pool vms"], &[]);
+    assert_eq!(site.rings(), 0);
+}
+
+#[test]
+fn df_that_fails_now_and_then_is_not_reported() {
+    let site = Site::new();
+    for _ in 0..3 {
+        assert_eq!(site.play(3, fail_df), "");
+        assert_eq!(site.play(2, |it| it.edit = |_, _| {}), "");
+    }
 }

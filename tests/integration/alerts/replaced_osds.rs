@@ -1,11 +1,12 @@
 //! An OSD that is created anew keeps its id, but not its past.
 
-use petanotify::facts::OsdId;
+use petanotify::facts::{OsdId, Stop};
 use petanotify::simulator::{FailureCause, Osd};
 use serde_json::json;
 
+use super::crew::{Crew, DAY, OPS};
 use super::known_facts::{start, stop, warn};
-use super::site::{Site, World, assert_says};
+use super::site::{Site, World, assert_says, stop_osds};
 
 const OSD: OsdId = OsdId(4);
 const METADATA: &str = "osd metadata 4";
@@ -119,4 +120,40 @@ fn new_osd_that_hangs_is_reported_although_the_old_one_had_returned_once() {
     site.play(5, destroy);
     site.play(2, create);
     assert_says(&site.play(15, stop(4)), &["osd.4"], &["up again"]);
+}
+
+/// osd.4 has died of a disk error, and is acknowledged. Its copies are restored by minute 100.
+fn with_acknowledged_disk() -> Crew {
+    let mut crew = Crew::of(&[OPS]);
+    crew.play([1, 2, 12, 20], |world| {
+        start_in_epoch::<10>(world);
+        crash(world);
+    });
+    crew.run("ack osd.4");
+    crew.wait([21, 100]);
+    crew
+}
+
+#[test]
+fn new_osd_that_hangs_is_reported_although_the_old_one_is_acknowledged() {
+    for passes_while_up in [0, 2] {
+        let mut crew = with_acknowledged_disk();
+        crew.play([200, 201, 210], destroy);
+        crew.play((211..).take(passes_while_up), create);
+        crew.play([213, 214, 219, 224, 227], |world| {
+            create(world);
+            start_in_epoch::<20>(world);
+            stop(4)(world);
+        });
+        assert_says(&crew.text(OPS, 213..), &["osd.4"], &["up again"]);
+    }
+}
+
+#[test]
+fn old_disk_that_is_tried_again_and_then_destroyed_stays_acknowledged() {
+    let mut crew = with_acknowledged_disk();
+    crew.play([101], start(4));
+    crew.play([102, 103, 113, 130], stop_osds(&[4], Stop::Ended));
+    crew.play([131, 132, 145, 200, DAY], destroy);
+    assert!(crew.told(OPS, 101..).is_empty());
 }

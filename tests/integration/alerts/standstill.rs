@@ -3,6 +3,7 @@
 use jiff::civil::Time;
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
+use serde_json::json;
 
 use super::answers::{assert_says, running};
 use crate::support::ceph::{Status, tree_of};
@@ -191,4 +192,30 @@ fn groups_that_report_one_by_one_end_no_standstill() {
     }
     assert_eq!(play(&cluster, [111; 4]), [""; 0]);
     assert_says(&screen(&cluster), &["stands still"], &[]);
+}
+
+#[test]
+fn standstill_outlasts_an_hour_without_a_manager_in_which_clients_write() {
+    let cluster = running(&HOSTS);
+    assert_eq!(play(&cluster, [111; 30]).len(), 1);
+    let outdated = status(RECOVERING, 111)
+        .with("mgrmap", json!({"available": false}))
+        .warning("MGR_DOWN", "no active mgr");
+    cluster.ceph.capacity(outdated.into());
+    for _ in 0..3 {
+        cluster.advance_time(SignedDuration::from_mins(19));
+        cluster.run_minutes(1);
+    }
+    let mails = play(&cluster, [141; 4]).concat();
+    assert_says(&mails, &[], &["is restoring", "no longer stuck"]);
+    assert_says(&screen(&cluster), &["stands still"], &["is restoring"]);
+}
+
+#[test]
+fn standstill_that_is_cured_in_a_gap_gets_its_all_clear() {
+    let cluster = running(&HOSTS);
+    assert_eq!(play(&cluster, [111; 30]).len(), 1);
+    cluster.advance_time(SignedDuration::from_hours(2));
+    cluster.ceph.capacity(Status::healthy().into());
+    assert_says(&cluster.only_mail_within(6), &["all copies"], &[]);
 }
