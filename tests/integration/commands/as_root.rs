@@ -1,14 +1,21 @@
 //! Commands of root and of other users beside the service, and root in other users' folders.
 //!
-//! These tests need root, `unshare` and `setpriv`. They change `/etc`, `/run` and `/var/lib` only
-//! in a mount namespace of their own.
+//! These tests need root, `unshare`, `nsenter` and `setpriv`. They change `/etc`, `/run` and
+//! `/var/lib` only in a mount namespace of their own.
 
 use std::fs;
+use std::io::ErrorKind;
 use std::os::unix::fs::{MetadataExt as _, chown, lchown, symlink};
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-use crate::support::ceph::tree_of;
-use crate::support::cluster::{Cluster, Run, chmod, require_root};
+use jiff::SignedDuration;
+
+use crate::alerts::site::assert_says;
+use crate::support::ceph::{Status, tree_of};
+use crate::support::cluster::{Cluster, Run, Running, chmod, require_root};
+use crate::support::relay::Mail;
+use crate::support::waiting::wait_until;
 
 const NOBODY: u32 = 65534;
 
@@ -312,4 +319,97 @@ fn installed_service_is_hidden_from_other_tests() {
         let shown = run(&cluster, machine, &["config", "show"]).stdout;
         assert_eq!(shown.contains("ops@example.org"), *is_seen, "{shown}");
     }
+}
+
+/// A mount namespace without systemd that lasts for several runs. Its `/var/lib` takes 1 MiB.
+struct SmallMachine {
+    _process: Running,
+    pid: String,
+}
+
+impl SmallMachine {
+    fn start(cluster: &Cluster) -> Self {
+        let script = format!(
+            "{PRIVATE_MOUNTS}; mount -o remount,size=1m /var/lib
+            install -m 644 petanotify.toml /etc/petanotify; mkdir /var/lib/petanotify
+            echo $$ >pid.new; mv pid.new pid; exec sleep 600"
+        );
+        let mut unshare = Command::new("unshare");
+        unshare
+            .args(["--mount", "--propagation=private", "sh", "-ec", &script])
+            .current_dir(cluster.folder());
+        let process = Cluster::spawn(unshare);
+        let file = cluster.folder().join("pid");
+        wait_until("the folders are mounted", || file.exists());
+        SmallMachine {
+            _process: process,
+            pid: fs::read_to_string(file).unwrap().trim().to_owned(),
+        }
+    }
+
+    /// Returns the path by which the test reaches a file of this machine.
+    fn path(&self, inside: &str) -> PathBuf {
+        format!("/proc/{}/root{inside}", self.pid).into()
+    }
+
+    fn check(&self, cluster: &Cluster) -> Run {
+        let enter = format!("set -- nsenter --target {} --mount \"$@\"", self.pid);
+        run(cluster, &enter, &["check"])
+    }
+
+    /// Lets time pass, by making the state in this file older.
+    fn advance_time(&self, cluster: &Cluster, state: &str, minutes: i64) {
+        symlink(self.path(state), cluster.state_file()).unwrap();
+        cluster.advance_time(SignedDuration::from_mins(minutes));
+        fs::remove_file(cluster.state_file()).unwrap();
+    }
+}
+
+#[track_caller]
+fn only_mail(cluster: &Cluster) -> Mail {
+    let mut mails = cluster.relay.take_mails();
+    assert_eq!(mails.len(), 1);
+    mails.remove(0)
+}
+
+#[test]
+#[ignore = "needs root"]
+fn cron_alerts_once_while_the_disk_of_the_state_is_full() {
+    const ON_DISK: &str = "/var/lib/petanotify/state.json";
+    const IN_MEMORY: &str = "/run/petanotify/var-lib-petanotify-state.json";
+    let mut cluster = cluster();
+    cluster.without_flags();
+    let machine = SmallMachine::start(&cluster);
+    machine.check(&cluster).exits(0).is_silent();
+    assert!(!machine.path("/run/petanotify").exists());
+
+    let filler = machine.path("/var/lib/filler");
+    let error = fs::write(&filler, vec![1; 2 << 20]).unwrap_err();
+    assert_eq!(error.kind(), ErrorKind::StorageFull);
+    let paused = Status::healthy().warning("OSDMAP_FLAGS", "pauserd,pausewr flag(s) set");
+    cluster.ceph.capacity(paused.into());
+    let runs = [(); 3].map(|()| machine.check(&cluster));
+    assert_eq!(
+        only_mail(&cluster).subject(),
+        "[prod] URGENT: the cluster is paused"
+    );
+    for run in runs {
+        run.exits(74)
+            .logs(&[IN_MEMORY, ON_DISK, "No space left on device"]);
+    }
+
+    machine.advance_time(&cluster, IN_MEMORY, 11);
+    machine.check(&cluster).exits(74);
+    assert_says(&only_mail(&cluster).text(), &[ON_DISK, "read-only"], &[]);
+
+    fs::remove_file(filler).unwrap();
+    machine.check(&cluster).exits(0).is_silent();
+    cluster.ceph.healthy();
+    machine.check(&cluster).exits(0).is_silent();
+    machine.advance_time(&cluster, ON_DISK, 4);
+    machine.check(&cluster).exits(0);
+    assert_eq!(
+        only_mail(&cluster).subject(),
+        "[prod] solved: the cluster is no longer paused"
+    );
 }
