@@ -100,6 +100,13 @@ fn page_closes_when_its_host_is_back_beside_a_silenced_harm() {
 }
 
 #[test]
+fn all_clear_beside_a_silenced_harm_does_not_call_the_block_past() {
+    let crew = beside_a_silenced_harm(&[OPS]);
+    let untrue = ["can read and write everything", "were blocked"];
+    assert_says(&crew.text(OPS, 31..), &["up again"], &untrue);
+}
+
+#[test]
 fn restart_beside_a_silenced_harm_disturbs_nobody_at_night() {
     let phone = ("ntfy", "after = \"1m\"");
     let mut crew = beside_a_silenced_harm(&[OPS, SLEEPER, SECOND, phone, PAGER]);
