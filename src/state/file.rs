@@ -325,7 +325,7 @@ impl StateStore {
             " until the next start of this machine"
         };
         Ok(Some(error.context(format!(
-            "what is to be remembered is in {fallback}{until}"
+            "the state is kept in {fallback}{until}"
         ))))
     }
 
