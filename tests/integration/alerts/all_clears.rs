@@ -107,6 +107,27 @@ fn all_clear_beside_a_silenced_harm_does_not_call_the_block_past() {
 }
 
 #[test]
+fn end_of_a_silenced_harm_is_told_once_to_those_who_were_woken() {
+    let mut crew = beside_a_silenced_harm(&[OPS, SLEEPER, SECOND, PAGER]);
+    // A failure in between has a thread of its own.
+    crew.play([110, 111], stop_osds(&[2], Stop::Orderly));
+    crew.play([112, 116, 200], start_osds(&[2]));
+    crew.play([201, 203, 204, 205, 300], |world| {
+        world.warnings.clear();
+        world.edit = |_, _| {};
+    });
+    for who in [OPS, SLEEPER, SECOND] {
+        assert_eq!(crew.told(who, 201..).len(), 1, "{who:?}");
+        assert!(crew.rung(who, 201..).is_empty(), "{who:?}");
+        let said = ["[prod] no longer urgent", "can read and write everything"];
+        assert_says(&crew.text(who, 201..), &said, &[]);
+    }
+    assert!(crew.told(PAGER, 101..).is_empty());
+    let status = crew.site.cluster.run(&["status", "--json"]).json();
+    assert_eq!(status["incidents"], serde_json::json!([]));
+}
+
+#[test]
 fn restart_beside_a_silenced_harm_disturbs_nobody_at_night() {
     let phone = ("ntfy", "after = \"1m\"");
     let mut crew = beside_a_silenced_harm(&[OPS, SLEEPER, SECOND, phone, PAGER]);

@@ -265,6 +265,41 @@ fn mail_of_the_morning_outlasts_a_restart_under_a_silence() {
 }
 
 #[test]
+fn mail_of_the_morning_says_that_the_osd_is_down_again() {
+    let mut crew = Crew::of(&[SLEEPER]);
+    crew.play([31, 32, 35], stop_osds(&[4], Stop::Ended));
+    crew.play([36, 40, 100, MORNING - 20], start_osds(&[4]));
+    crew.run("silence add --node node3 --for 1h");
+    let minutes = [MORNING - 10, MORNING - 9, MORNING, MORNING + 2];
+    crew.play(minutes, stop_osds(&[4], Stop::Orderly));
+    assert_eq!(crew.told(SLEEPER, ..), [MORNING]);
+    let said = [
+        "[prod] osd.4 came back, and is down again",
+        "osd.4: came back at 00:36 UTC, after 5 min, down again since 06:50 UTC",
+    ];
+    assert_says(&crew.text(SLEEPER, ..), &said, &["up again", "Solved"]);
+}
+
+#[test]
+fn end_that_an_update_has_reported_is_not_reported_again() {
+    let mut crew = Crew::of(&[OPS]);
+    crew.play([1, 2, 3], |world| {
+        stop_osds(&[4], Stop::Ended)(world);
+        lose_objects(10)(world);
+    });
+    crew.play([20, 24], start_osds(&[4]));
+    crew.play([25, 35, 36, 63, 80, 100], lose_objects(15));
+    assert_eq!(crew.told(OPS, 4..), [35]);
+    assert_says(&crew.text(OPS, 35..), &["osd.4 is up again"], &[]);
+    crew.play([101, 102, 105, 106], |world| world.warnings.clear());
+    assert_says(
+        &crew.text(OPS, 101..),
+        &["Solved:"],
+        &[": osd.4 is up again"],
+    );
+}
+
+#[test]
 fn acknowledgement_in_a_good_minute_covers_short_returns() {
     let mut crew = Crew::of(&[REPEATING_OPS, SECOND]);
     crew.play(1..=3, hang);
