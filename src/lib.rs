@@ -47,6 +47,7 @@
 //! | spell | The time for which a harm or a statement has held. |
 //! | witness | The last part of Ceph that has answered: none, the monitors or the manager. |
 //! | send reason | Why a mail is due. It decides the deadline. |
+//! | update | The silent mail of the backstop. No other rule counts it as a mail. |
 //! | relief | The mail "no longer urgent". |
 //! | answered | Ceph, Consul or a server has replied. Never said of people. |
 //! | `Claims` | What a mail has stated under "Urgent", "Clients" and "Data". |
@@ -94,7 +95,8 @@
 //!
 //! [`notify::news`] finds each difference between the recipient's last mail and this pass, and the
 //! table in [`notify::deadlines`] gives it a deadline. [`monitor::timing`] has the durations of
-//! these rules. Time limits and retention periods are beside the code that uses them.
+//! these rules. Behind them stands the backstop in [`notify::untold`], for blocked clients that no
+//! mail has reported. Time limits and retention periods are beside the code that uses them.
 //!
 //! # How to add something
 //! * **A warning from Ceph**: Add a row to the table in [`monitor::codes`], its texts, and if no
