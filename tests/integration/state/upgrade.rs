@@ -48,7 +48,7 @@ fn calm(cluster: &Cluster) -> Vec<String> {
 fn state_survives_an_upgrade() {
     for release in [
         "89b39a7", "65bb65c", "8b840a0", "651488f", "107f675", "86ef457", "c85e152", "9e7d8eb",
-        "b7f278a", "e814143", "fd685e8", "c6a5dbd", "12e3d5d", "4136e79",
+        "b7f278a", "e814143", "fd685e8", "c6a5dbd", "12e3d5d", "4136e79", "ea9c0d5",
     ] {
         println!("{release}");
         let mut cluster = lab();
@@ -129,12 +129,35 @@ fn lost_values(path: &str, old: &Value, new: &Value) -> Vec<String> {
 /// Puts each list of problems in the place of its key. A key holds only within one file: it is a
 /// hash that changes with the compiler, and with each new kind of problem.
 fn with_lists_in_place(mut state: Value) -> Value {
-    let lists = state["lists"].take();
+    let [lists, joined] = ["lists", "joined_lists"].map(|name| state[name].take());
+    let replace_key = |mail: &mut Value| {
+        // The empty list has the key 0, or none.
+        if let Some(key) = mail.get_mut("listed").filter(|it| **it != 0) {
+            let parts = joined[key.to_string()].as_array().cloned();
+            let parts = parts.unwrap_or_else(|| vec![key.take()]);
+            let list = |part: &Value| lists.get(part.to_string()).unwrap().clone();
+            *key = parts.iter().map(list).collect();
+        }
+    };
     let recipients = state["told"].as_object_mut().unwrap().values_mut();
-    for known in recipients.flat_map(|it| it.as_object_mut().unwrap().values_mut()) {
-        known["listed"] = lists.get(known["listed"].to_string()).unwrap().clone();
-    }
+    recipients
+        .flat_map(|it| it.as_object_mut().unwrap().values_mut())
+        .for_each(replace_key);
+    let queue = state["queue"].as_array_mut().unwrap().iter_mut();
+    queue
+        .filter_map(|mail| mail.get_mut("unconfirmed"))
+        .for_each(replace_key);
     state
+}
+
+/// Loads and saves a state, and returns its [`lost_values`].
+pub(super) fn values_lost_by_saving(stored: &[u8]) -> Vec<String> {
+    let saved = petanotify::state::serialize(&petanotify::state::parse(stored).unwrap()).unwrap();
+    let [mut old, new] =
+        [stored, &saved].map(|it| with_lists_in_place(serde_json::from_slice(it).unwrap()));
+    // Saving always writes the current version.
+    old["version"] = petanotify::state::VERSION.into();
+    lost_values("", &old, &new)
 }
 
 /// Some parts of a state are dropped without an error if they cannot be read.
@@ -142,14 +165,10 @@ fn with_lists_in_place(mut state: Value) -> Value {
 fn states_since_release_1_4_open_whole() {
     for release in [
         "86ef457", "c85e152", "9e7d8eb", "b7f278a", "e814143", "fd685e8", "c6a5dbd", "12e3d5d",
-        "4136e79",
+        "4136e79", "ea9c0d5",
     ] {
         let file = fs::read(recorded(release).join("state.json")).unwrap();
-        let written =
-            petanotify::state::serialize(&petanotify::state::parse(&file).unwrap()).unwrap();
-        let [old, new] =
-            [file, written].map(|it| with_lists_in_place(serde_json::from_slice(&it).unwrap()));
-        assert_eq!(lost_values("", &old, &new), [""; 0], "{release}");
+        assert_eq!(values_lost_by_saving(&file), [""; 0], "{release}");
     }
 }
 
