@@ -25,9 +25,7 @@ class Row(NamedTuple):
 INTENDED = []
 
 # For test_settings.py. The count is that of its files.
-INTENDED_SETTINGS = [
-    Row(r'smtp\.relay\.host = [^:]*: smtp\.relay\[0\]\.protocol None -> "smtp"$', 8, "A mail server has a protocol."),
-]
+INTENDED_SETTINGS = []
 
 
 class Tally:
