@@ -422,8 +422,8 @@ fn each_osd_and_gateway_has_its_own_times() {
     let mut night = Night::of(running(&["gw1", "gw2"])(Play::small()));
     night.then(running(&["gw2"])).minutes(30);
     let said = [
-        "Down since 02:01 UTC (30 min): gw1.",
-        "Down since 02:31 UTC: gw2.",
+        "Down since 02:01 UTC (31 min): gw1.",
+        "Down since 02:31 UTC (1 min): gw2.",
     ];
     assert_says(&night.then(running(&[])).only_mail(2), &said, &[]);
 }
