@@ -18,7 +18,23 @@ use crate::support::lab::recorded;
 /// The fields and variants that no state of 1.12 can hold, because they are newer. An entry is the
 /// type and the stored name, such as `Cluster.gateways` or `Severity::warning`. A type alone stands
 /// for all its members.
-const STORED_SINCE_1_12: &[&str] = &[];
+const STORED_SINCE_1_12: &[&str] = &[
+    "Backstop",
+    "Claims.has_silenced_harm",
+    "Entry.is_provisional",
+    "GatewayService.first_loss",
+    "LastNotified.backstop",
+    "LastNotified.updated",
+    "NfsService.is_behind_firewall",
+    "Period.is_left_over",
+    "Period.running_since",
+    "Problem.earlier",
+    "QueuedMail.is_released_early",
+    "SendReason::blocked_anew",
+    "SendReason::update",
+    "SentMail.backstop",
+    "SentMail.is_update",
+];
 
 /// The fields and variants that 1.12 reads but never writes, each with the reason.
 const NOT_WRITTEN_BY_1_12: &[(&str, &str)] = &[

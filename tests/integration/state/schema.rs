@@ -228,6 +228,8 @@ impl Scope {
 #[derive(Default)]
 struct Reader {
     items_by_module: BTreeMap<String, Rc<[Item]>>,
+    /// The types that are being read. One that contains itself adds no member the second time.
+    enclosing: BTreeSet<String>,
 }
 
 impl Reader {
@@ -265,7 +267,12 @@ impl Reader {
                 let found = found.unwrap_or_else(|| {
                     panic!("teach schema.rs the type {name} in {}", scope.module)
                 });
-                self.defined_shape(&found, arguments)
+                if !self.enclosing.insert(found.clone()) {
+                    return Shape::Scalar;
+                }
+                let shape = self.defined_shape(&found, arguments);
+                self.enclosing.remove(&found);
+                shape
             }
         }
     }
