@@ -205,7 +205,10 @@ impl History {
 
     /// Records an event in the open entries of a topic.
     pub(crate) fn record(&mut self, topic: Topic, event: &Event) {
-        let is_of_incident = matches!(event.what, EventKind::Acknowledged { .. });
+        let is_of_incident = matches!(
+            event.what,
+            EventKind::Acknowledged { .. } | EventKind::AcknowledgementExpired { .. }
+        );
         for entry in self.open_entries() {
             if entry.topic() == topic && !(is_of_incident && entry.is_silenced) {
                 entry.record(event.clone());

@@ -52,6 +52,7 @@
 //! | answered | Ceph, Consul or a server has replied. Never said of people. |
 //! | `Claims` | What a mail has stated under "Urgent", "Clients" and "Data". |
 //! | acknowledged | Covered by `petanotify ack`. |
+//! | turn | When an alert reaches a recipient: first, after a time, or as a last resort. |
 //! | attended | Acknowledged, silenced or muted, so that it wakes nobody. |
 //! | told | Reported to this recipient by their last mail. |
 //! | last seen | As it was when Ceph last answered. |

@@ -94,6 +94,8 @@ pub(crate) struct Service {
     /// Set if people read the messages as they are. Others may take any message for an alert, so
     /// they get no weekly report.
     pub is_for_people: bool,
+    /// Set if the service pushes to one person's devices, and not to a channel that many read.
+    pub is_personal: bool,
     /// Whether `mention` has an effect.
     pub can_mention: bool,
     /// Returns what to write instead, if this value of `mention` would notify nobody.
@@ -117,6 +119,7 @@ const BASIC: Service = Service {
     drops_duplicates: false,
     is_pager: false,
     is_for_people: true,
+    is_personal: false,
     can_mention: false,
     mention_lacks: |_| None,
 };

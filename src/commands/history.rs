@@ -121,9 +121,13 @@ fn event_to_json(event: &Event) -> Value {
             json!({"event": "silence", "covers": covers, "seconds": seconds, "why": why, "by": by})
         }
         EventKind::SilenceEnded { covers } => json!({"event": "silence_ended", "covers": covers}),
-        EventKind::Acknowledged { covers, why, by } => {
-            json!({"event": "ack", "covers": covers, "why": why, "by": by})
+        EventKind::Acknowledged {
+            covers, why, by, ..
+        } => {
+            let until = event.ack_end();
+            json!({"event": "ack", "covers": covers, "why": why, "by": by, "until": until})
         }
+        EventKind::AcknowledgementExpired { by } => json!({"event": "ack_expired", "by": by}),
         EventKind::AcknowledgementWithdrawn => json!({"event": "ack_withdrawn"}),
         EventKind::Reinstalled => json!({"event": "reinstalled"}),
         EventKind::Ended => json!({"event": "ended"}),

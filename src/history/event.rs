@@ -1,5 +1,7 @@
 //! The steps in the timeline of an incident.
 
+use std::time::Duration;
+
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -58,10 +60,16 @@ pub(crate) enum EventKind {
         /// The problems that were named. `None` for all of a check, or if release 1.4 has saved it.
         #[serde(default, skip_serializing_if = "is_default")]
         covers: Option<String>,
+        /// The time that was given with `--for`.
+        #[serde(default, skip_serializing_if = "is_default")]
+        seconds: Option<u64>,
         why: Option<String>,
         by: Option<String>,
     },
     AcknowledgementWithdrawn,
+    AcknowledgementExpired {
+        by: Option<String>,
+    },
     /// Ceph has another `fsid` than before.
     Reinstalled,
     Ended,
@@ -119,10 +127,17 @@ impl Event {
     }
 
     /// Without `ack`, the acknowledgement was withdrawn. `only` has the problems that were named.
-    pub(crate) fn of_ack(ack: Option<&Ack>, only: &[String], origin: u64, at: Timestamp) -> Event {
+    pub(crate) fn of_ack(
+        ack: Option<&Ack>,
+        only: &[String],
+        until: Option<Timestamp>,
+        origin: u64,
+        at: Timestamp,
+    ) -> Event {
         let what = ack.map_or(EventKind::AcknowledgementWithdrawn, |ack| {
             EventKind::Acknowledged {
                 covers: None,
+                seconds: until.map(|it| age(at, it).as_secs()),
                 why: ack.why.clone(),
                 by: ack.by.clone(),
             }
@@ -133,6 +148,19 @@ impl Event {
             *covers = (!only.is_empty()).then(|| truncate(&only.join(", "), MAX_TEXT_CHARS));
         }
         event
+    }
+
+    pub(crate) fn of_expired_ack(ack: &Ack, at: Timestamp) -> Event {
+        let what = EventKind::AcknowledgementExpired { by: ack.by.clone() };
+        Event::new(fnv1a(at.to_string().as_bytes()), at, what)
+    }
+
+    /// Returns when the acknowledgement in this event was to run out.
+    pub(crate) fn ack_end(&self) -> Option<Timestamp> {
+        let EventKind::Acknowledged { seconds, .. } = self.what else {
+            return None;
+        };
+        self.at.checked_add(Duration::from_secs(seconds?)).ok()
     }
 
     pub(super) fn of_ended_silence(silence: &Silence, at: Timestamp) -> Event {

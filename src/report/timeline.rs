@@ -5,11 +5,12 @@ use std::time::Duration;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
+use super::on_call::describe_until;
 use super::verdict::is_stale;
 use crate::config::Settings;
 use crate::history::History;
 use crate::history::entry::Entry;
-use crate::history::event::{EventKind, MailOutcome};
+use crate::history::event::{Event, EventKind, MailOutcome};
 use crate::i18n::Catalog;
 use crate::mail::weekly::{NOTABLE_GAP, whole_minutes};
 use crate::terminal::Style;
@@ -99,7 +100,7 @@ impl Timeline<'_> {
                 text += &format!("\n{}\n", at.strftime("%Y-%m-%d %Z"));
             }
             let time = at.strftime("  %H:%M  ").to_string();
-            text += &self.style.wrap_beside(&time, &self.describe(&event.what));
+            text += &self.style.wrap_beside(&time, &self.describe(event));
         }
         if entry.is_shortened {
             text += "\nSome events were left out for lack of room.\n";
@@ -107,8 +108,8 @@ impl Timeline<'_> {
         text
     }
 
-    fn describe(&self, what: &EventKind) -> String {
-        match what {
+    fn describe(&self, event: &Event) -> String {
+        match &event.what {
             EventKind::Found { text, effect } => {
                 let found = text.as_deref().unwrap_or("no problem is left");
                 let effect = describe_effect(self.catalog, *effect).map(|it| format!("; {it}"));
@@ -143,12 +144,19 @@ impl Timeline<'_> {
                 format!("silence of {covers} for {length}{origin}")
             }
             EventKind::SilenceEnded { covers } => format!("the silence of {covers} was ended"),
-            EventKind::Acknowledged { covers, why, by } => {
+            EventKind::Acknowledged {
+                covers, why, by, ..
+            } => {
                 let named = covers.as_ref().map(|it| format!(" {}", one_line(it)));
-                format!("acknowledged{}", named.unwrap_or_default())
+                let end = describe_until(event.ack_end(), event.at, self.zone);
+                format!("acknowledged{}{end}", named.unwrap_or_default())
                     + &describe_origin(by.as_deref(), why.as_deref())
             }
             EventKind::AcknowledgementWithdrawn => "an acknowledgement was withdrawn".to_owned(),
+            EventKind::AcknowledgementExpired { by } => {
+                let by = by.as_deref().map(|it| format!(" by {}", one_line(it)));
+                format!("the acknowledgement{} ran out", by.unwrap_or_default())
+            }
             EventKind::Reinstalled => "Ceph has a new fsid: the cluster was replaced".to_owned(),
             EventKind::Ended => "over".to_owned(),
         }

@@ -298,7 +298,7 @@ impl Context {
     }
 
     /// Returns whether both the configuration and the state are others than the service's own.
-    fn is_further_cluster(&self) -> bool {
+    pub(crate) fn is_further_cluster(&self) -> bool {
         let environment = &self.environment;
         let config = self.settings.config_file.as_deref();
         let (state, _) = locate::state_file(environment, None);

@@ -5,7 +5,7 @@ mod command;
 mod daemons;
 
 pub(crate) use self::command::{
-    COMMAND_COLUMNS, Command, Line, Needs, Place, PoolSetting, QuotaKind, Word,
+    COMMAND_COLUMNS, Command, Line, Needs, Place, PoolSetting, QuotaKind, TakeOver, Word,
 };
 pub(super) use self::daemons::{
     Instance, Platform, inspect_disks, kernel_logs, mark_down, mark_out, restart_nfs_servers,

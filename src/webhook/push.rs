@@ -12,6 +12,7 @@ use crate::text::{short_hash, truncate};
 
 pub(super) const NTFY: Service = Service {
     names: "ntfy",
+    is_personal: true,
     recognizes: |url| url.has(".ntfy."),
     hosts: &["ntfy.*"],
     takes_key: true,
@@ -58,6 +59,7 @@ fn ntfy_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
 
 pub(super) const GOTIFY: Service = Service {
     names: "gotify",
+    is_personal: true,
     recognizes: |url| {
         url.ends_with("/message") && (url.parameter("token").is_some() || url.has("gotify"))
     },
@@ -96,6 +98,7 @@ fn gotify_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
 /// The URL names the `user`. The token of the application is the key, or also in the URL.
 pub(super) const PUSHOVER: Service = Service {
     names: "pushover",
+    is_personal: true,
     recognizes: |url| url.ends_with("/1/messages.json"),
     hosts: &["api.pushover.net"],
     was_slack: true,

@@ -54,6 +54,7 @@ pub fn sender(from: Mailbox) -> SenderSettings {
         html: true,
         link: None,
         standby_for: None,
+        config_file: None,
         is_misconfigured: false,
         is_on_petasan: true,
         catalog: Arc::clone(&WORDS),

@@ -14,6 +14,7 @@ pub(crate) static SENDER: LazyLock<SenderSettings> = LazyLock::new(|| SenderSett
     html: false,
     link: None,
     standby_for: None,
+    config_file: None,
     is_misconfigured: false,
     is_on_petasan: true,
     catalog: Arc::new(Catalog::builtin(Language::English)),

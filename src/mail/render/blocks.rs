@@ -21,6 +21,8 @@ pub(crate) enum Block {
     Quotes(String, Vec<Quote>),
     /// Only the HTML part shows it, so another block must have its figures.
     Chart(Chart),
+    /// A line that ends with a command, and so is never wrapped.
+    Unwrapped(String),
     /// A URL from the configuration. It is never wrapped.
     Link(String),
     Footer(String),
@@ -34,7 +36,7 @@ impl Block {
             Block::Steps(_, steps) => steps.is_empty(),
             Block::Down(table) => table.rows.is_empty(),
             Block::Quotes(_, quotes) => quotes.is_empty(),
-            Block::Chart(_) | Block::Link(_) | Block::Footer(_) => false,
+            Block::Chart(_) | Block::Unwrapped(_) | Block::Link(_) | Block::Footer(_) => false,
         }
     }
 }

@@ -211,6 +211,10 @@ fn write_block(out: &mut Markup, block: &Block, has_pictures: bool) {
             open_section(out, &chart.title);
             chart::write_chart(out, chart);
         }
+        Block::Unwrapped(line) => {
+            open_row(out, "16px 32px 0");
+            out.text(line);
+        }
         Block::Link(url) => {
             open_row(out, "16px 32px 0");
             out.raw("<a style=\"color: inherit\" href=\"")

@@ -90,7 +90,7 @@ fn render(content: &[Block], catalog: &Catalog, columns: usize) -> String {
                 }
             }
             Block::Chart(_) => {}
-            Block::Link(url) => out.push_str(&format!("{url}\n")),
+            Block::Unwrapped(line) | Block::Link(line) => out.push_str(&format!("{line}\n")),
             // The line `-- ` (with the space) begins a signature. Mail programs show it separately
             // from the text (RFC 3676, section 4.3).
             Block::Footer(last) => out.push_str(&format!("-- \n{last}\n")),

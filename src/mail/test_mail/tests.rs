@@ -30,6 +30,7 @@ fn with_test<T>(cluster: &str, ask: impl Fn(TestMail<'_>) -> T) -> T {
     let sender = SenderSettings {
         link: None,
         standby_for: None,
+        config_file: None,
         is_misconfigured: false,
         is_on_petasan: true,
         from: "PetaSAN <storage@example.org>".parse().unwrap(),

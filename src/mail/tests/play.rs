@@ -696,6 +696,7 @@ pub(crate) fn sender(language: Language) -> SenderSettings {
     SenderSettings {
         link: None,
         standby_for: None,
+        config_file: None,
         is_misconfigured: false,
         is_on_petasan: true,
         from: "PetaSAN <storage@example.org>".parse().unwrap(),

@@ -14,7 +14,7 @@ use super::site::{
 };
 
 /// Makes so many of the 32 placement groups incomplete.
-fn block_groups<const NUMBER: usize>(world: &mut World) {
+pub(super) fn block_groups<const NUMBER: usize>(world: &mut World) {
     world.edit = |question, answer| {
         if question == "status" {
             answer["pgmap"]["pgs_by_state"] = json!([

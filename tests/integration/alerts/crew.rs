@@ -8,7 +8,7 @@ use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
 
 use super::site::{Site, World};
-use crate::delivery::webhook::{Service, read_by_a_person};
+use crate::delivery::webhook::{Service, read_with_line_breaks};
 use crate::support::consul::Request;
 use crate::support::relay::Mail;
 
@@ -31,7 +31,7 @@ struct Message {
     minute: i64,
     to: String,
     rings: bool,
-    /// The subject and the text, in one line.
+    /// The subject and the text.
     text: String,
 }
 
@@ -53,7 +53,7 @@ impl Crew {
         site.cluster.recipients(&[]);
         let mut webhooks = Vec::new();
         for &(name, keys) in recipients {
-            if [PHONE.0, PAGER.0, PROGRAM.0].contains(&name) {
+            if [PHONE.0, PAGER.0, PROGRAM.0, "slack"].contains(&name) {
                 let service = Service::start(name);
                 let section = service.recipient(&site.cluster) + keys;
                 site.cluster.recipient_from_toml(&section);
@@ -123,8 +123,16 @@ impl Crew {
 
     /// Returns the subjects and texts of the messages to this recipient, in one line.
     pub(super) fn text(&self, who: Recipient, minutes: impl RangeBounds<i64>) -> String {
-        let texts: Vec<&str> = self.messages(who, minutes).map(|it| &*it.text).collect();
-        texts.join(" ")
+        let words = self
+            .messages(who, minutes)
+            .flat_map(|it| it.text.split_whitespace());
+        words.collect::<Vec<_>>().join(" ")
+    }
+
+    pub(super) fn lines(&self, who: Recipient, minutes: impl RangeBounds<i64>) -> Vec<&str> {
+        self.messages(who, minutes)
+            .flat_map(|it| it.text.lines())
+            .collect()
     }
 
     pub(super) fn has_open_page(&self) -> bool {
@@ -169,17 +177,16 @@ impl Drop for Crew {
 }
 
 fn read_mail(minute: i64, mail: &Mail) -> Message {
-    let whole = format!("{} {}", mail.subject(), mail.text());
     Message {
         minute,
         to: mail.to[0].replace("@example.org", ""),
         rings: mail.header("X-Priority").is_some_and(|it| it == "1"),
-        text: whole.split_whitespace().collect::<Vec<_>>().join(" "),
+        text: format!("{} {}", mail.subject(), mail.text()),
     }
 }
 
 fn read_post(minute: i64, format: &str, request: &Request) -> Message {
-    let (subject, text) = read_by_a_person(format, request);
+    let (subject, text) = read_with_line_breaks(format, request);
     Message {
         minute,
         to: format.to_owned(),

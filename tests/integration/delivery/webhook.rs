@@ -197,8 +197,16 @@ fn with(service: &Service) -> Cluster {
 
 /// Returns the subject and the text of a request, with single blanks.
 pub(crate) fn read_by_a_person(format: &str, request: &Request) -> (String, String) {
+    let (subject, text) = read_with_line_breaks(format, request);
+    (
+        subject,
+        text.split_whitespace().collect::<Vec<_>>().join(" "),
+    )
+}
+
+pub(crate) fn read_with_line_breaks(format: &str, request: &Request) -> (String, String) {
     let string = |value: &Value| value.as_str().unwrap().to_owned();
-    let (subject, text) = match format {
+    match format {
         "ntfy" => (
             request.headers["title"].clone(),
             String::from_utf8(request.body.clone()).unwrap(),
@@ -221,11 +229,7 @@ pub(crate) fn read_by_a_person(format: &str, request: &Request) -> (String, Stri
             let body = request.json();
             (string(&body["subject"]), string(&body["text"]))
         }
-    };
-    (
-        subject,
-        text.split_whitespace().collect::<Vec<_>>().join(" "),
-    )
+    }
 }
 
 #[test]

@@ -19,7 +19,13 @@ use crate::support::lab::recorded;
 /// type and the stored name, such as `Cluster.gateways` or `Severity::warning`. A type alone stands
 /// for all its members.
 const STORED_SINCE_1_12: &[&str] = &[
+    "AckAdvice",
+    "AckLimit",
+    "AdminAction::acknowledge.until",
     "Backstop",
+    "Cluster.ack_limits",
+    "EventKind::acknowledged.seconds",
+    "EventKind::acknowledgement_expired",
     "Claims.has_silenced_harm",
     "Entry.is_provisional",
     "GatewayService.first_loss",
@@ -29,7 +35,9 @@ const STORED_SINCE_1_12: &[&str] = &[
     "Period.is_left_over",
     "Period.running_since",
     "Problem.earlier",
+    "QueuedMail.ack_advice",
     "QueuedMail.is_released_early",
+    "SendReason::called_again",
     "SendReason::blocked_anew",
     "SendReason::update",
     "SentMail.backstop",
