@@ -5,7 +5,7 @@
 //!
 //! Only the English text is judged: when it is written ([`answers`], [`times`]), and for as long as
 //! a recipient believes it ([`reader`]). [`exceptions`] has all that may differ from the truth.
-//! [`promises`], [`knowledge`] and [`news`] judge whether each mail comes that must come, and no
+//! [`promises`], [`rota`], [`knowledge`] and [`news`] judge whether each mail comes that must come, and no
 //! other. [`known_faults`] lists the stories that break a rule today; a fix deletes its entries.
 //!
 //! It plays a fiftieth of `HISTORIES` seeds, beginning with `FIRST`, and prints a shortened story
@@ -30,6 +30,7 @@ mod promises;
 mod reader;
 mod recipients;
 mod record;
+mod rota;
 mod story;
 mod tampered;
 mod texts;
@@ -198,6 +199,18 @@ fn restless_cluster_leaves_no_recipient_misinformed() {
         product_faults: known_faults::IN_RESTLESS_HISTORIES,
         judge_errors: &[],
         must_settle: true,
+    });
+}
+
+#[test]
+fn rota_leaves_no_outage_unattended() {
+    judge_histories(&Series {
+        name: "rota",
+        default_seeds: 100,
+        draw: Story::draw_with_rota,
+        product_faults: known_faults::IN_HISTORIES_WITH_ROTA,
+        judge_errors: &[],
+        must_settle: false,
     });
 }
 

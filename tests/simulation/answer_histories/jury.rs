@@ -14,6 +14,7 @@ use super::promises::Mailbox;
 use super::reader::Reader;
 use super::recipients::{is_asleep, recipients};
 use super::record::Pass;
+use super::rota::Rota;
 use super::story::{Minute, Story};
 use super::texts::{Mail, OUTAGE, Text};
 use super::times::TimeJudge;
@@ -74,9 +75,12 @@ impl<'a> Panel<'a> {
     fn judge(&mut self, pass: &Pass, moment: Moment<'_>) -> Vec<Fault> {
         let moment = self.own(moment);
         let name = self.recipient.address.user();
-        let mut faults = self.reader.judge(moment);
-        faults.extend(self.mailbox.judge(moment));
-        faults.extend(self.knowledge.judge(moment));
+        let mut faults = self.mailbox.judge(moment);
+        // The rota judges what those with `duty` must hear.
+        if self.recipient.duty.is_none() {
+            faults.extend(self.reader.judge(moment));
+            faults.extend(self.knowledge.judge(moment));
+        }
         if pass.interrupted.is_some() || pass.world.refusing.contains(name) {
             let is_interrupted = pass.interrupted.as_deref() == Some(name);
             self.knowledge.note_obstacle(is_interrupted);
@@ -127,8 +131,9 @@ fn is_settled(pass: &Pass, moment: Moment<'_>, recipients: &[Recipient]) -> bool
 }
 
 pub(super) fn judge(story: &Story, passes: &[Pass], mails: &[Mail]) -> Account {
-    let recipients = recipients(story.seed);
+    let recipients = recipients(story);
     let mut panels = recipients.each_ref().map(Panel::new);
+    let mut rota = Rota::new(&recipients);
     let (mut account, mut ledger) = (Account::default(), Ledger::default());
     let (mut alarms, mut was_critical) = (Vec::<Minute>::new(), false);
     let mut mails = mails.iter().peekable();
@@ -162,7 +167,9 @@ pub(super) fn judge(story: &Story, passes: &[Pass], mails: &[Mail]) -> Account {
                 .find(|it| it.recipient.address.user() == mail.to);
             account.note(now, "a mail", judge_text(&mail.text, is_critical, moment));
             account.note(now, "a mail", panel.unwrap().receive(mail, moment));
+            account.note(now, "a mail", [rota.receive(mail)]);
         }
+        account.note(now, "the rota", [rota.judge(pass, moment)]);
         for panel in &mut panels {
             if world.absent.contains(panel.recipient.address.user()) {
                 // To a recipient who is added again, everything is news.

@@ -57,12 +57,20 @@ pub(super) const IN_RESTLESS_HISTORIES: KnownFaults = &[
     (516, QUIET_HOURS, 1),
 ];
 
+/// Faults of petanotify.
+pub(super) const IN_HISTORIES_WITH_ROTA: KnownFaults = &[];
+
 /// The kinds that only have to stay rare with new seeds. Only its seed excuses a missing urgent
 /// mail, and an unreadable line could be any fault.
 pub(super) fn kinds() -> BTreeSet<&'static str> {
-    let all = [JUDGE_ERRORS, IN_HISTORIES, IN_RESTLESS_HISTORIES]
-        .into_iter()
-        .flatten();
+    let all = [
+        JUDGE_ERRORS,
+        IN_HISTORIES,
+        IN_RESTLESS_HISTORIES,
+        IN_HISTORIES_WITH_ROTA,
+    ]
+    .into_iter()
+    .flatten();
     let kinds = all.map(|(_, kind, _)| *kind);
     kinds
         .filter(|kind| !kind.starts_with("promise 1") && *kind != UNREADABLE)

@@ -8,7 +8,7 @@ use super::knowledge::Knowledge;
 use super::ledger::Thing;
 use super::listing::things_in;
 use super::moment::Moment;
-use super::recipients::is_asleep;
+use super::recipients::{is_asleep, last_handover};
 use super::texts::{Mail, OUTAGE};
 use super::times::named_as_wrong;
 use super::truth::Sight;
@@ -152,6 +152,13 @@ impl News<'_> {
         others.any(|it| !told.contains(&it) || self.has_begun_since_last_mail(it))
     }
 
+    /// Returns whether an acknowledgement has run out, or the duty has changed, since the last mail.
+    fn is_called_again(&self) -> bool {
+        let handover = (self.known.recipient.duty.is_some()).then(|| last_handover(self.mail.at));
+        let renewed = self.moment.world.last_expiry.max(handover);
+        self.mail.is_call && renewed > self.last().map(|it| it.at)
+    }
+
     fn is_repeat_due(&self) -> bool {
         let asked = self.known.recipient.repeat.zip(self.last());
         asked.is_some_and(|(every, last)| 60 * self.mail.at.abs_diff(last.at) >= every.as_secs())
@@ -174,6 +181,7 @@ impl News<'_> {
                 .contains("Your quiet hours held this mail back");
         self.has_new_answers()
             || self.has_larger_block()
+            || self.is_called_again()
             || self.has_other_failure()
             || has_good_news
             || is_newly_overdue
@@ -222,6 +230,7 @@ impl News<'_> {
                 || failures.any(|it| !matches!(it, Thing::Code(_)) || self.moment.is_symptom(it))
                 || self.has_other_failure()
                 || self.is_repeat_due()
+                || self.is_called_again()
                 || self
                     .last()
                     .is_some_and(|it| self.moment.has_silence_ended_since(Thing::Requests, it.at))

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use jiff::SignedDuration;
 use jiff::tz::TimeZone;
+use petanotify::config::rota::assign_shifts;
 use petanotify::config::{CheckName, Checks, Hold, Notify, Recipient};
 use petanotify::monitor::problems::incident::Ack;
 use petanotify::monitor::problems::silence::{Silence, SilenceScope, next_id};
@@ -56,7 +57,7 @@ impl Product {
                 remind_every: settings.remind_every.map(duration),
                 ..Notify::default()
             },
-            recipients: recipients(story.seed),
+            recipients: recipients(story),
             state: State {
                 name: Some("prod".to_owned()),
                 ..State::default()
@@ -76,7 +77,8 @@ impl Product {
         });
         for event in events {
             match *event {
-                Event::Acknowledge => self.acknowledge(now),
+                Event::Acknowledge => self.acknowledge(now, None),
+                Event::AcknowledgeFor(length) => self.acknowledge(now, Some(now + length)),
                 Event::Silence(scope, length) => self.silence(scope, now, now + length),
                 Event::EndSilence(scope) => {
                     let silences = &mut self.state.cluster.silences;
@@ -88,14 +90,14 @@ impl Product {
         }
     }
 
-    fn acknowledge(&mut self, now: Minute) {
+    fn acknowledge(&mut self, now: Minute, until: Option<Minute>) {
         let ack = Ack {
             // Otherwise, a failure that the next pass finds would begin in the same instant.
             at: at(now) - SignedDuration::from_secs(30),
             why: Some("disks ordered".to_owned()),
             by: None,
         };
-        self.state.acknowledge(&[], &ack);
+        self.state.acknowledge_until(&[], &ack, until.map(at));
     }
 
     fn silence(&mut self, scope: Scope, now: Minute, until: Minute) {
@@ -118,8 +120,12 @@ impl Product {
         let mut present = self.recipients.to_vec();
         present.retain(|it| !world.absent.contains(it.address.user()));
         let ahead = SignedDuration::from_mins(world.clock_ahead);
+        // The shifts and the night stay where the story has them, even if the clock jumps.
+        assign_shifts(&mut present, now - ahead, &TimeZone::UTC);
+        for shift in present.iter_mut().filter_map(|it| it.shift.as_mut()) {
+            shift.since = shift.since.map(|it| it + ahead);
+        }
         let pass = PlayedPass {
-            // The night stays where the story has it, even if the clock jumps.
             quiet_until: &|to, time| Some(to.quiet_until(time - ahead, &TimeZone::UTC)? + ahead),
             ..PlayedPass::new(&self.checks, &self.notify, &present, now)
         };

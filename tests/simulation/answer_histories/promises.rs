@@ -20,7 +20,7 @@ use super::truth::{Sight, Stop, Truth};
 use super::world::World;
 
 /// Promise 1 is due in this pass, counted from the first that shows the stop.
-const URGENT_BY: Minute = 3;
+pub(super) const URGENT_BY: Minute = 3;
 const URGENT_WITHOUT_HOLD_BY: Minute = 2;
 
 /// Promise 2 is due when so many minutes have passed.
@@ -232,8 +232,9 @@ impl<'a> Mailbox<'a> {
         // An all-clear that names a silenced harm is followed by the end of that harm.
         let is_first =
             last.is_none_or(|it| it.is_all_clear && !it.is_urgent) && !self.may_miss_mail;
-        let needs_urgency =
-            mail.is_call || mail.is_takeover || (is_first && self.recipient.after.is_some());
+        let needs_urgency = mail.is_call
+            || mail.is_takeover
+            || (is_first && self.recipient.after.is_some() && self.recipient.duty.is_none());
         ensure(
             letter.is_urgent || !needs_urgency,
             "on call: woken for what can wait",
@@ -253,6 +254,8 @@ impl<'a> Mailbox<'a> {
         let minutes = |it: Duration| Minute::try_from(it.as_secs() / 60).unwrap();
         // Other kinds may be implied by a harm that was acknowledged, and so may a quick return.
         let is_new = |since: Minute| last_ack.is_none_or(|it| since > it + NAMED_WITHIN);
+        // "At the end of an acknowledgement, repeats and escalation begin anew."
+        let since_expiry = moment.world.last_expiry.map_or(Minute::MAX, |it| now - it);
         let mut unanswered = self.stops.iter().filter(|(stop, (since, _))| {
             is_new(*since)
                 && !moment.are_all_stops_acknowledged()
@@ -269,7 +272,7 @@ impl<'a> Mailbox<'a> {
             }
             (None, None) => false,
         };
-        match unanswered.find(|(_, run)| is_late(**run)) {
+        match unanswered.find(|(_, (since, passes))| is_late((*since, since_expiry.min(*passes)))) {
             Some((stop, _)) => self.fault("on call: nobody is called", &format!("{stop:?}")),
             None => Ok(()),
         }
@@ -409,6 +412,10 @@ impl<'a> Mailbox<'a> {
         } else {
             self.calm_for + moment.settings.interval
         };
+        // On duty or not, a recipient hears of the end of what they were told.
+        if self.recipient.duty.is_some() {
+            return Vec::from_iter(self.judge_end(moment).err());
+        }
         let stops = self
             .stops
             .iter()

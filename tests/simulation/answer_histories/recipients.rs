@@ -4,19 +4,40 @@ use std::time::Duration;
 
 use petanotify::config::{Recipient, Severity};
 
-use super::story::{DAY, Minute};
+use super::exceptions::HOUR;
+use super::story::{DAY, Minute, Story};
 
 pub(super) const NAMES: [&str; 4] = ["ops", "boss", "sleeper", "second"];
 
-/// In every other story, the sleeper has asked for repeats.
-pub(super) fn recipients(seed: u64) -> [Recipient; 4] {
-    let [ops, mut boss, mut sleeper, mut second] = NAMES
+/// The `after` of the second person, and of a backup.
+pub(super) const BACKUP_AFTER: Minute = 20;
+
+/// In every other story, the sleeper has asked for repeats. In a rota, ops has the even hours and the
+/// sleeper the odd ones, and in every third story ops is the backup.
+pub(super) fn recipients(story: &Story) -> [Recipient; 4] {
+    let [mut ops, mut boss, mut sleeper, mut second] = NAMES
         .map(|name| Recipient::with_all_checks(format!("{name}@example.org").parse().unwrap()));
     boss.severity = Severity::Critical;
     sleeper.quiet_hours = Some("22:00-07:00".parse().unwrap());
-    sleeper.repeat = (seed % 2 == 1).then_some(Duration::from_secs(15 * 60));
-    second.after = Some(Duration::from_secs(20 * 60));
+    sleeper.repeat = (story.seed % 2 == 1).then_some(Duration::from_secs(15 * 60));
+    second.after = Some(Duration::from_secs(60 * BACKUP_AFTER.unsigned_abs()));
+    if story.has_rota {
+        for (member, first_hour) in [(&mut ops, 0), (&mut sleeper, 1)] {
+            let hours = (first_hour..24).step_by(2);
+            let shifts: Vec<String> = hours.map(|it| format!("{it}:00-{}:00", it + 1)).collect();
+            member.duty = Some(shifts.join("; ").parse().unwrap());
+        }
+        ops.after = second.after.filter(|_| story.seed.is_multiple_of(3));
+    }
     [ops, boss, sleeper, second]
+}
+
+pub(super) fn last_handover(now: Minute) -> Minute {
+    now - now % HOUR
+}
+
+pub(super) fn is_on_duty(member: &Recipient, now: Minute) -> bool {
+    (now / HOUR % 2 == 0) == (member.address.user() == "ops")
 }
 
 pub(super) fn is_asleep(recipient: &Recipient, now: Minute) -> bool {

@@ -170,6 +170,8 @@ pub(super) enum Event {
     Unmute,
     /// `petanotify ack`
     Acknowledge,
+    /// `petanotify ack --for`, with so many minutes.
+    AcknowledgeFor(Minute),
     /// `petanotify silence add`, for so many minutes.
     Silence(Scope, Minute),
     EndSilence(Scope),
@@ -227,6 +229,8 @@ pub(super) struct Story {
     /// Passes go on for this long after the last event.
     pub aftermath: Minute,
     pub settings: Settings,
+    /// Set if two recipients share the duty.
+    pub has_rota: bool,
     /// In the order of time.
     pub events: Vec<(Minute, Event)>,
 }
@@ -242,6 +246,27 @@ impl Story {
             story.add_mishaps(story.end() - story.aftermath, 20, &mut random);
         }
         story
+    }
+
+    /// Gives a story a rota, and acknowledgements that run out. The recipients stay as they are.
+    pub(super) fn draw_with_rota(seed: u64) -> Self {
+        let mut story = Story::draw(seed);
+        let mut random = Random::new(seed.rotate_left(32));
+        let is_left_out =
+            |it: &Event| matches!(it, Event::Acknowledge | Event::Leaves(_) | Event::Joins(_));
+        story.events.retain(|(_, it)| !is_left_out(it));
+        let minutes: Vec<Minute> = story.events.iter().map(|(minute, _)| *minute).collect();
+        for minute in minutes {
+            if random.is_one_in(4) {
+                let ack = Event::AcknowledgeFor(*random.one_of(&[5, 15, 40, 70]));
+                story.events.push((minute + random.within(2..=12), ack));
+            }
+        }
+        story.events.sort_by_key(|(minute, _)| *minute);
+        Story {
+            has_rota: true,
+            ..story
+        }
     }
 
     /// Lays further faults, and what administrators do about them, over three of four plain stories.
@@ -347,6 +372,7 @@ impl Story {
             drained_osds: 0,
             aftermath: AFTERMATH,
             settings: DEFAULT_SETTINGS,
+            has_rota: false,
             pools,
             // In the quiet hours, around their end, by day, and around their begin and midnight.
             begin: *random.one_of(&[60, 6 * 60, 12 * 60, 21 * 60 + 30]),
@@ -423,6 +449,7 @@ impl Story {
             drained_osds: 0,
             aftermath: AFTERMATH,
             settings: DEFAULT_SETTINGS,
+            has_rota: false,
             pools: vec![USER_POOLS[2]],
             begin: 12 * 60,
             events: Vec::new(),

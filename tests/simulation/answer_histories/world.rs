@@ -88,7 +88,12 @@ pub(super) struct World {
     pub is_muted: bool,
     pub codes: BTreeMap<usize, Level>,
     pub silenced_until: BTreeMap<Scope, Minute>,
+    /// The latest acknowledgement that has not run out.
     pub last_ack: Option<Minute>,
+    /// The beginning and the end of each acknowledgement with `--for` that has not run out.
+    timed_acks: Vec<(Minute, Minute)>,
+    /// When an acknowledgement last ran out.
+    pub last_expiry: Option<Minute>,
     /// The recipients whose servers refuse mails.
     pub refusing: BTreeSet<&'static str>,
     /// The recipients that the configuration lacks.
@@ -154,6 +159,8 @@ impl World {
             codes: BTreeMap::new(),
             silenced_until: BTreeMap::new(),
             last_ack: None,
+            timed_acks: Vec::new(),
+            last_expiry: None,
             refusing: BTreeSet::new(),
             absent: BTreeSet::new(),
             clock_ahead: 0,
@@ -172,9 +179,19 @@ impl World {
         }
         self.restore(elapsed);
         events.for_each(|event| self.apply(event));
+        self.end_acknowledgements();
         if self.has_quorum {
             self.update_map();
             self.restore(0);
+        }
+    }
+
+    /// No story has acknowledgements both with and without an end.
+    fn end_acknowledgements(&mut self) {
+        let expired = self.timed_acks.extract_if(.., |(_, end)| *end <= self.now);
+        if let Some(end) = expired.map(|(_, end)| end).max() {
+            self.last_expiry = Some(end);
+            self.last_ack = self.timed_acks.last().map(|(begin, _)| *begin);
         }
     }
 
@@ -202,6 +219,10 @@ impl World {
             Event::Mute => self.is_muted = true,
             Event::Unmute => self.is_muted = false,
             Event::Acknowledge => self.last_ack = Some(self.now),
+            Event::AcknowledgeFor(length) => {
+                self.timed_acks.push((self.now, self.now + length));
+                self.last_ack = Some(self.now);
+            }
             Event::Silence(scope, length) => {
                 let until = self.silenced_until.entry(scope).or_default();
                 *until = (self.now + length).max(*until);
