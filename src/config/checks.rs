@@ -116,7 +116,26 @@ pub enum GrowthAlert {
 pub struct HealthScope {
     pub level: HealthSeverity,
     #[serde(default)]
+    pub report: BTreeSet<String>,
+    #[serde(default)]
     pub ignore: BTreeSet<String>,
+}
+
+impl HealthScope {
+    /// Returns the severity from which a health check is reported, unless it is muted or ignored.
+    pub(crate) fn level_of(&self, code: &str) -> HealthSeverity {
+        if self.report.contains(code) {
+            HealthSeverity::Warning
+        } else {
+            self.level
+        }
+    }
+
+    /// Returns each code in the settings, after the last part of its key.
+    pub(crate) fn listed_codes(&self) -> impl Iterator<Item = (&'static str, &String)> {
+        let reported = self.report.iter().map(|code| ("report", code));
+        reported.chain(self.ignore.iter().map(|code| ("ignore", code)))
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Deserialize)]

@@ -41,18 +41,8 @@ pub(super) fn likely_mistake(key: &Key, given: &RawValue, value: &Json) -> Optio
                 quote(written)
             ))
         }
-        "checks.health.ignore" => {
-            let invalid = value
-                .as_array()?
-                .iter()
-                .filter_map(Json::as_str)
-                .find(|code| !is_health_code(code))?;
-            Some(format!(
-                "{} is not a health code, so it ignores nothing; write a list such as \
-                 [\"POOL_APP_NOT_ENABLED\", \"OSDMAP_FLAGS\"]",
-                quote(invalid)
-            ))
-        }
+        "checks.health.report" => likely_mistake_in_codes(value, "reports"),
+        "checks.health.ignore" => likely_mistake_in_codes(value, "ignores"),
         "checks.capacity.pools" => {
             likely_mistake_in_limit(written, value.as_object()?.values().next()?.as_f64()?)
         }
@@ -88,6 +78,16 @@ pub(super) fn likely_mistake(key: &Key, given: &RawValue, value: &Json) -> Optio
         }
         _ => None,
     }
+}
+
+fn likely_mistake_in_codes(list: &Json, verb: &str) -> Option<String> {
+    let mut codes = list.as_array()?.iter().filter_map(Json::as_str);
+    let invalid = codes.find(|code| !is_health_code(code))?;
+    Some(format!(
+        "{} is not a health code, so it {verb} nothing; write a list such as \
+         [\"POOL_APP_NOT_ENABLED\", \"OSDMAP_FLAGS\"]",
+        quote(invalid)
+    ))
 }
 
 fn likely_mistake_in_limit(written: &str, percent: f64) -> Option<String> {

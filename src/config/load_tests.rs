@@ -139,6 +139,7 @@ checks.osds.hold = 0 => checks.osds.hold = "off"
 checks.capacity.warn_percent = "70,5 %" => checks.capacity.warn_percent = 70.5
 checks.capacity.warn_percent = 0.5 / checks.capacity.clear_margin_percent = 0 => checks.capacity.warn_percent = 0.5
 checks.health.ignore = "OSD_DOWN, pool_full" => checks.health.ignore = ["OSD_DOWN", "POOL_FULL"]
+checks.health.report = "OSD_DOWN, pool_full" => checks.health.report = ["OSD_DOWN", "POOL_FULL"]
 checks.health.level = "HEALTH_WARN" => checks.health.level = "warn"
 [checks.osds.hosts] / a.example.org = node1 => checks.osds.hosts."a.example.org" = "node1"
 checks.osds.hosts."Ceph-A" = "node1" => checks.osds.hosts."Ceph-A" = "node1"
@@ -333,6 +334,8 @@ smtp.hots = "" => line 1, smtp.hots: unknown key, ignored; did you mean smtp.hos
 [recipient_old] / address = "a@b.c" => line 1, recipient_old: unknown section, taken for recipient
 recipients = [] => line 1, recipients: the list is empty, so it is ignored and the default counts
 [[recipient]] / address = "a@b.c" / checks = [] => line 3, recipient[0].checks: the list is empty, so it is ignored and the default counts
+checks.health.report = [] => none
+checks.health.report = "A_B C_D" => line 1, checks.health.report: "A_B C_D" is not a health code, so it reports nothing; write a list such as ["POOL_APP_NOT_ENABLED", "OSDMAP_FLAGS"]
 checks.health.ignore = [] => none
 checks.health.ignore = "A_B C_D" => line 1, checks.health.ignore: "A_B C_D" is not a health code, so it ignores nothing; write a list such as ["POOL_APP_NOT_ENABLED", "OSDMAP_FLAGS"]
 metrics.textfile = "petanotify.txt" => line 1, metrics.textfile: the node exporter reads only files that end in .prom
@@ -392,6 +395,7 @@ smtp.host = a / [smtp2] / host = b / port = 25 => smtp.port = 587
 [check.capacity] / warn_percent = 70 / critical_percent = 80 => checks.capacity.critical_percent = 80.0
 [check.capacity] / warn_percent = 70 / critical_percent = 80 => checks.capacity.warn_percent = 60.0
 [checks.capcity] / warn_percent = 40 / [checks.capacity] / critical_percent = 80 => checks.capacity.warn_percent = 60.0
+[checks.helth] / report = ["a_b"] => checks.health.report = ["A_B"]
 [checks.helth] / level = "warn" => checks.health.level = "warn"
 [checks.helth] / level = "warn" / hold_passes = 9 => checks.health.hold_passes = 3
 [notfy] / remind_every = "24h" => notify.remind_every = "24h"
@@ -1101,6 +1105,7 @@ fn off_is_no_name() {
         "heartbeat.url_file",
         "smtp.username",
         "checks.health.ignore",
+        "checks.health.report",
         "checks.capacity.pools",
         "checks.osds.hold",
         "notify.report",

@@ -78,7 +78,8 @@ enum Form {
     OfMonitors,
 }
 
-/// When a check is reported, besides whenever it is as severe as `checks.health.level`.
+/// When a check is reported, besides whenever it is as severe as `checks.health.level` or is listed
+/// in `checks.health.report`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Mailed {
     BySeverity,

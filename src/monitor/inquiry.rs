@@ -321,7 +321,7 @@ impl<'a> FirstAnswers<'a> {
                 || row.covered_by == Some(Coverage::CapacityCheck)
         });
         let is_covered = row.is_some_and(|row| row.covered_by == Some(Coverage::OsdCheck));
-        (is_mailed || check.severity >= rules.scope.level)
+        (is_mailed || check.severity >= rules.scope.level_of(code))
             && !is_covered
             && self
                 .health

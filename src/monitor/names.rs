@@ -11,6 +11,7 @@ use super::checks::health::smart::SMART;
 use super::cluster::Cluster;
 use super::codes;
 use super::memory::gateways::{GATEWAYS, GatewayService};
+use super::problems::entity::Entity;
 use super::standby::{Primary, is_on_node};
 use crate::config::{CheckName, Hosts, PoolRules, Settings};
 use crate::facts::SpaceUsage;
@@ -34,6 +35,11 @@ fn describe(key: &str, kind: &str, name: &str) -> String {
     format!("{key}: no {kind} is called {}", sanitize_name(name))
 }
 
+/// `list` is a key of `[checks.health]`.
+pub(crate) fn describe_unknown_code(list: &str, code: &str) -> String {
+    describe(&format!("checks.health.{list}"), "known health code", code)
+}
+
 impl Cluster {
     /// Returns a message for each name that matched nothing in the last pass.
     pub(crate) fn unknown_names(&self, settings: &Settings) -> Vec<String> {
@@ -51,19 +57,23 @@ impl Cluster {
             .filter(|_| self.have_answered([CheckName::Osds, CheckName::Health]))
             .filter(|it| self.primary(it, &checks.hosts) == Primary::Unknown)
             .map(|it| describe("ha.standby_for", "known CRUSH host or monitor", it));
-        let ignored = checks
+        let health_codes = checks
             .health
             .iter()
-            .flat_map(|it| &it.scope.ignore)
-            .filter(|code| !self.checks.values().any(|it| it.left_out.contains(code)))
-            .filter(|code| intended_code(code).is_some())
-            .map(|code| describe("checks.health.ignore", "known health code", code));
+            .flat_map(|it| it.scope.listed_codes())
+            .filter(|(_, code)| !self.has_seen_code(code) && intended_code(code).is_some())
+            .map(|(list, code)| describe_unknown_code(list, code));
         pools
             .chain(primary)
             .chain(self.unknown_hosts(&checks.hosts))
             .chain(self.unknown_maintenance_nodes(settings))
-            .chain(ignored)
+            .chain(health_codes)
             .collect()
+    }
+
+    fn has_seen_code(&self, code: &String) -> bool {
+        self.problem(&Entity::Health(code.into())).is_some()
+            || self.checks.values().any(|it| it.left_out.contains(code))
     }
 
     fn unknown_hosts(&self, hosts: &Hosts) -> BTreeSet<String> {

@@ -75,6 +75,7 @@ pub fn checks() -> Checks {
         health: Some(HealthRules {
             scope: HealthScope {
                 level: HealthSeverity::Warning,
+                report: BTreeSet::new(),
                 ignore: BTreeSet::new(),
             },
             hold: Hold::default(),

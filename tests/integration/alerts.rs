@@ -32,6 +32,7 @@ mod names;
 mod nfs;
 mod nodes;
 mod on_call;
+mod one_more_warning;
 mod osd_ports;
 pub(crate) mod osds;
 mod placement_groups;

@@ -7,8 +7,8 @@ mod ceph;
 mod consul;
 mod diagnostic;
 mod first_run;
+mod health_codes;
 mod hosts;
-mod ignored;
 mod mail;
 mod nfs;
 mod ports;
@@ -79,7 +79,7 @@ pub(crate) fn check(
     };
     let before: [Edge; 4] = [
         |it, _| check_settings(it, Subject::warning),
-        |it, _| ignored::diagnose(&it.settings.checks),
+        |it, _| health_codes::diagnose(&it.settings.checks),
         |it, _| schedules::diagnose(it),
         ceph::diagnose,
     ];
@@ -115,7 +115,7 @@ pub(crate) fn check_offline(
 ) -> Result<Completion, CommandError> {
     let checks = [
         check_settings(context, Subject::failed),
-        ignored::diagnose(&context.settings.checks),
+        health_codes::diagnose(&context.settings.checks),
         schedules::diagnose(context),
         mail::diagnose_offline(&context.settings),
     ];

@@ -49,10 +49,11 @@ enum Direction {
 }
 
 /// The keys that count in any other misspelt section.
-const MORE_ALERTS: [(&str, Direction); 11] = [
+const MORE_ALERTS: [(&str, Direction); 12] = [
     ("checks.capacity.warn_percent", Direction::Lower),
     ("checks.capacity.critical_percent", Direction::Lower),
     ("checks.health.level", Direction::AnyOther),
+    ("checks.health.report", Direction::AnyOther),
     ("checks.health.hold_passes", Direction::Lower),
     ("notify.remind_every", Direction::AnyOther),
     ("notify.blind_after", Direction::Shorter),

@@ -82,7 +82,7 @@ pub(crate) fn select_findings(
     let mut left_out = BTreeSet::new();
     for (code, check) in &health.checks {
         let is_wanted = health.is_wanted(code, |it| scope.ignore.contains(it));
-        let finding = others.select(code, check.clone(), scope.level);
+        let finding = others.select(code, check.clone(), scope.level_of(code));
         match finding.filter(|_| is_wanted) {
             Some(finding) => _ = problems.insert(code.clone(), finding),
             None => _ = left_out.insert(code.clone()),
@@ -111,6 +111,7 @@ mod tests {
         };
         let scope = HealthScope {
             level: HealthSeverity::Error,
+            report: BTreeSet::new(),
             ignore: BTreeSet::new(),
         };
         let (wrong, _) = select_findings(&health, &scope, &others);
