@@ -109,8 +109,9 @@
 //!      [`ProblemDetail`](monitor::problems::problem::ProblemDetail) or an
 //!      [`Effect`](monitor::effect::Effect). The compiler then reports the rules that must decide
 //!      about it. For an entity, these are in `entity.rs`, its own check, `checks/hold.rs`,
-//!      `checks/silenced.rs` and `triage/groups.rs`, and for one of capacity in `cluster.rs`.
-//!      Add it to `any_of!` and `Entity::from_key`, too. For an effect, they are in `effect.rs`.
+//!      `checks/silenced.rs`, `triage/groups.rs` and `triage/affected.rs`, and for one of capacity
+//!      in `cluster.rs`. Add it to `any_of!` and `Entity::from_key`, too. For an effect, they are
+//!      in `effect.rs`.
 //!   3. Find: produce its problem in [`monitor::checks`].
 //!   4. Say: it is treated like the others of its [`Kind`](triage::groups::Kind). For a new kind,
 //!      the compiler asks for its cause and steps in [`triage`], and for its title and line in

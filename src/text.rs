@@ -14,8 +14,8 @@ pub(crate) use self::machines::{
 };
 pub(crate) use self::names::{list_first, most_similar, natural_cmp};
 pub(crate) use self::safe::{
-    WHY_CHARS, escape_unsafe_json, is_safe_to_print, one_line, quote, sanitize_name, shell_quote,
-    shell_word, truncate,
+    WHY_CHARS, escape_unsafe_json, is_safe_to_print, one_line, quote, sanitize_long_name,
+    sanitize_name, shell_quote, shell_word, truncate,
 };
 pub(crate) use self::units::{
     count, format_bytes, format_clock_time, format_duration, format_duration_with,

@@ -9,7 +9,7 @@
 //! # Layers
 //! A module imports only modules that come later in this list. A test enforces that.
 //!
-//! 1. The result: `brief`.
+//! 1. The results: `brief` for people, and `affected` for programs.
 //! 2. Its parts: `causes`, `steps`, `evidence`, `notes`.
 //! 3. What a step consists of: `action`, `shell`.
 //! 4. What is to blame: `maintenance_mode`, `services`, `silences`, `suspects`, `disks`.
@@ -17,6 +17,7 @@
 //! 6. The input: `reader`, `groups`, `stages`.
 
 pub(crate) mod action;
+pub(crate) mod affected;
 pub(crate) mod agenda;
 pub(crate) mod brief;
 pub(crate) mod causes;

@@ -13,7 +13,7 @@ use crate::monitor::{Category, Topic};
 
 /// What a message means for the alert of one check.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct CheckEvent {
+pub(crate) struct CheckEvent {
     pub check: Category,
     pub incident: String,
     pub kind: MailKind,

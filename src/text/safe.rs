@@ -82,11 +82,16 @@ fn sanitize_and_cut(raw: &str, most_chars: usize) -> String {
     clean
 }
 
+/// Like [`sanitize_name`], for commands and programs, to which a cut name is of no use.
+pub(crate) fn sanitize_long_name(raw: &str) -> String {
+    // No unit of systemd and no host in the DNS has a longer name.
+    const LONG_NAME_CHARS: usize = 255;
+    sanitize_and_cut(raw, LONG_NAME_CHARS)
+}
+
 /// Returns a name from outside as one word of a command.
 pub(crate) fn shell_word(name: &str) -> String {
-    // A cut name makes its command fail. No unit of systemd has a longer one.
-    const WORD_CHARS: usize = 255;
-    shell_quote(&sanitize_and_cut(name, WORD_CHARS))
+    shell_quote(&sanitize_long_name(name))
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! How alerts leave: the queue, mail servers, the fallback command and webhooks.
 
+mod documents;
 mod graph;
 pub(crate) mod headers;
 mod name_server;

@@ -2,7 +2,6 @@
 
 use jiff::Timestamp;
 use serde::Serialize;
-use serde_json::{Value, json};
 
 use super::blocks::{Block, Content};
 use super::text;
@@ -12,7 +11,7 @@ use crate::monitor::Category;
 use crate::monitor::harm::Urgency;
 use crate::notify::check_events::CheckEvent;
 use crate::notify::queue::MailKind;
-use crate::text::sanitize_name;
+use crate::triage::affected::Affected;
 use crate::webhook::{Alert, Priority};
 
 #[derive(Debug, Clone, Serialize)]
@@ -64,7 +63,7 @@ pub struct WebhookMessage {
     pub pages: Vec<String>,
     /// What the message means for each check. The format `json` posts one document for each.
     #[serde(skip)]
-    pub events: Vec<CheckEvent>,
+    pub(crate) events: Vec<(CheckEvent, Affected)>,
 }
 
 impl WebhookMessage {
@@ -104,23 +103,6 @@ impl WebhookMessage {
             documents: self.documents(),
             now,
         }
-    }
-
-    /// Returns the documents in petanotify's own JSON format, which petanotify.toml(5) describes.
-    fn documents(&self) -> Vec<Value> {
-        let mut common = json!(self);
-        common["version"] = json!(1);
-        if self.events.is_empty() {
-            return vec![common];
-        }
-        let documents = self.events.iter().map(|event| {
-            let mut document = common.clone();
-            document["check"] = json!(event.check);
-            document["incident"] = json!(sanitize_name(&event.incident));
-            document["kind"] = json!(event.kind);
-            document
-        });
-        documents.collect()
     }
 }
 

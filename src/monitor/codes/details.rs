@@ -92,6 +92,34 @@ pub(crate) fn full_pool(line: &str) -> Option<&str> {
     Some(line.strip_prefix("pool '")?.rsplit_once("' ")?.0)
 }
 
+/// Reads "application not enabled on pool 'vms'" or "Pool vms has 8 placement groups". Unlike
+/// [`subjects::names`](super::subjects::names), keeps each name whole, and takes no word of a command
+/// such as `ceph osd pool application enable` for a name.
+pub(crate) fn pools(line: &str) -> Vec<&str> {
+    let quoted = line.split("pool '").skip(1);
+    let names: Vec<&str> = quoted
+        .filter_map(|rest| Some(rest.rsplit_once('\'')?.0))
+        .collect();
+    match line.split_once(' ') {
+        Some(("pool" | "Pool", rest)) if names.is_empty() => rest.split(' ').take(1).collect(),
+        _ => names,
+    }
+}
+
+/// Reads "host node2 (192.0.2.2) failed check", "osd.3 crashed on host node4 at 18:36" and the like.
+pub(crate) fn host(line: &str) -> Option<&str> {
+    let after = |words: &str| Some(line.split_once(words)?.1);
+    let rest = line
+        .strip_prefix("host ")
+        .or_else(|| line.strip_prefix("stray host "))
+        .or_else(|| after(" on host "))
+        .or_else(|| after(" to host "));
+    rest.and_then(|it| it.split([' ', ':', ',']).next())
+        .map(|it| it.trim_end_matches('.'))
+        .or_else(|| Some(FailedDaemon::parse(line)?.host))
+        .or_else(|| host_in_maintenance(line).filter(|it| !it.contains(' ')))
+}
+
 /// Reads "node3 is in maintenance".
 pub(crate) fn host_in_maintenance(line: &str) -> Option<&str> {
     Some(line.split_once(" is in maintenance")?.0)
@@ -138,5 +166,32 @@ impl<'a> FailedDaemon<'a> {
     /// Returns the type of the daemon and the rest of its name.
     pub(crate) fn kind_and_id(self) -> (&'a str, &'a str) {
         self.name.split_once('.').unwrap_or((self.name, ""))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pools_and_hosts_are_read_whole() {
+        for (line, expected) in [
+            ("pool 'it's full' is full (no space)", &["it's full"][..]),
+            ("2 pool(s) found: pool 'a', pool 'b'", &["a", "b"]),
+            ("Pool .mgr has 8 placement groups", &[".mgr"]),
+            ("use 'ceph osd pool application enable'", &[]),
+            ("1 pool(s) full", &[]),
+        ] {
+            assert_eq!(pools(line), expected, "{line}");
+        }
+        for (line, expected) in [
+            ("osd.3 crashed on host n4.lab at 18:36", Some("n4.lab")),
+            ("daemon grafana.n1 on n1 is in error state", Some("n1")),
+            ("n3 is in maintenance", Some("n3")),
+            ("1 host is in maintenance mode", None),
+            ("1 stray host(s) with 2 daemon(s)", None),
+        ] {
+            assert_eq!(host(line), expected, "{line}");
+        }
     }
 }

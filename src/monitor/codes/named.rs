@@ -42,6 +42,17 @@ pub(crate) fn is_of_full_osds(code: &str) -> bool {
     code.starts_with("OSD_") && code.ends_with("FULL")
 }
 
+/// Returns the code of a summary about full OSDs or pools, such as "2 nearfull osd(s)".
+pub(crate) fn of_fullness(summary: &str) -> &'static str {
+    match (summary.contains("osd"), summary.contains("nearfull")) {
+        (true, true) => OSD_NEARFULL,
+        (true, false) if summary.contains("backfillfull") => OSD_BACKFILLFULL,
+        (true, false) => OSD_FULL,
+        (false, true) => POOL_NEAR_FULL,
+        (false, false) => POOL_FULL,
+    }
+}
+
 pub(crate) fn is_of_flags(code: &str) -> bool {
     code.ends_with("_FLAGS")
 }

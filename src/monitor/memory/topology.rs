@@ -109,6 +109,24 @@ impl Topology {
         named.find_map(|(id, host)| (*id == osd).then_some(host))
     }
 
+    /// Returns the host of a daemon such as `mds.a`. By default, a monitor has the name of its host.
+    pub(crate) fn host_of_daemon(&self, daemon: &str) -> Option<&Name> {
+        let known = self.daemons.get(&Name::from(daemon)).map(|it| &it.host);
+        known.or_else(|| {
+            let monitor = Name::from(daemon.strip_prefix("mon.")?);
+            self.nodes_up
+                .get(&monitor)
+                .or(self.host_names.get(&monitor))
+        })
+    }
+
+    /// Reads the ids from the summary that [`Self::report_never_started`] writes.
+    pub(crate) fn never_started_in(summary: &str) -> impl Iterator<Item = OsdId> {
+        let (_, ids) = summary.split_once(": id ").unwrap_or_default();
+        ids.split(", ")
+            .filter_map(|it| it.split(' ').next()?.parse().ok().map(OsdId))
+    }
+
     /// Gives the ids that have never been up a health check of their own.
     pub(crate) fn report_never_started(&self, health: &mut Health) {
         if self.never_started.is_empty() {

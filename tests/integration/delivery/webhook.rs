@@ -326,7 +326,8 @@ fn json_format_has_the_fields_that_programs_need() {
     let document = service.take()[0].json();
     let names: Vec<&String> = document.as_object().unwrap().keys().collect();
     let expected = [
-        "check", "cluster", "incident", "kind", "severity", "subject", "text", "version",
+        "check", "cluster", "codes", "hosts", "incident", "kind", "osds", "pools", "severity",
+        "subject", "text", "thread", "urgency", "version",
     ];
     assert_eq!(names, expected);
     for (name, value) in [

@@ -1,0 +1,59 @@
+//! Writes the documents of the webhook format `json`, which petanotify.toml(5) describes.
+
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::webhook_message::WebhookMessage;
+use crate::mail::Notification;
+use crate::monitor::harm::Urgency;
+use crate::notify::check_events::CheckEvent;
+use crate::text::sanitize_name;
+use crate::triage::affected::Affected;
+
+#[derive(Serialize)]
+struct Document<'a> {
+    version: u32,
+    #[serde(flatten)]
+    message: &'a WebhookMessage,
+    urgency: Urgency,
+    thread: &'a str,
+    #[serde(flatten)]
+    affected: &'a Affected,
+}
+
+impl Notification<'_> {
+    pub(in crate::mail) fn document_events(&self) -> Vec<(CheckEvent, Affected)> {
+        let with_affected = |event: CheckEvent| {
+            let affected = Affected::of(&event, self.comparison(), &self.queued.subscription);
+            (event, affected)
+        };
+        self.check_events().into_iter().map(with_affected).collect()
+    }
+}
+
+impl WebhookMessage {
+    pub(super) fn documents(&self) -> Vec<Value> {
+        // A test or a report belongs to no incident, so it has no id that `ack` would accept.
+        if self.events.is_empty() {
+            return vec![self.document("", &Affected::default())];
+        }
+        let documents = self.events.iter().map(|(event, affected)| {
+            let mut document = self.document(&self.incident, affected);
+            document["check"] = json!(event.check);
+            document["incident"] = json!(sanitize_name(&event.incident));
+            document["kind"] = json!(event.kind);
+            document
+        });
+        documents.collect()
+    }
+
+    fn document(&self, thread: &str, affected: &Affected) -> Value {
+        json!(Document {
+            version: 1,
+            message: self,
+            urgency: self.urgency,
+            thread,
+            affected,
+        })
+    }
+}
