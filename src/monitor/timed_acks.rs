@@ -69,17 +69,20 @@ impl Cluster {
         })
     }
 
-    /// A harm keeps its end while one of the problems that were acknowledged with it does. So the
-    /// acknowledgement of one disk does not extend that of the outage.
+    /// A harm keeps its end while one of the problems that were acknowledged with it does, in any check.
+    /// So the acknowledgement of the disks does not extend that of the outage.
     fn takes_harms(&self, named: Named<'_>, limit: &AckLimit) -> bool {
-        limit.shares_a_kind_with(named.harms) && self.problems_under(limit).all(named.is_named)
+        let of_same_command = (self.ack_limits.iter())
+            .filter(|it| it.topic() == limit.topic() && it.until == limit.until);
+        let mut problems = of_same_command.flat_map(|it| self.problems_under(it));
+        limit.shares_a_kind_with(named.harms) && problems.all(named.is_named)
     }
 
     /// Records the end of an acknowledgement. Call it before the acknowledgement itself is made.
     /// `end` is `None` for one without an end, and for a withdrawal.
     pub(crate) fn limit_ack(&mut self, named: Named<'_>, end: Option<(&Ack, Timestamp)>) {
         let (category, until) = (named.category, end.map(|(_, time)| time));
-        let mut limits = std::mem::take(&mut self.ack_limits);
+        let mut limits = self.ack_limits.clone();
         let is_extended = |entity: &Entity| {
             (limits.iter()).any(|it| it.ends_before(until) && it.has_problem(entity))
         };

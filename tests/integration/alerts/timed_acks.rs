@@ -113,13 +113,17 @@ fn old_lost_group_stays_acknowledged_after_a_larger_outage_of_its_pool() {
 }
 
 #[test]
-fn acknowledgement_of_one_disk_does_not_extend_that_of_the_outage() {
-    let mut crew = Crew::of(&[OPS]);
-    crew.play(1..=3, stop_osds(&[0, 2, 4], Stop::Ended));
-    crew.run("ack --for 1h");
-    crew.run("ack osd.2 --why ordered");
-    crew.wait([4, 62, 64, 65]);
-    assert_eq!(crew.rung(OPS, 4..), [64]);
+fn acknowledgement_of_disks_does_not_extend_that_of_the_outage() {
+    for disks in [&[2][..], &[0, 2, 4]] {
+        let mut crew = Crew::of(&[OPS]);
+        crew.play(1..=3, stop_osds(&[0, 2, 4], Stop::Ended));
+        crew.run("ack --for 1h");
+        for id in disks {
+            crew.run(&format!("ack osd.{id} --why ordered"));
+        }
+        crew.wait([4, 62, 64, 65]);
+        assert_eq!(crew.rung(OPS, 4..), [64], "{disks:?}");
+    }
 }
 
 #[test]
