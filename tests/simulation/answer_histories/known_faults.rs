@@ -39,14 +39,15 @@ pub(super) const IN_HISTORIES: KnownFaults = &[
 
 /// Faults of petanotify.
 pub(super) const IN_RESTLESS_HISTORIES: KnownFaults = &[
+    // The mail after a silent update marks what is new since the mail before that update.
+    (35, "a mail calls known what is new", 1),
+    (212, "a mail calls known what is new", 1),
     // A silenced OSD fails again, and an urgent mail is repeated.
     (298, "a mail has only what is silenced or acknowledged", 7),
     // An OSD that failed before its node has the node's time.
     (343, "not its own begin (Osd)", 25),
     // A new recipient's first mail, about acknowledged harms, is calm and no urgent one follows.
     (390, "promise 1: no urgent mail says Hanging", 1),
-    // A mail waits for a server that refuses it, and is dropped when a colleague acknowledges.
-    (390, "promise 1: no urgent mail says NoMonitor", 2),
     // A hang returns after "no longer critical", and joins the thread of a node that is down.
     (421, OTHER_THREAD, 1),
     // A problem returns in the pass that first reports another, and both get a new thread.

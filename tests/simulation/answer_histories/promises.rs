@@ -54,6 +54,7 @@ struct Letter {
     is_requested: bool,
     is_unconfirmed: bool,
     is_update: bool,
+    is_takeover: bool,
 }
 
 impl Letter {
@@ -94,6 +95,7 @@ impl Letter {
                 || (mail.kind == MailKind::Reminder && moment.settings.remind_every.is_some()),
             is_unconfirmed: mail.is_unconfirmed,
             is_update: mail.is_update,
+            is_takeover: mail.is_takeover,
             has_solved: mail.text.details.iter().any(|it| it == "Solved:"),
         }
     }
@@ -167,8 +169,9 @@ pub(super) struct Mailbox<'a> {
     down: BTreeMap<Thing, Run>,
     /// For how many minutes the passes have found nothing wrong.
     calm_for: Minute,
-    last_takeover: Option<Minute>,
     has_seen_ack: bool,
+    /// When an acknowledgement last ran out, and the first pass after that.
+    expiry: Option<(Minute, Minute)>,
     /// Set if a pass was killed during a mail since the last one arrived.
     pub may_miss_mail: bool,
 }
@@ -181,8 +184,8 @@ impl<'a> Mailbox<'a> {
             stops: BTreeMap::new(),
             down: BTreeMap::new(),
             calm_for: 0,
-            last_takeover: None,
             has_seen_ack: false,
+            expiry: None,
             may_miss_mail: false,
         }
     }
@@ -213,15 +216,12 @@ impl<'a> Mailbox<'a> {
             self.judge_acknowledgement(mail, moment),
             self.judge_waking(mail, &letter, moment.world.last_ack),
         ];
-        self.last_takeover = self
-            .last_takeover
-            .max((mail.is_takeover && !mail.is_unconfirmed).then_some(letter.at));
         self.may_miss_mail = false;
         self.letters.push(letter);
         verdicts
     }
 
-    /// Only what is urgent is repeated or wakes a second person, and each takeover is told once.
+    /// Only what is urgent is repeated or wakes a second person, and each thread tells a takeover once.
     fn judge_waking(
         &self,
         mail: &Mail,
@@ -240,7 +240,9 @@ impl<'a> Mailbox<'a> {
             "on call: woken for what can wait",
             &mail.subject,
         )?;
-        let is_told = self.last_takeover >= last_ack && self.last_takeover != Some(letter.at);
+        let mut thread = self.letters.iter().filter(|it| it.topic == letter.topic);
+        let is_told =
+            thread.any(|it| it.is_takeover && !it.is_unconfirmed && Some(it.at) >= last_ack);
         ensure(
             !(mail.is_takeover && is_told),
             "on call: a takeover is told twice",
@@ -255,7 +257,7 @@ impl<'a> Mailbox<'a> {
         // Other kinds may be implied by a harm that was acknowledged, and so may a quick return.
         let is_new = |since: Minute| last_ack.is_none_or(|it| since > it + NAMED_WITHIN);
         // "At the end of an acknowledgement, repeats and escalation begin anew."
-        let since_expiry = moment.world.last_expiry.map_or(Minute::MAX, |it| now - it);
+        let since_expiry = self.expiry.map_or(Minute::MAX, |(_, seen)| now - seen);
         let mut unanswered = self.stops.iter().filter(|(stop, (since, _))| {
             is_new(*since)
                 && !moment.are_all_stops_acknowledged()
@@ -412,6 +414,10 @@ impl<'a> Mailbox<'a> {
         } else {
             self.calm_for + moment.settings.interval
         };
+        let known = self
+            .expiry
+            .filter(|(end, _)| Some(*end) == world.last_expiry);
+        self.expiry = known.or(world.last_expiry.map(|end| (end, now)));
         // On duty or not, a recipient hears of the end of what they were told.
         if self.recipient.duty.is_some() {
             return Vec::from_iter(self.judge_end(moment).err());
@@ -648,7 +654,7 @@ impl<'a> Mailbox<'a> {
             && self
                 .letters
                 .last()
-                .is_some_and(|it| it.is_urgent && it.at < now);
+                .is_some_and(|it| it.is_urgent && !it.is_takeover && it.at < now);
         if is_due && !self.has_seen_ack {
             return self.fault("on call: a takeover is not told", "acknowledged");
         }

@@ -36,6 +36,10 @@ pub(super) struct Rota<'a> {
     members: Vec<Member<'a>>,
     /// In how many passes in a row clients were stopped, and that was not acknowledged or silenced.
     open_passes: Minute,
+    /// Set if an acknowledgement covered all that stopped clients in the last pass.
+    was_acknowledged: bool,
+    /// When such an acknowledgement last ran out.
+    expiry: Option<Minute>,
 }
 
 impl<'a> Rota<'a> {
@@ -49,6 +53,8 @@ impl<'a> Rota<'a> {
         Rota {
             members: members.collect(),
             open_passes: 0,
+            was_acknowledged: false,
+            expiry: None,
         }
     }
 
@@ -79,15 +85,18 @@ impl<'a> Rota<'a> {
                 member.unreached = Some(now);
             }
         }
-        let is_open = !moment.truth.visible_stops().is_empty()
-            && world.last_ack.is_none()
-            && !moment.is_harm_silenced();
+        let is_stopped = !moment.truth.visible_stops().is_empty();
+        if self.was_acknowledged && world.last_ack.is_none() {
+            self.expiry = world.last_expiry;
+        }
+        self.was_acknowledged = is_stopped && moment.are_all_stops_acknowledged();
+        let is_open = is_stopped && world.last_ack.is_none() && !moment.is_harm_silenced();
         self.open_passes = if is_open { self.open_passes + 1 } else { 0 };
         let Some(first) = (self.members.iter()).find(|it| is_on_duty(it.recipient, now)) else {
             return Ok(());
         };
         // Both a handover and the end of an acknowledgement ring anew.
-        let renewed = world.last_expiry.max(Some(last_handover(now)));
+        let renewed = self.expiry.max(Some(last_handover(now)));
         let is_kept = if first.unreached == Some(now) {
             let has_waited = self.open_passes >= URGENT_BY + OTHERS_RING_WITHIN
                 && Some(now - OTHERS_RING_WITHIN) >= renewed;

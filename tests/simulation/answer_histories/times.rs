@@ -247,7 +247,11 @@ impl TimeJudge<'_> {
     /// The first part must have the end of an earlier failure, and the second the begin of this one.
     fn judge_down_again(&self, past: &str, since: &str) -> Result<(), Fault> {
         things_in(past).into_iter().try_for_each(|thing| {
-            self.judge_end(self.reportable_spells(thing), past)
+            let (all, reportable) = (self.ledger.spells(thing), self.reportable_spells(thing));
+            // A silence makes a failure unreportable, but its end may still be the one that is named.
+            let mut later = (reportable.len()..all.len()).map(|number| &all[..number]);
+            let named = later.find(|it| self.judge_end(it, past).is_ok());
+            self.judge_end(named.unwrap_or(reportable), past)
                 .and_then(|()| self.judge_since(thing, since, &(-GROUPING..=GROUPING)))
                 .map_err(|kind| Fault::new(&format!("down again: {kind}"), past))
         })
