@@ -3,7 +3,7 @@
 use petanotify::facts::Stop;
 use serde_json::json;
 
-use super::crew::{Crew, OPS, Recipient};
+use super::crew::{Crew, MORNING, OPS, Recipient};
 use super::site::{World, assert_says, start_osds, stop_osds, take_file_system_offline};
 use crate::support::cluster::Cluster;
 
@@ -96,6 +96,43 @@ fn person_off_duty_rings_if_the_one_on_duty_cannot_be_reached() {
     relay.refuse("alice@example.org", "550 5.1.1 no such user");
     crew.play(1..=4, take_file_system_offline);
     assert_eq!(crew.rung(BOB, ..).len(), 1);
+}
+
+#[test]
+fn person_off_duty_gets_what_can_wait_only_if_it_stays_undeliverable() {
+    let mut crew = Crew::of(&[ALICE, BOB]);
+    let relay = &crew.site.cluster.relay;
+    relay.refuse("alice@example.org", "550 5.1.1 no such user");
+    crew.play([1, 2, 3, 10, 29, 33, 34], stop_osds(&[4], Stop::Ended));
+    assert!(crew.told(BOB, ..33).is_empty());
+    assert_says(&crew.text(BOB, 33..), &["osd.4"], &[]);
+    assert!(crew.rung(BOB, ..).is_empty());
+}
+
+#[test]
+fn person_off_duty_rings_only_for_a_check_that_nobody_on_duty_has() {
+    let alice = ("alice", "duty = \"00:00-02:00\"\nchecks = [\"osds\"]");
+    let mut crew = Crew::of(&[alice, BOB]);
+    crew.play([1, 2, 3], stop_osds(&[4], Stop::Ended));
+    crew.play([30, 31, 32], take_file_system_offline);
+    assert_eq!(crew.told(BOB, ..), [31]);
+    assert_eq!(crew.rung(BOB, ..), [31]);
+}
+
+#[test]
+fn handover_keeps_the_mail_of_the_morning_about_what_is_over() {
+    let alice = (
+        "alice",
+        "duty = \"00:00-02:00\"\nquiet_hours = \"01:00-07:00\"",
+    );
+    let mut crew = Crew::of(&[alice, BOB]);
+    crew.play([1, 2], stop_osds(&[0], Stop::Ended));
+    crew.run("ack osd.0");
+    crew.play([70, 71, 85], stop_osds(&[1], Stop::Ended));
+    crew.play([90, 95, 110], start_osds(&[1]));
+    crew.wait([HANDOVER, HANDOVER + 1, MORNING, MORNING + 1, MORNING + 70]);
+    assert_eq!(crew.told(alice, 60..), [MORNING]);
+    assert_says(&crew.text(alice, 60..), &["osd.1"], &[]);
 }
 
 #[test]
