@@ -92,6 +92,8 @@ impl Cluster {
             .map(|(entity, _)| entity.key())
             .collect();
         let mut earlier_harms = self.acknowledged_harms();
+        // The new end must also cover what has shrunk or cannot be seen, or that would never end.
+        let mut harms: Vec<_> = named.harms.iter().collect();
         let incident = self
             .topic(category.topic())
             .and_then(|it| it.incident.as_ref());
@@ -100,6 +102,7 @@ impl Cluster {
             if limit.ends_before(until) && self.takes_harms(named, limit) {
                 let (taken, left): (Vec<_>, Vec<_>) =
                     (limit.harms.iter()).partition(|(kind, _)| named.harms.get(*kind).is_some());
+                harms.extend(taken.iter().cloned());
                 earlier_harms = earlier_harms.rolled_back(&taken.into(), &limit.earlier_harms);
                 limit.harms = left.into();
             }
@@ -110,14 +113,13 @@ impl Cluster {
                 }
             }
         }
-        let harms = (named.harms.iter()).filter(|(kind, it)| !earlier_harms.contains(*kind, it));
-        let harms = harms.collect();
+        harms.retain(|(kind, it)| !earlier_harms.contains(*kind, it));
         limits.extend(end.map(|(ack, time)| AckLimit {
             category,
             ack: ack.clone(),
             until: time,
             problems,
-            harms,
+            harms: harms.into_iter().collect(),
             earlier_harms,
             earlier_ack,
             ended: None,

@@ -79,6 +79,17 @@ fn further_acknowledgement_extends_and_never_shortens() {
 }
 
 #[test]
+fn extension_without_a_manager_holds_until_its_own_end() {
+    let mut crew = Crew::of(&[OPS]);
+    crew.play(1..=3, stop_osds(&[0, 2, 4], Stop::Ended));
+    crew.run("ack --for 30m");
+    crew.play([4, 5, 10, 15, 20], |it| it.cluster.has_manager = false);
+    crew.run("ack --for 1h");
+    crew.wait([21, 32, 34, 35, 60, 79, 81, 82]);
+    assert_eq!(crew.rung(OPS, 21..), [81]);
+}
+
+#[test]
 fn short_acknowledgement_does_not_cut_one_without_an_end() {
     let mut crew = outage(&[OPS]);
     crew.run("ack");
