@@ -22,7 +22,13 @@ class Row(NamedTuple):
     reason: str
 
 
-INTENDED = []
+BACK = "The backstop rings for a harm that is back after a pause."
+
+INTENDED = [
+    Row(r"extra: \S+ gets the urgent alert «[^»]*» after «MDS_ALL_DOWN [^»]*» began again ", 6, BACK),
+    Row(r"flood: \S+ gets 1 repeats, such as «[^»]*» \[[^]]*MDS_ALL_DOWN ", 3, BACK),
+    Row(r"extra: pager gets the all-clear «[^»]*» after «MDS_ALL_DOWN ", 1, "The backstop's page is resolved too."),
+]
 
 # For test_settings.py. The count is that of its files.
 INTENDED_SETTINGS = []
