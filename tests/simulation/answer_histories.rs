@@ -109,7 +109,7 @@ fn assert_only_rare_known_faults(series: &Series, stories: &[(u64, BTreeSet<Stri
     let pinned_seeds = (0..SOAK_SEEDS.end)
         .filter(|it| series.is_pinned(*it))
         .count();
-    let known = known_faults::kinds();
+    let known = known_faults::kinds(series.product_faults);
     let mut found: BTreeMap<&str, usize> = BTreeMap::new();
     for kind in faulty.iter().flat_map(|(_, kinds)| kinds) {
         *found.entry(kind).or_default() += 1;
@@ -209,7 +209,7 @@ fn rota_leaves_no_outage_unattended() {
         default_seeds: 100,
         draw: Story::draw_with_rota,
         product_faults: known_faults::IN_HISTORIES_WITH_ROTA,
-        judge_errors: &[],
+        judge_errors: known_faults::JUDGE_ERRORS_WITH_ROTA,
         must_settle: false,
     });
 }

@@ -9,6 +9,8 @@ use std::collections::BTreeSet;
 pub(super) type KnownFaults = &'static [(u64, &'static str, usize)];
 
 const QUIET_HOURS: &str = "a mail breaks the quiet hours";
+const FLOOD: &str = "promise 5: a flood";
+const NOTHING: &str = "a mail reports nothing";
 const OTHER_THREAD: &str = "promise 5: what is back begins another thread";
 const UNREADABLE: &str = "this test cannot read the line";
 
@@ -34,7 +36,7 @@ pub(super) const IN_HISTORIES: KnownFaults = &[
     (506, QUIET_HOURS, 1),
     // An OSD fails beside an acknowledged harm, and the mail to a recipient of critical alerts
     // leaves it out.
-    (535, "a mail reports nothing", 1),
+    (535, NOTHING, 1),
 ];
 
 /// Faults of petanotify.
@@ -59,19 +61,52 @@ pub(super) const IN_RESTLESS_HISTORIES: KnownFaults = &[
 ];
 
 /// Faults of petanotify.
-pub(super) const IN_HISTORIES_WITH_ROTA: KnownFaults = &[];
+pub(super) const IN_HISTORIES_WITH_ROTA: KnownFaults = &[
+    // Failures in both topics, takeovers and the ends of short acknowledgements come within an hour,
+    // and each gets its mail.
+    (33, FLOOD, 1),
+    (89, FLOOD, 1),
+    (200, FLOOD, 1),
+    (311, FLOOD, 9),
+    (598, FLOOD, 1),
+    // A further harm shows just after the acknowledgement, and the second person hears of neither.
+    (233, "on call: a takeover is not told", 1),
+    // Back on duty, a recipient gets a failure from the time off duty without the mark "new".
+    (245, "a mail calls known what is new", 1),
+    // Only the urgency of an acknowledged outage has changed.
+    (295, NOTHING, 2),
+    // Back on duty, a recipient gets a mail that differs only in the state of the recovery.
+    (346, NOTHING, 1),
+    // The last mail names an acknowledged harm of the other topic, whose end this reader does not get.
+    (380, "left with Alarm: urgency", 75),
+    (404, "left with Alarm: urgency", 55),
+    (552, "left with Alarm: urgency", 19),
+    // A file system fails in a paused cluster, and counts as part of that acknowledged harm.
+    (450, "a mail calls known what nobody has acknowledged", 2),
+    // As in the histories without a rota.
+    (452, UNREADABLE, 27),
+    (506, QUIET_HOURS, 1),
+    (535, NOTHING, 1),
+];
+
+pub(super) const JUDGE_ERRORS_WITH_ROTA: KnownFaults = &[
+    // As in the histories without a rota.
+    (205, "not its own begin (NearlyFull)", 5),
+    (205, "not its own duration (Full)", 3),
+    (512, "not its own begin (NearlyFull)", 1),
+    (512, "not its own end (Full)", 1),
+    // The news is that somebody has taken over.
+    (387, NOTHING, 2),
+    // The thread began with another failure, while this reader was off duty.
+    (586, OTHER_THREAD, 1),
+];
 
 /// The kinds that only have to stay rare with new seeds. Only its seed excuses a missing urgent
 /// mail, and an unreadable line could be any fault.
-pub(super) fn kinds() -> BTreeSet<&'static str> {
-    let all = [
-        JUDGE_ERRORS,
-        IN_HISTORIES,
-        IN_RESTLESS_HISTORIES,
-        IN_HISTORIES_WITH_ROTA,
-    ]
-    .into_iter()
-    .flatten();
+pub(super) fn kinds(of_series: KnownFaults) -> BTreeSet<&'static str> {
+    let all = [JUDGE_ERRORS, IN_HISTORIES, IN_RESTLESS_HISTORIES, of_series]
+        .into_iter()
+        .flatten();
     let kinds = all.map(|(_, kind, _)| *kind);
     kinds
         .filter(|kind| !kind.starts_with("promise 1") && *kind != UNREADABLE)

@@ -156,7 +156,7 @@ impl News<'_> {
     fn is_called_again(&self) -> bool {
         let handover = (self.known.recipient.duty.is_some()).then(|| last_handover(self.mail.at));
         let renewed = self.moment.world.last_expiry.max(handover);
-        self.mail.is_call && renewed > self.last().map(|it| it.at)
+        self.mail.rings() && renewed > self.last().map(|it| it.at)
     }
 
     fn is_repeat_due(&self) -> bool {

@@ -36,10 +36,9 @@ pub(super) struct Rota<'a> {
     members: Vec<Member<'a>>,
     /// In how many passes in a row clients were stopped, and that was not acknowledged or silenced.
     open_passes: Minute,
-    /// Set if an acknowledgement covered all that stopped clients in the last pass.
-    was_acknowledged: bool,
-    /// When such an acknowledgement last ran out.
-    expiry: Option<Minute>,
+    last_pass: Minute,
+    /// The last acknowledgement that covered all that stopped clients.
+    covering_ack: Option<Minute>,
 }
 
 impl<'a> Rota<'a> {
@@ -53,8 +52,8 @@ impl<'a> Rota<'a> {
         Rota {
             members: members.collect(),
             open_passes: 0,
-            was_acknowledged: false,
-            expiry: None,
+            last_pass: 0,
+            covering_ack: None,
         }
     }
 
@@ -86,17 +85,23 @@ impl<'a> Rota<'a> {
             }
         }
         let is_stopped = !moment.truth.visible_stops().is_empty();
-        if self.was_acknowledged && world.last_ack.is_none() {
-            self.expiry = world.last_expiry;
+        if is_stopped && moment.are_all_stops_acknowledged() {
+            self.covering_ack = world.last_ack;
         }
-        self.was_acknowledged = is_stopped && moment.are_all_stops_acknowledged();
+        let was_timer_stopped = now - self.last_pass > moment.settings.interval;
+        self.last_pass = now;
         let is_open = is_stopped && world.last_ack.is_none() && !moment.is_harm_silenced();
-        self.open_passes = if is_open { self.open_passes + 1 } else { 0 };
+        self.open_passes = if is_open && !was_timer_stopped {
+            self.open_passes + 1
+        } else {
+            0
+        };
         let Some(first) = (self.members.iter()).find(|it| is_on_duty(it.recipient, now)) else {
             return Ok(());
         };
-        // Both a handover and the end of an acknowledgement ring anew.
-        let renewed = self.expiry.max(Some(last_handover(now)));
+        // A handover rings anew. So does the end of an acknowledgement, unless something has rung
+        // since it was made.
+        let renewed = self.covering_ack.max(Some(last_handover(now)));
         let is_kept = if first.unreached == Some(now) {
             let has_waited = self.open_passes >= URGENT_BY + OTHERS_RING_WITHIN
                 && Some(now - OTHERS_RING_WITHIN) >= renewed;
