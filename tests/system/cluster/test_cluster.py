@@ -477,7 +477,7 @@ class QuietScenarios(Scenario):
         command = re.search(r"petanotify (ack .*)", self.text(woken, "oncall"))[1]
         self.assertEqual(self.petanotify.run(*shlex.split(command)).status, 0)
         self.check()
-        self.assertIn("on my way", self.text(self.expect_mails(".*has taken over.*")))
+        self.assertIn("rings again", " ".join(self.text(self.expect_mails(".*has taken over.*")).split()))
         for _ in range(5):
             self.check_quiet()
         self.ceph.command("osd", "unpause")
