@@ -96,7 +96,7 @@
 //!
 //! [`notify::news`] finds each difference between the recipient's last mail and this pass, and the
 //! table in [`notify::deadlines`] gives it a deadline. [`monitor::timing`] has the durations of
-//! these rules. Behind them stands the backstop in [`notify::untold`], for blocked clients that no
+//! these rules. Behind them stands the backstop in `notify::untold`, for blocked clients that no
 //! mail has reported. Time limits and retention periods are beside the code that uses them.
 //!
 //! # How to add something
