@@ -16,7 +16,7 @@
 //!    nodes, the pass ends here.
 //! 3. [`pass::observe`] asks Ceph and Consul through [`clients::ceph`] and [`clients::consul`], and
 //!    returns [`facts`]. [`pass::errands`] has the questions that are asked only now and then.
-//!    [`pass::nfs`] calls cephadm's NFS services.
+//!    [`pass::calls`] calls cephadm's NFS services and the virtual addresses of S3.
 //!    Last, `mark_dead_osds_down` in `pass/liveness.rs` corrects the answers for dead OSDs that Ceph
 //!    still shows as up.
 //! 4. [`pass::evaluate`] has these steps. The state is saved after them, before the first mail is sent.
@@ -129,7 +129,7 @@
 //!   map. A test then asks for its texts in `gateways` and `clients-no-gateway`. Add its commands in
 //!   `triage/steps/daemons.rs`. An earlier release forgets all of `Cluster::gateways` if that has a
 //!   kind that it does not know, so store the new one in a field of its own, as
-//!   [`monitor::memory::nfs`] does.
+//!   [`monitor::memory::called`] does.
 //! * **A step**: Add an [`Action`](triage::action::Action), the rule that chooses it in
 //!   `triage/steps/`, its arm in [`wording::steps`], and its text in each catalog. A new command is a
 //!   [`Command`](triage::shell::Command); `UPDATE_GOLDEN=1 cargo test --lib triage` lists it.

@@ -3,6 +3,7 @@
 
 pub mod answer;
 mod budget;
+pub(crate) mod calls;
 mod cli;
 pub(crate) mod disks;
 mod error;
@@ -12,6 +13,7 @@ pub(crate) mod greeting;
 mod helper;
 pub(crate) mod librados;
 pub(crate) mod nfs;
+pub(crate) mod orchestrator;
 pub(crate) mod osd_reports;
 mod question;
 pub(crate) mod quotas;

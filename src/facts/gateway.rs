@@ -3,6 +3,8 @@
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantArray};
 
+use super::ServiceProtocol;
+
 #[derive(
     Debug,
     Clone,
@@ -25,6 +27,8 @@ pub enum GatewayKind {
     RgwNfs,
     /// A server or ingress of one of cephadm's NFS services, which petanotify calls itself.
     Nfs,
+    /// A virtual address in front of S3 gateways, which petanotify calls itself.
+    RgwIngress,
     Iscsi,
     Nvmeof,
     RbdMirror,
@@ -37,7 +41,12 @@ impl GatewayKind {
     }
 
     pub(crate) fn in_service_map() -> impl Iterator<Item = GatewayKind> {
-        Self::all().filter(|kind| *kind != Self::Nfs)
+        Self::all().filter(|kind| kind.protocol().is_none())
+    }
+
+    /// Returns `None` unless petanotify calls gateways of this kind itself.
+    pub(crate) fn protocol(self) -> Option<ServiceProtocol> {
+        (ServiceProtocol::ALL.into_iter()).find(|it| it.gateway_kind() == self)
     }
 
     /// Returns the kind under which a harm is stored. Release 1.9 forgets all acknowledgements if one
@@ -59,14 +68,19 @@ impl GatewayKind {
         match name {
             "tcmu-runner" => Some(GatewayKind::Iscsi),
             "nfs" | "nfs-ganesha" => Some(GatewayKind::RgwNfs),
-            _ => Self::all().find(|kind| kind.as_str() == name),
+            _ => Self::in_service_map().find(|kind| kind.as_str() == name),
         }
     }
 
     /// Returns `false` for daemons that copy data to another cluster.
     pub(crate) fn serves_clients(self) -> bool {
         match self {
-            Self::Rgw | Self::RgwNfs | Self::Nfs | Self::Iscsi | Self::Nvmeof => true,
+            Self::Rgw
+            | Self::RgwNfs
+            | Self::Nfs
+            | Self::RgwIngress
+            | Self::Iscsi
+            | Self::Nvmeof => true,
             Self::RbdMirror | Self::CephfsMirror => false,
         }
     }

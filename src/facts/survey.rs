@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{CrushMap, Health, Iscsi, Membership, NfsCalls, OsdId, OsdMap, PlacementGroup};
+use super::{Calls, CrushMap, Health, Iscsi, Membership, OsdId, OsdMap, PlacementGroup};
 
 /// `None` means that a question was not asked, or that `errors` says why it has no answer.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -36,9 +36,9 @@ pub struct Survey {
     /// The servers that Consul's quorum counts. One that has just returned is none at first.
     pub consul_voters: Option<usize>,
     pub iscsi: Option<Iscsi>,
-    pub nfs: NfsCalls,
-    /// Set if the settings ignore gateways. `nfs` then has only Ceph's list.
-    pub is_nfs_ignored: bool,
+    pub calls: Calls,
+    /// Set if the settings ignore gateways. `calls` then has only Ceph's lists.
+    pub are_gateways_ignored: bool,
     /// OSDs that Ceph shows as up, but that have neither reported nor greeted. Only for `ok-to-stop`.
     pub silent_osds: Vec<OsdId>,
     /// Set if the figures may be frozen, because no OSD has reported lately. Only for `ok-to-stop`.
@@ -86,6 +86,8 @@ pub enum Part {
     Gateways,
     /// cephadm's NFS services.
     Nfs,
+    /// cephadm's ingress in front of NFS or S3.
+    Ingress,
     Consul,
     Iscsi,
     Wear,

@@ -384,8 +384,8 @@ impl<'a> Situation<'a> {
         self,
         kind: GatewayKind,
     ) -> Vec<(&'a Gateway, Option<jiff::Timestamp>)> {
-        if kind == GatewayKind::Nfs {
-            let missing = self.cluster.nfs.missing();
+        if let Some(protocol) = kind.protocol() {
+            let missing = self.cluster.called(protocol).missing();
             return missing
                 .map(|it| (&it.gateway, Some(it.silent_since())))
                 .collect();
@@ -398,8 +398,8 @@ impl<'a> Situation<'a> {
 
     /// While some zones have no gateway at all, returns only the gateways of these zones.
     pub(crate) fn missing_gateways(self, kind: GatewayKind) -> Vec<&'a Gateway> {
-        if kind == GatewayKind::Nfs {
-            let services = self.cluster.nfs.leading_problems();
+        if let Some(protocol) = kind.protocol() {
+            let services = self.cluster.called(protocol).leading_problems();
             return services
                 .flat_map(|(_, it)| &it.missing)
                 .map(|it| &it.gateway)

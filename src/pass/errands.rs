@@ -108,7 +108,7 @@ impl Errand {
     }
 }
 
-/// Asks Ceph how the cluster is built, and calls its NFS servers.
+/// Asks Ceph how the cluster is built, and calls its NFS servers and virtual addresses.
 pub(super) fn survey_ceph(
     context: &Context,
     session: &Session,
@@ -116,7 +116,7 @@ pub(super) fn survey_ceph(
 ) -> anyhow::Result<Survey> {
     let begin = Instant::now();
     let mut found = survey::ask(session, limit)?;
-    super::nfs::add_to_survey(
+    super::calls::add_to_survey(
         context,
         session,
         &mut found,

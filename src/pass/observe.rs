@@ -6,10 +6,10 @@ use std::sync::Arc;
 use std::thread::{self, JoinHandle, ScopedJoinHandle};
 use std::time::{Duration, Instant};
 
+use super::calls::call_services;
 use super::errands::{self, Errand, Found};
 use super::import;
 use super::liveness::find_dead_osds;
-use super::nfs::call_services;
 use super::settle::settle;
 use super::time_budget::second_round_budget;
 use crate::clients::ceph::{self, Answers, Session, Wanted, evidence, quotas};
@@ -171,12 +171,12 @@ pub(crate) fn observe(
             second_round_budget(begin.elapsed()),
         );
         (observed.inquiry, observed.evidence) = inquire(context, session, before, &answers, begin);
-        let (known, budget) = (before.nfs.list(), second_round_budget(begin.elapsed()));
-        if let Some((calls, error)) = call_services(context, session, &answers, known, budget) {
-            error
-                .iter()
-                .for_each(|it| context.log.info(format_args!("{it:#}")));
-            observed.nfs = Some(calls);
+        let budget = second_round_budget(begin.elapsed());
+        if let Some((calls, errors)) = call_services(context, session, &answers, before, budget) {
+            for (_, error) in errors {
+                context.log.info(format_args!("{error:#}"));
+            }
+            observed.calls = Some(calls);
         }
         for found in errands.and_then(|it| it.join().ok()).unwrap_or_default() {
             match found {

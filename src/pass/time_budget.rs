@@ -8,13 +8,13 @@
 //! | Ceph's figures after a failure or restart, errands, and quotas | 15 s, if the pass has that left | [`second_round_budget`] |
 //! | the counters of OSDs, their addresses, and their greetings | 32 s, if the pass has that left | [`second_round_budget`] |
 //! | further questions about what is wrong | 7 s, if the pass has that left | [`second_round_budget`] |
-//! | questions about NFS services | 15 s, if the pass has that left | [`second_round_budget`] |
-//! | calls to NFS services | 2 s | `CALL_TIME` in [`nfs`](crate::clients::ceph::nfs) |
+//! | questions to cephadm | 20 s, if the pass has that left | [`second_round_budget`] |
+//! | calls to NFS services and virtual addresses | 5 s | `S3_CALL_TIME` in [`calls`](crate::clients::ceph::calls) |
 //! | waiting for a Ceph command that was killed | 2 s | [`REAP_TIMEOUT`] |
 //! | mail, through all servers and the fallback together | 10 s | [`MIN_MAIL_TIME`] |
 //! | testing servers, the heartbeat, and renewing their addresses | the rest | [`PASS_TIME`] |
 //!
-//! Without the five lines that take only what is left, that is 54 s, so the pass ends within
+//! Without the five lines that take only what is left, that is 57 s, so the pass ends within
 //! [`PASS_TIME`]. It takes longer only to wait for the answer to a mail that may have arrived, by
 //! up to [`MAX_CONFIRMATION_WAIT`].
 //!

@@ -114,6 +114,7 @@ pub(super) fn name_part(part: Part) -> &'static str {
         Part::MetadataServers => "metadata servers",
         Part::Gateways => "gateways",
         Part::Nfs => "NFS services",
+        Part::Ingress => "ingress services",
         Part::Consul => "Consul",
         Part::Iscsi => "iSCSI paths",
         Part::Wear => "the wear of SSDs",

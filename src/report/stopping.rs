@@ -79,20 +79,20 @@ pub(crate) fn render(
         }
         text.push('\n');
     }
-    if verdict.passing.iter().any(stops_nfs) {
+    if (verdict.passing.iter()).any(|it| stops(it, Part::Nfs) || stops(it, Part::Ingress)) {
         text += "First bring back the service's other servers, or wait for them:\n";
         for caution in verdict.cautions.iter().filter(|it| it.code.0 == GATEWAYS) {
             text += &style.wrap_beside("  ", &one_line(&caution.summary));
         }
     }
-    if verdict.obstacles().any(stops_nfs) {
+    if verdict.obstacles().any(|it| stops(it, Part::Nfs)) {
         text += &style.wrap_beside("", ACCEPT_NFS_PAUSE);
     }
     text
 }
 
-fn stops_nfs(obstacle: &StopObstacle) -> bool {
-    matches!(obstacle, StopObstacle::ServiceStops(it) if it.kind.part_of(&it.subject) == Part::Nfs)
+fn stops(obstacle: &StopObstacle, part: Part) -> bool {
+    matches!(obstacle, StopObstacle::ServiceStops(it) if it.kind.part_of(&it.subject) == part)
 }
 
 pub(crate) fn quote(complaint: &Complaint) -> String {

@@ -154,12 +154,15 @@ pub(crate) enum Action {
     },
     /// Ceph 21 does not enable NFS units, so systemd forgets a dead one, and no pattern matches it.
     StartUnloadedNfsServers,
-    AcknowledgeStoppedNfs,
-    RestartNfsIngress,
-    RestartNfsIngressDaemons,
-    CheckNfsIngress,
+    AcknowledgeStopped(crate::facts::ServiceProtocol),
+    RestartIngress,
+    RestartIngressDaemons,
+    CheckIngress,
+    /// haproxy answers, but reaches no gateway.
+    RestartGatewaysBehindIngress,
+    CheckGatewaysBehindIngress,
     /// This node cannot reach these servers or virtual addresses.
-    CheckWayToNfs(Name, Vec<(Gateway, std::net::SocketAddr)>),
+    CheckWayTo(Name, Vec<(Gateway, std::net::SocketAddr)>),
     FindNfsServers(Vec<Name>),
     StartFailedDaemons(usize),
 

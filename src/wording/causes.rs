@@ -12,11 +12,9 @@ use super::phrases::{
 };
 use super::selector::Selector as _;
 use super::titles::cause_titles;
-use crate::facts::GatewayKind;
 use crate::i18n::Catalog;
 use crate::monitor::diagnosis::symptoms::{CommonSuspect, Sign};
 use crate::monitor::effect::Restriction;
-use crate::monitor::memory::nfs::NfsStatus;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::situation::Quorum;
 use crate::notify::diff::ProblemRef;
@@ -166,18 +164,10 @@ pub(crate) fn describe_fault<'a>(writer: LineWriter<'_>, fault: &Fault<'a>) -> C
             let what = name_file_systems(catalog, cluster, Restriction::FileSystemReadOnly);
             tr!(catalog, "cause-read-only-mds", what).into()
         }
-        Cause::Gateways(GatewayKind::Nfs) => {
-            let names = list_gateways(
-                catalog,
-                cluster.situation().missing_gateways(GatewayKind::Nfs),
-            );
-            let cause = cluster.nfs.worst_status().map(|status| match status {
-                NfsStatus::Unreachable => tr!(catalog, "cause-nfs-unreachable", names),
-                _ => tr!(catalog, "cause-nfs", names),
-            });
-            cause.into()
-        }
         Cause::Gateways(kind) => {
+            if let Some(protocol) = kind.protocol() {
+                return super::called::describe_cause(catalog, cluster, protocol).into();
+            }
             let missing = cluster.situation().missing_gateways(*kind);
             let (number, names) = (missing.len(), list_gateways(catalog, missing));
             let what = tr!(catalog, "gateways", kind = kind.as_str(), number);

@@ -195,8 +195,8 @@ fn list_monitors(catalog: &Catalog, finding: &Finding) -> Option<(usize, String)
 
 /// Returns, for example, `no S3 gateway is running`, or `1 of 2 S3 gateways of zone east down`.
 pub(super) fn describe_gateways(catalog: &Catalog, cluster: &Cluster, kind: GatewayKind) -> String {
-    if kind == GatewayKind::Nfs {
-        return super::nfs::describe_services(catalog, &cluster.nfs);
+    if let Some(protocol) = kind.protocol() {
+        return super::called::describe_services(catalog, cluster, protocol);
     }
     let service = cluster.gateways.get(&kind);
     let lost = service.map(GatewayService::lost_zones).unwrap_or_default();
@@ -237,6 +237,12 @@ pub(super) fn name_gateway_service(catalog: &Catalog, subject: &Name) -> String 
             let what = name_gateways(catalog, kind, 1, &[]);
             tr!(catalog, "gateways-of-unknown-zone", what)
         }
+        Some(name) if gateways.is_ingress() => tr!(
+            catalog,
+            "ingress-of",
+            kind,
+            name = quote_word(catalog, Name::from(name))
+        ),
         Some(name) if gateways.is_nfs() => tr!(
             catalog,
             "nfs-server-of",

@@ -7,7 +7,6 @@ use super::phrases;
 use super::recoveries::solved_titles;
 use super::selector::Selector as _;
 use super::titles::{cause_titles, iscsi_disk_lists, outage_titles};
-use crate::facts::GatewayKind;
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::HarmLevel;
@@ -203,8 +202,10 @@ fn abbreviate(catalog: &Catalog, consequence: Consequence<'_>) -> Option<String>
             number = 1,
             state = state.selector()
         ),
-        Consequence::NoGateway(GatewayKind::Nfs) => tr!(catalog, "effect-no-nfs"),
-        Consequence::NoGateway(_) => tr!(catalog, "effect-no-gateway"),
+        Consequence::NoGateway(kind) => match kind.protocol() {
+            Some(protocol) => super::called::describe_silence(catalog, protocol),
+            None => tr!(catalog, "effect-no-gateway"),
+        },
         Consequence::IscsiUnreachable(_) => tr!(catalog, "effect-no-iscsi"),
         Consequence::Standstill | Consequence::Other(HarmLevel::Copies) => {
             tr!(catalog, "effect-stuck")

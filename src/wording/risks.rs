@@ -4,6 +4,7 @@ use super::damage::{MAX_NAMED_DISKS, describe_damaged};
 use super::findings::name_gateway_service;
 use super::phrases::{self, list_first, list_iscsi_disks, quote_word};
 use super::selector::Selector as _;
+use crate::facts::Part;
 use crate::i18n::Catalog;
 use crate::monitor::diagnosis::placement::split_class;
 use crate::monitor::diagnosis::room::Shortage;
@@ -199,6 +200,9 @@ impl<'a> RiskGroup<'a> {
             }
             Danger::Pool { build, .. } | Danger::NoSpareCopy { build, .. } => {
                 return self.add_copies(catalog, build);
+            }
+            Danger::Service { kind, .. } if kind.part_of(&self.first.subject) == Part::Ingress => {
+                tr!(catalog, "remedy-ingress")
             }
             Danger::Service { kind, .. } => tr!(catalog, "remedy-service", kind = kind.as_str()),
             Danger::OsdRoom(shortage) | Danger::HostRoom(shortage) => {

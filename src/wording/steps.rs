@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use super::called::name_services;
 use super::commands::split_final_command;
 use super::findings::list_gateways;
-use super::nfs::name_services;
 use super::osd_causes::describe_role;
 use super::phrases::{
     self, MAX_LISTED, count_and_list, format_osd_ids, format_threshold, list_alternatives,
@@ -12,7 +12,7 @@ use super::phrases::{
 };
 use super::risks::advise_more_osds;
 use super::selector::Selector as _;
-use crate::facts::OsdId;
+use crate::facts::{OsdId, ServiceProtocol};
 use crate::i18n::Catalog;
 use crate::monitor::codes::CodeStep;
 use crate::monitor::codes::details::Names;
@@ -234,17 +234,20 @@ pub(crate) fn sentence(catalog: &Catalog, step: &Step) -> String {
         RestartNfsServers { count, hits_others: false } => tr!(catalog, "step-restart-nfs", number = *count),
         RestartNfsServers { hits_others: true, .. } => tr!(catalog, "step-restart-nfs-and-others"),
         StartUnloadedNfsServers => tr!(catalog, "step-start-unloaded-nfs"),
-        AcknowledgeStoppedNfs => tr!(catalog, "step-stopped-nfs", command),
-        RestartNfsIngress => tr!(catalog, "step-restart-ingress"),
-        RestartNfsIngressDaemons => tr!(catalog, "step-restart-ingress-daemons", command),
-        CheckNfsIngress => tr!(catalog, "step-check-ingress", command),
-        CheckWayToNfs(node, daemons) => {
+        AcknowledgeStopped(ServiceProtocol::Nfs) => tr!(catalog, "step-stopped-nfs", command),
+        AcknowledgeStopped(ServiceProtocol::S3) => tr!(catalog, "step-stopped-ingress", command),
+        RestartGatewaysBehindIngress => tr!(catalog, "step-restart-backend"),
+        CheckGatewaysBehindIngress => tr!(catalog, "step-check-backend", command),
+        RestartIngress => tr!(catalog, "step-restart-ingress"),
+        RestartIngressDaemons => tr!(catalog, "step-restart-ingress-daemons", command),
+        CheckIngress => tr!(catalog, "step-check-ingress", command),
+        CheckWayTo(node, daemons) => {
             let names = list_gateways(catalog, daemons.iter().map(|(gateway, _)| gateway));
             let addresses = list_first(catalog, daemons.iter().map(|(_, address)| address).collect::<BTreeSet<_>>(), MAX_LISTED);
             tr!(catalog, "step-way-to-nfs", node = node.to_string(), names, addresses)
         }
         FindNfsServers(services) =>
-            tr!(catalog, "step-find-nfs-servers", what = name_services(catalog, &Vec::from_iter(services)), command),
+            tr!(catalog, "step-find-nfs-servers", what = name_services(catalog, ServiceProtocol::Nfs, &Vec::from_iter(services)), command),
         RetireGateways => tr!(catalog, "step-retire-gateways", command),
         StartFailedDaemons(number) => tr!(catalog, "step-start-daemons", number),
 

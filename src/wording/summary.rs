@@ -6,7 +6,6 @@ use super::fullness::describe_fullness;
 use super::headline::describe_headline;
 use super::phrases;
 use super::titles::cause_titles;
-use crate::facts::GatewayKind;
 use crate::history::impact::{ClientEffect, DataEffect, PastImpact};
 use crate::i18n::Catalog;
 use crate::monitor::cluster::{CheckState, Cluster};
@@ -44,12 +43,15 @@ pub fn summarize_check(catalog: &Catalog, cluster: &Cluster, category: Category)
 
 /// Returns, for example, `osd.4`, or `gateways nfs (nfs.backup, nfs.homes)`.
 pub(crate) fn name_problem(cluster: &Cluster, entity: &Entity) -> String {
-    let services = cluster.nfs.with_confirmed_problem();
-    let names: Vec<String> = services.map(|it| format!("nfs.{it}")).collect();
-    if *entity == Entity::Gateways(GatewayKind::Nfs) && !names.is_empty() {
-        format!("{entity} ({})", names.join(", "))
-    } else {
+    let names = entity.protocol().into_iter().flat_map(|protocol| {
+        let services = cluster.called(protocol).with_confirmed_problem();
+        services.map(move |it| format!("{}{it}", protocol.prefix()))
+    });
+    let names: Vec<String> = names.collect();
+    if names.is_empty() {
         entity.to_string()
+    } else {
+        format!("{entity} ({})", names.join(", "))
     }
 }
 

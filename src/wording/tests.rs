@@ -124,7 +124,7 @@ fn selectors_are_the_names_that_the_code_passes() {
 #[test]
 fn each_kind_of_gateway_that_serves_clients_has_its_own_texts() {
     let english = selectors(Language::English);
-    for kind in GatewayKind::all().filter(|it| it.serves_clients()) {
+    for kind in GatewayKind::in_service_map().filter(|it| it.serves_clients()) {
         for message in ["gateways", "clients-no-gateway"] {
             let variants = &english[&(message, "kind")];
             assert!(variants.contains(kind.as_str()), "{message}: {kind:?}");

@@ -21,6 +21,7 @@ mod gateways;
 mod growth;
 mod health;
 mod holds;
+mod ingress;
 mod known_facts;
 mod language;
 mod last_mail;

@@ -26,6 +26,8 @@ pub(crate) struct Question {
     prefix: &'static str,
     /// The arguments in the order of the command line, each with Ceph's name for it.
     arguments: Vec<(&'static str, Value)>,
+    /// An argument that the command line takes only by its name.
+    option: Option<(&'static str, &'static str)>,
     is_for_manager: bool,
 }
 
@@ -34,6 +36,7 @@ impl Question {
         Question {
             prefix,
             arguments: Vec::new(),
+            option: None,
             is_for_manager: false,
         }
     }
@@ -48,6 +51,11 @@ impl Question {
 
     pub(crate) fn with(mut self, name: &'static str, value: impl Into<Value>) -> Self {
         self.arguments.push((name, value.into()));
+        self
+    }
+
+    pub(crate) fn with_option(mut self, name: &'static str, value: &'static str) -> Self {
+        self.option = Some((name, value));
         self
     }
 
@@ -81,6 +89,7 @@ impl Question {
             .split(' ')
             .map(str::to_owned)
             .chain(values)
+            .chain(self.option.map(|(name, value)| format!("--{name}={value}")))
             .collect()
     }
 
@@ -92,6 +101,9 @@ impl Question {
         }
         for (name, value) in &self.arguments {
             command[name] = value.clone();
+        }
+        if let Some((name, value)) = self.option {
+            command[name] = value.into();
         }
         command.to_string()
     }

@@ -10,7 +10,7 @@ use rustix::io::Errno;
 use super::error::Error;
 use super::question::{Question, Reply};
 use crate::config;
-use crate::facts::{NfsReply, OsdId};
+use crate::facts::{CallReply, OsdId};
 use crate::simulator::SimulatedCluster;
 
 pub trait SimulatedCeph: Debug + Send + Sync {
@@ -23,8 +23,9 @@ pub trait SimulatedCeph: Debug + Send + Sync {
         None
     }
 
-    fn call_nfs(&self, _: SocketAddr) -> NfsReply {
-        NfsReply::Unreachable
+    /// Calls an NFS server, or a virtual address.
+    fn call(&self, _: SocketAddr) -> CallReply {
+        CallReply::Unreachable
     }
 }
 

@@ -3,6 +3,7 @@
 //!
 //! All tests run in parallel. The results are printed in a fixed order.
 
+mod called;
 mod ceph;
 mod consul;
 mod diagnostic;
@@ -10,7 +11,6 @@ mod first_run;
 mod health_codes;
 mod hosts;
 mod mail;
-mod nfs;
 mod ports;
 mod schedules;
 pub(crate) mod service;

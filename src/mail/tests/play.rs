@@ -558,7 +558,7 @@ impl Play {
             smart: None,
             contacts: None,
             service: None,
-            nfs: None,
+            calls: None,
             capacity: seen(self, CheckName::Capacity, self.usage),
             nodes: seen(self, CheckName::Nodes, members),
             osds: seen(self, CheckName::Osds, tree),

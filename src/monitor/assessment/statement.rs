@@ -7,7 +7,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 use serde::Serialize;
 
-use crate::facts::{Flag, GatewayKind};
+use crate::facts::{Flag, GatewayKind, ServiceProtocol};
 use crate::monitor::Topic;
 use crate::monitor::diagnosis::margins::{PoolList, PoolMargin};
 use crate::monitor::diagnosis::placement::Placement;
@@ -79,8 +79,8 @@ pub(crate) enum Clients {
     Muted,
     Slow,
     FewerGateways(GatewayKind),
-    /// These NFS services are silent, but may only be restarting.
-    NfsInDoubt(Vec<Name>),
+    /// These services are silent, but may only be restarting.
+    ServicesInDoubt(ServiceProtocol, Vec<Name>),
     /// Ceph still lists this gateway, although the node is down.
     GatewayOnDeadNode(GatewayKind, Name),
     /// All OSDs of this machine are down, and an active metadata server may have failed with them.
@@ -279,9 +279,11 @@ impl Clients {
     }
 
     /// Returns whether requests to a pool or a file system wait, and with them a gateway's.
-    pub(super) fn blocks_storage(&self) -> bool {
+    pub(super) fn blocks_storage(&self, protocol: ServiceProtocol) -> bool {
         match self {
-            Self::FileSystem(state) => *state != Restriction::FileSystemReadOnly,
+            Self::FileSystem(state) => {
+                protocol == ServiceProtocol::Nfs && *state != Restriction::FileSystemReadOnly
+            }
             Self::Paused | Self::Waiting | Self::NoMonitor { .. } => true,
             _ => self.waits_for_osds(),
         }
@@ -293,7 +295,9 @@ impl Clients {
             Self::IscsiEnding => of_pools,
             Self::NoMonitor { .. } => ClientAccess::NoMonitor,
             Self::NoGateway { .. } => ClientAccess::Unreachable,
-            Self::Pausing | Self::IscsiMoving(_) | Self::NfsInDoubt(_) => ClientAccess::Pausing,
+            Self::Pausing | Self::IscsiMoving(_) | Self::ServicesInDoubt(..) => {
+                ClientAccess::Pausing
+            }
             Self::Lagging => ClientAccess::WereFine,
             Self::WereBlocked(_) => ClientAccess::Unknown,
             _ if self.are_served() == Some(true) => ClientAccess::Fine,
@@ -355,7 +359,7 @@ impl Clients {
             | Self::GatewayOnDeadNode(..)
             | Self::MetadataServerInDoubt(_)
             | Self::FailedDaemon
-            | Self::NfsInDoubt(_)
+            | Self::ServicesInDoubt(..)
             | Self::IscsiMoving(_)
             | Self::IscsiUnknown
             | Self::OwnPoolBlocked(_)
@@ -367,6 +371,7 @@ impl Clients {
     fn rating(&self) -> Rating {
         use HarmLevel::{None, ReadOnly, Soon, Unreachable, Waiting};
         use Restriction::FileSystemReadOnly;
+        use ServiceProtocol::{Nfs, S3};
         use Urgency::{No, Now, Today};
         match self {
             Self::Paused                                 => Rating("paused", Now, Unreachable),
@@ -397,7 +402,8 @@ impl Clients {
             Self::FewerGateways(_)                       => Rating("fewer_gateways", No, None),
             Self::GatewayOnDeadNode(..)                  => Rating("fewer_gateways", No, None),
             Self::MetadataServerInDoubt(_)               => Rating("mds_in_doubt", No, None),
-            Self::NfsInDoubt(_)                          => Rating("nfs_in_doubt", No, None),
+            Self::ServicesInDoubt(Nfs, _)                => Rating("nfs_in_doubt", No, None),
+            Self::ServicesInDoubt(S3, _)                 => Rating("s3_in_doubt", No, None),
             Self::FailedDaemon                           => Rating("failed_daemon", No, None),
             Self::IscsiMoving(_)                         => Rating("iscsi_moving", No, None),
             Self::IscsiUnknown                           => Rating("iscsi_unknown", No, None),

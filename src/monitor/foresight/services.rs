@@ -1,6 +1,6 @@
 //! What the cluster needs beside OSDs. Each service has members on machines, and needs some of them.
 
-mod nfs;
+mod cephadm;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::Starting;
 use super::machines::{MachineId, Machines};
 use crate::config::CheckName;
-use crate::facts::{Gateway, GatewayKind, NfsEndpoint, Part, Presence, Rank, Survey};
+use crate::facts::{Endpoint, Gateway, GatewayKind, Part, Presence, Rank, ServiceProtocol, Survey};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::majority;
 use crate::monitor::memory::gateways::Zone;
@@ -49,12 +49,12 @@ impl ServiceKind {
         }
     }
 
-    /// Unlike [`Self::part`], this tells cephadm's NFS from the gateways in the service map.
+    /// Unlike [`Self::part`], this tells cephadm's NFS and ingress from the gateways in the service map.
     pub(crate) fn part_of(self, subject: &Name) -> Part {
-        if self == ServiceKind::Gateways && GatewaySubject::parse(subject).is_nfs() {
-            Part::Nfs
-        } else {
-            self.part()
+        match (self, GatewaySubject::parse(subject)) {
+            (ServiceKind::Gateways, gateways) if gateways.is_nfs() => Part::Nfs,
+            (ServiceKind::Gateways, gateways) if gateways.is_ingress() => Part::Ingress,
+            _ => self.part(),
         }
     }
 
@@ -78,12 +78,12 @@ impl ServiceKind {
     }
 }
 
-/// Which gateways a prediction is about. The ids of stored risks have it as `rgw`, `rgw/east` or
-/// `nfs/homes`.
+/// Which gateways a prediction is about. The ids of stored risks have it as `rgw`, `rgw/east`,
+/// `nfs/homes`, `nfs-ingress/homes` or `rgw-ingress/rgw.s3`.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct GatewaySubject<'a> {
     pub kind: &'a str,
-    /// The zone, group or NFS service. `None` if there is only one zone; empty if it is unknown.
+    /// The zone, group, NFS service or ingress. `None` if there is only one zone; empty if it is unknown.
     pub zone: Option<&'a str>,
 }
 
@@ -103,6 +103,17 @@ impl<'a> GatewaySubject<'a> {
 
     pub(crate) fn is_nfs(self) -> bool {
         self.kind == GatewayKind::Nfs.as_str()
+    }
+
+    fn of_ingress(protocol: ServiceProtocol, service: &str) -> String {
+        match protocol {
+            ServiceProtocol::Nfs => format!("nfs-ingress/{service}"),
+            ServiceProtocol::S3 => Self::format(GatewayKind::RgwIngress, Some(service)),
+        }
+    }
+
+    pub(crate) fn is_ingress(self) -> bool {
+        self.kind.ends_with("-ingress")
     }
 }
 
@@ -170,6 +181,10 @@ impl Service {
         self.kind.part_of(&self.subject)
     }
 
+    pub(super) fn is_listed_by_cephadm(&self) -> bool {
+        matches!(self.part(), Part::Nfs | Part::Ingress)
+    }
+
     /// Returns `None` if the service goes on.
     pub(super) fn without(
         &self,
@@ -205,23 +220,23 @@ pub(super) fn find(survey: &Survey, cluster: &Cluster, machines: &mut Machines) 
         .flatten()
         .filter(|(kind, _)| kind.serves_clients());
     let of_gateways = running.flat_map(|(_, all)| all).flat_map(|it| &it.host);
-    let of_nfs = survey
-        .nfs
-        .services
-        .values()
-        .flatten()
-        .filter_map(NfsEndpoint::server_host);
+    let endpoints = survey.calls.services().flat_map(|it| &it.endpoints);
+    let of_cephadm = survey.calls.daemons.iter().flatten().map(|it| &*it.host);
+    let of_called = endpoints
+        .filter_map(Endpoint::server_host)
+        .chain(of_cephadm);
     let of_daemons = survey.places.iter().flat_map(BTreeMap::values);
     machines.add_all(
         nodes
             .chain(of_daemons)
             .chain(of_gateways)
             .map(String::as_str)
-            .chain(of_nfs),
+            .chain(of_called),
     );
     let mut services = of_consul(survey, machines);
     services.extend(gateways(survey, cluster, machines));
-    services.extend(nfs::find(survey, &cluster.nfs, machines));
+    services.extend(cephadm::find_nfs(survey, &cluster.nfs, machines));
+    services.extend(cephadm::find_ingresses(survey, machines));
     machines.link_short_names();
     // By default, a daemon has the name of its machine. A monitor in a container may report another.
     let daemon = |kind: &str, name: &str, is_up: bool| {

@@ -14,7 +14,7 @@ use self::health::{Complaint, Meaning};
 use self::targets::Targets;
 use self::watch::Marks;
 use super::machines::Loss;
-use super::services::{ServiceKind, ServiceLoss};
+use super::services::{Member, ServiceKind, ServiceLoss};
 use super::{Layout, PoolLoss, Starting, has_all_osds, is_up};
 use crate::facts::{OsdId, Part, Presence, SurveyGap};
 use crate::monitor::age;
@@ -139,7 +139,7 @@ impl Layout<'_> {
         };
         let mut unjudged = self.unjudged();
         unjudged.retain(|part, _| !matches!(part, Part::Room | Part::Managers));
-        let are_all_known = [Part::Machines, Part::Consul, Part::Nfs]
+        let are_all_known = [Part::Machines, Part::Consul, Part::Nfs, Part::Ingress]
             .iter()
             .all(|it| !unjudged.contains_key(it));
         let Targets {
@@ -183,7 +183,7 @@ impl Layout<'_> {
             .passing
             .extend((!silent.is_empty()).then(|| StopObstacle::OsdsUnresponsive(silent.clone())));
         self.add_health(is_ignored, &mut verdict);
-        self.add_nfs_notes(&loss, &mut verdict);
+        self.add_notes_on_cephadm(&loss, &mut verdict);
         for (part, why) in unjudged {
             verdict.add_unknown(Some(part), &why);
         }
@@ -284,22 +284,31 @@ impl Layout<'_> {
         }
     }
 
-    fn add_nfs_notes(&self, loss: &Loss, verdict: &mut StopVerdict) {
-        let services = self.services.iter().filter(|it| it.part() == Part::Nfs);
-        let mut silent = BTreeSet::new();
-        for server in services.flat_map(|it| &it.members) {
-            if !server.is_up {
-                silent.insert(&server.name);
-            } else if !server.machines.is_disjoint(&loss.machines) {
-                verdict.stopped_nfs_servers.insert(server.name.clone());
+    fn add_notes_on_cephadm(&self, loss: &Loss, verdict: &mut StopVerdict) {
+        let mut absent = BTreeSet::new();
+        for service in self.services.iter().filter(|it| it.is_listed_by_cephadm()) {
+            let is_nfs = service.part() == Part::Nfs;
+            for Member {
+                name,
+                machines,
+                is_up,
+                ..
+            } in &service.members
+            {
+                if !is_up && is_nfs {
+                    absent.insert(format!("no answer from {name}"));
+                } else if !is_up {
+                    absent.insert(format!("cephadm does not show {name} as running"));
+                } else if is_nfs && !machines.is_disjoint(&loss.machines) {
+                    verdict.stopped_nfs_servers.insert(name.clone());
+                }
             }
         }
-        verdict
-            .cautions
-            .extend(silent.into_iter().map(|name| Complaint {
-                code: GATEWAYS.into(),
-                summary: format!("no answer from {name}"),
-            }));
+        let cautions = absent.into_iter().map(|summary| Complaint {
+            code: GATEWAYS.into(),
+            summary,
+        });
+        verdict.cautions.extend(cautions);
     }
 
     fn pools_without_places(&self) -> Option<StopObstacle> {
@@ -326,8 +335,8 @@ impl Layout<'_> {
         let osds = self.awaited_osds();
         found.extend((!osds.is_empty()).then_some(StopObstacle::OsdsDown(osds)));
         let mut down: BTreeMap<ServiceKind, BTreeSet<Name>> = BTreeMap::new();
-        // A silent NFS server is only a caution, because no acknowledgement retires it.
-        for service in self.services.iter().filter(|it| it.part() != Part::Nfs) {
+        // What cephadm lists is only a caution, because it cannot be forgotten.
+        for service in self.services.iter().filter(|it| !it.is_listed_by_cephadm()) {
             for member in service.members.iter().filter(|it| !it.is_up) {
                 down.entry(service.kind)
                     .or_default()

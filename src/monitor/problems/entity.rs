@@ -7,7 +7,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::config::CheckName;
-use crate::facts::{GatewayKind, OsdId};
+use crate::facts::{GatewayKind, OsdId, ServiceProtocol};
 use crate::monitor::codes::{OSD_NEVER_STARTED, RECENT_CRASH};
 use crate::monitor::problems::own_fault::OwnFault;
 use crate::monitor::{Category, Topic};
@@ -340,9 +340,17 @@ impl Entity {
         self.nature() == Nature::Event
     }
 
-    /// Ceph has no list of the gateways that it expects, except for cephadm's NFS services.
+    /// Returns `None` unless this stands for services that petanotify calls.
+    pub(crate) fn protocol(&self) -> Option<ServiceProtocol> {
+        match self {
+            Entity::Gateways(kind) => kind.protocol(),
+            _ => None,
+        }
+    }
+
+    /// Ceph has no list of the gateways that it expects, except for the services that are called.
     pub(crate) fn is_retired_by_acknowledgement(&self) -> bool {
-        matches!(self, Entity::Gateways(kind) if *kind != GatewayKind::Nfs)
+        matches!(self, Entity::Gateways(kind) if kind.protocol().is_none())
     }
 
     /// Returns whether petanotify checks this only in some passes. One bad answer is then enough

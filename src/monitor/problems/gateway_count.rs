@@ -12,14 +12,15 @@ pub(crate) enum GatewayCount {
         running: u64,
         expected: u64,
     },
-    SilentNfs(u64),
+    /// Of the services that petanotify calls.
+    Silent(GatewayKind, u64),
 }
 
 impl GatewayCount {
     pub(crate) fn from_summary(kind: GatewayKind, summary: &str) -> Option<GatewayCount> {
         let mut numbers = summary.split(' ').filter_map(|it| it.parse().ok());
-        Some(if kind == GatewayKind::Nfs {
-            GatewayCount::SilentNfs(numbers.next()?)
+        Some(if kind.protocol().is_some() {
+            GatewayCount::Silent(kind, numbers.next()?)
         } else {
             GatewayCount::InServiceMap {
                 kind,
@@ -40,8 +41,12 @@ impl fmt::Display for GatewayCount {
             } => {
                 write!(f, "{running} of {expected} {} daemons run", kind.as_str())
             }
-            GatewayCount::SilentNfs(number) => {
-                write!(f, "{number} nfs daemons or services stay silent")
+            GatewayCount::Silent(kind, number) => {
+                write!(
+                    f,
+                    "{number} {} daemons or services stay silent",
+                    kind.as_str()
+                )
             }
         }
     }
@@ -62,7 +67,7 @@ mod tests {
             (GatewayKind::Rgw, of_rgw, "1 of 3 rgw daemons run"),
             (
                 GatewayKind::Nfs,
-                GatewayCount::SilentNfs(2),
+                GatewayCount::Silent(GatewayKind::Nfs, 2),
                 "2 nfs daemons or services stay silent",
             ),
         ] {

@@ -6,7 +6,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::facts::GatewayKind;
 use crate::monitor::age;
 use crate::monitor::assessment::statement::Answer;
 use crate::monitor::assessment::{Assessment, Reason};
@@ -155,12 +154,10 @@ impl Cluster {
         for reason in &self.assessment.reasons {
             let (sources, is_urgent) = (&reason.sources, reason.is_urgent());
             let reports = || self.problems_of(&sources.reports);
-            // All NFS services share one problem, which an acknowledgement does not end.
-            let is_of_nfs = sources
-                .reports
-                .contains(&Entity::Gateways(GatewayKind::Nfs));
+            // All called services of a protocol share one problem.
+            let is_called = sources.reports.iter().any(|it| it.protocol().is_some());
             let of_reports = match reason.is_attended {
-                false if is_of_nfs => Bearing::NewHarm,
+                false if is_called => Bearing::NewHarm,
                 false if reports().all(Problem::is_acknowledged_by_name) => Bearing::NewHarm,
                 true if reports().all(Problem::is_silenced) => Bearing::Background,
                 true if reason.statement.answer() == Answer::Clients => Bearing::AcknowledgedHarm,

@@ -4,15 +4,14 @@
 use std::collections::BTreeMap;
 
 use crate::config::Severity;
-use crate::facts::GatewayKind;
 use crate::monitor::Category;
 use crate::monitor::assessment::statement::{Clients, LostZone};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::codes::{self, Source};
 use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::harm::{HarmLevel, Urgency};
+use crate::monitor::memory::called::CallStatus;
 use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
-use crate::monitor::memory::nfs::NfsStatus;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::problem::Problem;
 use crate::text::is_same_machine;
@@ -177,8 +176,15 @@ fn of_working_pools(cluster: &Cluster) -> Clients {
     let thinned = gateways
         .find(|(kind, it)| kind.serves_clients() && it.missing().next().is_some())
         .map(|(kind, _)| *kind)
-        .or_else(|| cluster.nfs.worst_status().map(|_| GatewayKind::Nfs));
-    let silent = cluster.nfs.with_status(NfsStatus::InDoubt);
+        .or_else(|| {
+            let mut called = cluster.all_called();
+            called.find_map(|(protocol, it)| it.worst_status().map(|_| protocol.gateway_kind()))
+        });
+    let in_doubt = cluster.all_called().find_map(|(protocol, services)| {
+        let silent = services.with_status(CallStatus::InDoubt);
+        let names: Vec<Name> = silent.into_iter().cloned().collect();
+        (!names.is_empty()).then_some(Clients::ServicesInDoubt(protocol, names))
+    });
     let has_failed_daemon = cluster.active(Category::Health).any(|(entity, problem)| {
         entity.health_code().is_some()
             && problem.detail.effect() == Some(Effect::Daemon)
@@ -197,8 +203,8 @@ fn of_working_pools(cluster: &Cluster) -> Clients {
         Clients::Muted
     } else if !moving.is_empty() {
         Clients::IscsiMoving(moving)
-    } else if !silent.is_empty() {
-        Clients::NfsInDoubt(silent.into_iter().cloned().collect())
+    } else if let Some(statement) = in_doubt {
+        statement
     } else if found.has(Restriction::SlowRequests) {
         Clients::Slow
     } else if let Some(kind) = thinned {
@@ -282,14 +288,16 @@ fn services_out_of_reach(cluster: &Cluster, access: ClientAccess) -> Vec<Clients
             is_confirmed,
         })
     });
-    let nfs = cluster.nfs.with_status(NfsStatus::Lost).into_iter();
-    let nfs = nfs.map(|name| Clients::NoGateway {
-        kind: GatewayKind::Nfs,
-        zone: Some(LostZone {
-            id: format!("nfs.{}", name.0),
-            name: name.clone(),
-        }),
-        is_confirmed: true,
+    let called = cluster.all_called().flat_map(|(protocol, services)| {
+        let silent = services.with_status(CallStatus::Lost).into_iter();
+        silent.map(move |name| Clients::NoGateway {
+            kind: protocol.gateway_kind(),
+            zone: Some(LostZone {
+                id: [protocol.prefix(), &name.0].concat(),
+                name: name.clone(),
+            }),
+            is_confirmed: true,
+        })
     });
     let disks = Some(unserved_disks(cluster, true)).filter(|it| !it.is_empty());
     (file_system
@@ -297,7 +305,7 @@ fn services_out_of_reach(cluster: &Cluster, access: ClientAccess) -> Vec<Clients
         .chain(read_only)
         .map(Clients::FileSystem))
     .chain(gateways)
-    .chain(nfs)
+    .chain(called)
     .chain(disks.map(Clients::IscsiUnreachable))
     .collect()
 }

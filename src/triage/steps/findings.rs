@@ -4,8 +4,8 @@
 use super::list::{Context, StepList};
 use super::{daemons, repair, suspects};
 use crate::config::CheckName;
+use crate::facts::StartFailure;
 use crate::facts::{Flag, OsdId};
-use crate::facts::{GatewayKind, StartFailure};
 use crate::monitor::Category;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::codes::details::Names;
@@ -60,8 +60,10 @@ pub(super) fn add_steps(
             let starts = shell::start_failed_daemons(&failed);
             steps.push(Action::StartFailedDaemons(failed.len()).running(starts));
         }
-        (Entity::Gateways(GatewayKind::Nfs), _) => super::nfs::add_steps(context, steps),
-        (Entity::Gateways(kind), _) => daemons::add_steps_for_gateways(context, *kind, steps),
+        (Entity::Gateways(kind), _) => match kind.protocol() {
+            Some(protocol) => super::called::add_steps(context, protocol, steps),
+            None => daemons::add_steps_for_gateways(context, *kind, steps),
+        },
         (Entity::Disk(_), _) => {
             let osds = finding.osds_on_disk();
             let command = Command::ok_to_stop(&osds);

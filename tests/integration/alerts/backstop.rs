@@ -1,7 +1,7 @@
 //! Whatever holds a mail back, one leaves once clients have been blocked for ten minutes in a way
 //! that the recipient's last mail did not say. Also other ways in which an alert could get lost.
 
-use petanotify::facts::NfsReply::Silent;
+use petanotify::facts::CallReply::Silent;
 use petanotify::facts::{OsdId, Stop};
 use petanotify::simulator::Osd;
 use serde_json::json;

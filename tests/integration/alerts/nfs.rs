@@ -1,7 +1,7 @@
 //! cephadm's NFS services.
 
 use jiff::SignedDuration;
-use petanotify::facts::NfsReply::{self, Answered, Silent, Unreachable};
+use petanotify::facts::CallReply::{self, Answered, Silent, Unreachable};
 use petanotify::facts::OsdId;
 use petanotify::simulator::FailureCause;
 use serde_json::{Value, json};
@@ -12,7 +12,8 @@ use super::known_facts::{start, stop};
 use super::site::{Site, World, assert_says, take_file_system_offline};
 
 const LIST: &str = "nfs cluster info";
-const SPECS: &str = "orch ls";
+pub(super) const SPECS: &str = "orch ls";
+pub(super) const KEEPALIVED: &str = "orch ps --daemon_type=keepalived";
 const HOSTS: &str = "orch host ls";
 const URGENT: &str = "yes, now";
 
@@ -55,8 +56,17 @@ fn specs(ingress: &str, unmanaged: bool) -> Value {
     ])
 }
 
-pub(super) fn port(number: u16, reply: NfsReply) -> impl Fn(&mut World) {
-    move |world| _ = world.nfs_faults.insert(number, reply)
+pub(super) fn keepalived(ingress: &str, states: [&str; 2]) -> Value {
+    let daemon = |(host, state)| json!({"daemon_type": "keepalived", "service_name": ingress, "hostname": host, "status_desc": state});
+    ["node1", "node4"]
+        .into_iter()
+        .zip(states)
+        .map(daemon)
+        .collect()
+}
+
+pub(super) fn port(number: u16, reply: CallReply) -> impl Fn(&mut World) {
+    move |world| _ = world.call_faults.insert(number, reply)
 }
 
 fn place_homes(servers: Value) -> impl FnOnce(&mut World) {
@@ -120,11 +130,22 @@ fn virtual_address_decides_once_it_has_answered() {
 }
 
 #[test]
+fn unreachable_address_without_a_keepalived_is_no_firewall() {
+    let mail = third_pass(&Site::set_up(export), |world| {
+        let daemons = keepalived("ingress.nfs.backup", ["stopped", "host is offline"]);
+        world.answers.insert(KEEPALIVED, daemons);
+        port(INGRESS, Unreachable)(world);
+    });
+    let said = [URGENT, "ceph orch restart ingress.nfs.backup"];
+    assert_says(&mail, &said, &["firewall"]);
+}
+
+#[test]
 fn what_has_never_answered_gets_no_alert() {
     let site = Site::set_up(|world| {
         export(world);
         world
-            .nfs_faults
+            .call_faults
             .extend([(HOMES, Silent), (INGRESS, Silent)]);
     });
     assert_eq!(site.play(20, |_| {}), "");
@@ -220,7 +241,7 @@ fn no_firewall_is_blamed_if_all_servers_refuse() {
         (BACKUP[0], Silent),
         (BACKUP[1], Silent),
     ];
-    let mail = third_pass(&Site::set_up(export), |it| it.nfs_faults.extend(faults));
+    let mail = third_pass(&Site::set_up(export), |it| it.call_faults.extend(faults));
     assert_says(&mail, &[URGENT], &["firewall"]);
 }
 
@@ -244,7 +265,7 @@ fn restart_behind_a_firewall_wakes_nobody() {
         &["firewall"],
         &[],
     );
-    let all = |reply| move |it: &mut World| it.nfs_faults.extend(BACKUP.map(|port| (port, reply)));
+    let all = |reply| move |it: &mut World| it.call_faults.extend(BACKUP.map(|port| (port, reply)));
     let mails = site.play(2, all(Silent)) + &site.play(5, all(Answered));
     assert_eq!(mails, "");
 }
@@ -254,7 +275,7 @@ fn failed_move_behind_an_unreachable_address_is_urgent() {
     let site = Site::set_up(export);
     let mail = third_pass(&site, |world| {
         world
-            .nfs_faults
+            .call_faults
             .extend([(INGRESS, Unreachable), (5, Silent)]);
         world.answers.get_mut(LIST).unwrap()["backup"]["backend"] = json!([server("node1", 5)]);
     });
@@ -265,7 +286,7 @@ fn failed_move_behind_an_unreachable_address_is_urgent() {
 fn servers_that_have_always_refused_are_not_blamed_for_the_ingress() {
     let site = Site::set_up(|world| {
         export(world);
-        world.nfs_faults.extend(BACKUP.map(|port| (port, Silent)));
+        world.call_faults.extend(BACKUP.map(|port| (port, Silent)));
     });
     let mail = third_pass(&site, port(INGRESS, Silent));
     assert_says(&mail, &[URGENT, "restart ingress"], &["systemctl"]);
@@ -287,7 +308,7 @@ fn acknowledgement_holds_until_another_service_loses_its_last_server() {
     site.play(1, |_| {});
     assert_eq!(site.play(20, port(BACKUP[0], Silent)), "");
     let rest = [(BACKUP[1], Silent), (INGRESS, Silent)];
-    let mail = third_pass(&site, |it| it.nfs_faults.extend(rest));
+    let mail = third_pass(&site, |it| it.call_faults.extend(rest));
     assert_says(&mail, &[URGENT, "nfs.backup"], &[]);
 }
 
@@ -452,7 +473,7 @@ fn offline_host_is_checked_first_or_after_its_boot() {
         let mail = third_pass(&Site::set_up(export), |world| {
             let hosts = json!([{"hostname": "node2", "status": "Offline"}]);
             world.answers.insert(HOSTS, hosts);
-            world.nfs_faults.insert(HOMES, reply);
+            world.call_faults.insert(HOMES, reply);
         });
         assert_says(
             &mail,
@@ -465,7 +486,7 @@ fn offline_host_is_checked_first_or_after_its_boot() {
 #[test]
 fn first_mail_about_a_dead_host_has_the_step_for_its_server() {
     let mail = Site::set_up(export).play(2, |world| {
-        world.nfs_faults.insert(BACKUP[1], Unreachable);
+        world.call_faults.insert(BACKUP[1], Unreachable);
         for id in [6, 7] {
             world.cluster.stop_osd(OsdId(id), FailureCause::Silence);
         }
@@ -476,7 +497,7 @@ fn first_mail_about_a_dead_host_has_the_step_for_its_server() {
 #[test]
 fn ingress_is_not_restarted_while_a_server_is_silent() {
     let faults = [(INGRESS, Silent), (BACKUP[0], Silent)];
-    let mail = third_pass(&Site::set_up(export), |it| it.nfs_faults.extend(faults));
+    let mail = third_pass(&Site::set_up(export), |it| it.call_faults.extend(faults));
     assert_says(
         &mail,
         &[URGENT, "# node3", "ceph orch ps"],
@@ -555,8 +576,10 @@ fn answer_of_a_server_refutes_a_report_of_cephadm_however_long_that_stays() {
 fn server_that_is_left_over_from_an_outage_is_for_today() {
     let site = Site::set_up(export);
     let all = [BACKUP[0], BACKUP[1], INGRESS];
-    site.play(5, |it| it.nfs_faults.extend(all.map(|port| (port, Silent))));
-    let relief = site.play(6, |it| it.nfs_faults.retain(|port, _| *port == BACKUP[0]));
+    site.play(5, |it| {
+        it.call_faults.extend(all.map(|port| (port, Silent)))
+    });
+    let relief = site.play(6, |it| it.call_faults.retain(|port, _| *port == BACKUP[0]));
     assert_says(&relief, &["no longer urgent", "but today", "node3"], &[]);
 }
 
@@ -593,7 +616,12 @@ fn steps_name_only_services_that_cephadm_knows_and_manages() {
     for (answer, silent, said, unsaid) in [
         (specs("ingress.front", false), INGRESS, named, "ingress.nfs"),
         (specs("ingress.front", true), INGRESS, by_hand, restart),
-        (json!("garbage"), INGRESS, by_hand, restart),
+        (
+            json!("garbage"),
+            INGRESS,
+            "ceph orch restart ingress.nfs.backup",
+            by_hand,
+        ),
         (
             specs("ingress.front", true),
             HOMES,

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 
 use jiff::{SignedDuration, Timestamp};
 use petanotify::clients::ceph::SimulatedCeph;
-use petanotify::facts::{NfsReply, OsdId, Stop};
+use petanotify::facts::{CallReply, OsdId, Stop};
 use petanotify::simulator::{FailureCause, Machine, Pool, SimulatedCluster};
 use serde_json::{Value, json};
 
@@ -42,7 +42,7 @@ pub(crate) struct World {
     /// Answers to questions that the simulator does not know.
     pub answers: BTreeMap<&'static str, Value>,
     /// The ports on which NFS does not answer.
-    pub nfs_faults: BTreeMap<u16, NfsReply>,
+    pub call_faults: BTreeMap<u16, CallReply>,
     /// The number of questions about NFS, and of calls to it.
     pub nfs_asked: usize,
 }
@@ -131,11 +131,11 @@ impl SimulatedCeph for Ceph {
         }
     }
 
-    fn call_nfs(&self, address: SocketAddr) -> NfsReply {
+    fn call(&self, address: SocketAddr) -> CallReply {
         let mut world = self.0.lock().unwrap();
         world.nfs_asked += 1;
-        let fault = world.nfs_faults.get(&address.port());
-        fault.copied().unwrap_or(NfsReply::Answered)
+        let fault = world.call_faults.get(&address.port());
+        fault.copied().unwrap_or(CallReply::Answered)
     }
 
     fn greets(&self, osd: OsdId) -> Option<bool> {
@@ -184,7 +184,7 @@ impl Site {
             edit: |_, _| {},
             counters_read: 0,
             answers: BTreeMap::new(),
-            nfs_faults: BTreeMap::new(),
+            call_faults: BTreeMap::new(),
             nfs_asked: 0,
         })));
         let mut cluster = Cluster::with_simulated_ceph(ceph.clone());

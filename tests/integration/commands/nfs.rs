@@ -1,4 +1,4 @@
-//! cephadm's NFS services in `ok-to-stop`, `risks` and `config check`.
+//! cephadm's NFS services and ingresses in `ok-to-stop`, `risks` and `config check`.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpListener;
@@ -68,6 +68,16 @@ fn exporting(servers: &[Server]) -> Cluster {
         .ceph
         .further(LIST, &json!({"homes": {"backend": listed}}));
     cluster
+}
+
+/// Takes the type, service, host and state of each daemon.
+fn report_daemons(cluster: &Cluster, daemons: &[[&str; 4]]) {
+    for kind in ["nfs", "haproxy", "keepalived"] {
+        let entry = |[_, service, host, state]: &[&str; 4]| json!({"daemon_type": kind, "service_name": service, "hostname": host, "status_desc": state});
+        let answer = daemons.iter().filter(|it| it[0] == kind).map(entry);
+        let question = format!("orch ps --daemon_type={kind}");
+        cluster.ceph.further(&question, &answer.collect());
+    }
 }
 
 #[track_caller]
@@ -192,14 +202,12 @@ fn server_that_cephadm_calls_stopped_is_no_spare_behind_a_firewall() {
     let servers = ["node2", "gate1"].map(Server::on);
     servers.iter().for_each(Server::stop);
     let cluster = exporting(&servers);
-    let stopped =
-        |host| json!({"service_name": "nfs.homes", "hostname": host, "status_desc": "stopped"});
-    cluster.ceph.further("orch ps", &json!([stopped("node2")]));
+    let stopped = |host| ["nfs", "nfs.homes", host, "stopped"];
+    report_daemons(&cluster, &[stopped("node2")]);
     expect(&cluster, "ok-to-stop gate1", 1, &[REFUSAL]);
     expect(&cluster, "risks", 0, &["NFS service homes"]);
     // An old report alone does not show that the service is down.
-    let both = json!([stopped("node2"), stopped("gate1")]);
-    cluster.ceph.further("orch ps", &both);
+    report_daemons(&cluster, &["node2", "gate1"].map(stopped));
     expect(&cluster, "ok-to-stop node2 gate1", 1, &[REFUSAL]);
 }
 
@@ -211,4 +219,58 @@ fn keepalive_only_service_is_not_advised_a_second_server() {
     cluster.ceph.further(LIST, &json!({"homes": service}));
     let screen = flat(&cluster.run(&["risks"]).stdout);
     assert_says(&screen, &["can have only one server"], &["Run a second"]);
+}
+
+#[test]
+fn last_host_on_which_an_ingress_runs_may_not_stop() {
+    let cluster = exporting(&["node2", "node3"].map(Server::on));
+    let ingress = |name: &str, backend: &str| json!({"service_type": "ingress", "service_name": name, "spec": {"backend_service": backend}});
+    let services = json!([
+        {"service_type": "nfs", "service_name": "nfs.homes"},
+        ingress("ingress.front", "nfs.homes"),
+        ingress("ingress.rgw.s3", "rgw.s3"),
+    ]);
+    cluster.ceph.further("orch ls", &services);
+    expect(
+        &cluster,
+        "ok-to-stop node1",
+        1,
+        &["cannot judge ingress services"],
+    );
+
+    let mut daemons = vec![
+        ["haproxy", "ingress.front", "gate1", "running"],
+        ["keepalived", "ingress.front", "gate1", "running"],
+        ["haproxy", "ingress.front", "gate2", "running"],
+        ["keepalived", "ingress.front", "gate2", "running"],
+        ["haproxy", "ingress.rgw.s3", "gate3", "running"],
+        ["keepalived", "ingress.rgw.s3", "gate3", "running"],
+    ];
+    report_daemons(&cluster, &daemons);
+    let of_nfs = "no host for the ingress of NFS service homes is left";
+    let of_s3 = "no host for S3 ingress rgw.s3 is left";
+    expect(&cluster, "ok-to-stop gate1", 0, &["clients will go on"]);
+    expect(&cluster, "ok-to-stop gate1 gate2", 1, &[of_nfs]);
+    expect(
+        &cluster,
+        "ok-to-stop gate3",
+        1,
+        &[of_s3, "Waiting cannot help"],
+    );
+    expect(
+        &cluster,
+        "risks",
+        0,
+        &["If gate3 fails", of_s3, "placement of the ingress"],
+    );
+
+    daemons[3][3] = "error";
+    report_daemons(&cluster, &daemons);
+    expect(
+        &cluster,
+        "ok-to-stop gate1",
+        1,
+        &[of_nfs, "ingress.front on gate2"],
+    );
+    expect(&cluster, "ok-to-stop gate2", 0, &["not well"]);
 }

@@ -381,7 +381,7 @@ impl Layout<'_> {
 
     fn count_parts(&self) -> Findings {
         let mut counted: BTreeMap<ServiceKind, BTreeSet<(&Name, usize)>> = BTreeMap::new();
-        for service in &self.services {
+        for service in self.services.iter().filter(|it| it.part() != Part::Ingress) {
             let number = match service.kind {
                 ServiceKind::Iscsi | ServiceKind::MetadataServers => 1,
                 _ => service.members.len(),

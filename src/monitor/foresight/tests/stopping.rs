@@ -1,7 +1,7 @@
 use std::time::Duration;
 
 use super::{BY_HOST, Built, NOW};
-use crate::facts::{Bucket, HealthCheck, HealthSeverity, NfsReply, OsdId, Part};
+use crate::facts::{Bucket, CallReply, HealthCheck, HealthSeverity, OsdId, Part};
 use crate::monitor::foresight::stopping::StopObstacle;
 use crate::monitor::foresight::stopping::watch::{Outcome, Watch};
 
@@ -265,18 +265,19 @@ fn machine_without_a_site_may_be_in_any() {
 
 #[test]
 fn nfs_server_that_refuses_is_down_even_if_its_ingress_answers() {
-    let endpoints = serde_json::json!({"homes": [
+    let endpoints = serde_json::json!([
         {"host": "node2", "address": "127.0.0.2:1"},
         {"host": "node3", "address": "127.0.0.3:1"},
         {"address": "127.0.0.9:1"},
-    ]});
+    ]);
     let replies = [
-        ("127.0.0.2:1", NfsReply::Silent),
-        ("127.0.0.9:1", NfsReply::Answered),
+        ("127.0.0.2:1", CallReply::Silent),
+        ("127.0.0.9:1", CallReply::Answered),
     ];
     let mut built = Built::sound().with(|it| {
-        it.nfs.services = serde_json::from_value(endpoints).unwrap();
-        it.nfs.replies = replies
+        let homes = it.calls.nfs.entry("homes".to_owned()).or_default();
+        homes.endpoints = serde_json::from_value(endpoints).unwrap();
+        it.calls.replies = replies
             .map(|(to, reply)| (to.parse().unwrap(), reply))
             .into();
     });

@@ -8,14 +8,15 @@ use super::*;
 ///
 /// A pass lists its endpoints: the servers `a` and `b` and the ingress `i`, each followed by `+` if
 /// it answers, `-` if it is silent, or `?` if it is unreachable. Other words are circumstances.
-fn play(passes: &str) -> Vec<NfsService> {
-    let mut known = NfsServices::default();
+fn play(passes: &str) -> Vec<CalledService> {
+    let mut known = CalledServices::default();
     let observe = |(minute, pass): (i64, &str)| {
         let circumstances = Circumstances {
+            protocol: ServiceProtocol::Nfs,
             now: Timestamp::from_second(60 * minute).unwrap(),
             is_announced: pass.contains("announced"),
             is_resting: pass.contains("resting"),
-            is_storage_blocked: &|_| pass.contains("blocked"),
+            is_explained: &|_, _| pass.contains("blocked"),
             is_host_patched: &|_| false,
             hosts_in_maintenance: Vec::new(),
         };
@@ -25,23 +26,23 @@ fn play(passes: &str) -> Vec<NfsService> {
     (0..).zip(passes.split(", ")).map(observe).collect()
 }
 
-fn calls(pass: &str) -> NfsCalls {
-    let mut calls = NfsCalls::default();
-    let endpoints = calls.services.entry("homes".to_owned()).or_default();
+fn calls(pass: &str) -> Calls {
+    let mut calls = Calls::default();
+    let endpoints = &mut calls.nfs.entry("homes".to_owned()).or_default().endpoints;
     for word in pass.split(' ') {
         let (name, sign) = word.split_at(1);
         let reply = match sign {
-            "+" => NfsReply::Answered,
-            "-" => NfsReply::Silent,
-            "?" => NfsReply::Unreachable,
+            "+" => CallReply::Answered,
+            "-" => CallReply::Silent,
+            "?" => CallReply::Unreachable,
             _ => continue,
         };
         let role = match name {
-            "i" => NfsRole::Ingress,
-            _ => NfsRole::Server { host: name.into() },
+            "i" => EndpointRole::Ingress,
+            _ => EndpointRole::Server { host: name.into() },
         };
         let address = SocketAddr::from(([192, 0, 2, name.as_bytes()[0]], 2049));
-        endpoints.push(NfsEndpoint { role, address });
+        endpoints.push(Endpoint { role, address });
         calls.replies.insert(address, reply);
     }
     if pass.contains("offline") {
@@ -52,10 +53,10 @@ fn calls(pass: &str) -> NfsCalls {
 
 #[test]
 fn status_follows_the_replies() {
-    use NfsStatus::{Answering, InDoubt, Lost, Unreachable, Unwatched};
+    use CallStatus::{Answering, InDoubt, Lost, Unreachable, Unwatched};
     // The statuses are those after the last passes.
     #[rustfmt::skip]
-    let changes: [(&str, &str, &[NfsStatus]); 19] = [
+    let changes: [(&str, &str, &[CallStatus]); 19] = [
         ("never answered",            "a-, a?, a-, a+",                       &[Unwatched, Unwatched, Unwatched, Answering]),
         ("silence",                   "a+, a-, a-, a-",                       &[Answering, InDoubt, InDoubt, Lost]),
         ("two restarts",              "a+, a-, a-, a+, a-, a-",               &[Answering, InDoubt, InDoubt]),
@@ -77,7 +78,7 @@ fn status_follows_the_replies() {
         ("reported before a block",   "a+, a-, a-, a-, a- blocked announced", &[Lost, Lost]),
     ];
     for (name, passes, expected) in changes {
-        let statuses: Vec<NfsStatus> = play(passes).iter().map(|it| it.status).collect();
+        let statuses: Vec<CallStatus> = play(passes).iter().map(|it| it.status).collect();
         assert!(statuses.ends_with(expected), "{name}: {statuses:?}");
     }
 }
@@ -99,7 +100,7 @@ fn parts_are_stored_as_release_1_10_reads_them() {
             json!([gateway.id, gateway.host, daemon["address"]]),
             expected
         );
-        assert_eq!(NfsService::deserialize(stored).unwrap(), service);
+        assert_eq!(CalledService::deserialize(stored).unwrap(), service);
     }
     assert_eq!(
         json!(play("a+ i+")[0].endpoints),
@@ -110,10 +111,10 @@ fn parts_are_stored_as_release_1_10_reads_them() {
     );
 }
 
-fn services_after(passes: &str) -> NfsServices {
-    NfsServices {
+fn services_after(passes: &str) -> CalledServices {
+    CalledServices {
         services: [("homes".into(), play(passes).pop().unwrap())].into(),
-        ..NfsServices::default()
+        ..CalledServices::default()
     }
 }
 
@@ -122,7 +123,7 @@ fn server_whose_host_returns_gets_time_to_start_and_keeps_its_onset() {
     let minute = |number: i64| Timestamp::from_second(60 * number).unwrap();
     let services = services_after("a+ b+, a? b+, a? b+, a- b+, a- b+");
     assert_eq!(services.missing().next().unwrap().silent_since(), minute(1));
-    let finding = |number| services.finding(|_| false, None, minute(number));
+    let finding = |number| services.finding(ServiceProtocol::Nfs, |_| false, None, minute(number));
     let urgency = |number| finding(number).unwrap().urgency();
     assert_eq!([urgency(17), urgency(18)], [Urgency::No, Urgency::Today]);
 }
@@ -135,6 +136,6 @@ fn daemon_is_cured_only_if_each_server_on_its_host_has_answered() {
     assert_eq!(cured, [true, false, false]);
 
     let homes = services.services.values_mut().next().unwrap();
-    homes.endpoints[1].role = NfsRole::Server { host: "a".into() };
+    homes.endpoints[1].role = EndpointRole::Server { host: "a".into() };
     assert!(!services.is_cured(FailedDaemon { name, host: "a" }));
 }

@@ -1,13 +1,13 @@
-//! The steps for cephadm's NFS services that do not answer.
+//! The steps for NFS services and virtual addresses that do not answer.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
 use super::list::{Context, StepList};
-use crate::facts::{Gateway, GatewayKind};
+use crate::facts::{Gateway, ServiceProtocol, ServiceSpec};
 use crate::monitor::cluster::Cluster;
-use crate::monitor::memory::nfs::{MissingPart, NfsService, NfsServices, NfsStatus};
+use crate::monitor::memory::called::{CallStatus, CalledService, CalledServices, MissingPart};
 use crate::monitor::problems::entity::Name;
 use crate::text::is_same_machine;
 use crate::triage::action::{Action, Step};
@@ -23,15 +23,17 @@ struct Faults<'a> {
     servers: Vec<(&'a Name, Name)>,
     ingresses: Vec<&'a Name>,
     is_ingress_in_doubt: bool,
+    /// The ingresses whose haproxy reaches no gateway.
+    without_backend: Vec<&'a Name>,
     unreachable: Vec<(Gateway, SocketAddr)>,
     without_server: Vec<Name>,
 }
 
 impl<'a> Faults<'a> {
-    fn find(cluster: &'a Cluster) -> Self {
-        let startable = MissingGateways::of(cluster, GatewayKind::Nfs).startable;
-        let is_blocked = |since| cluster.assessment().is_storage_blocked_at(since);
-        let mut services: Vec<_> = cluster.nfs.leading_problems().collect();
+    fn find(cluster: &'a Cluster, protocol: ServiceProtocol) -> Self {
+        let startable = MissingGateways::of(cluster, protocol.gateway_kind()).startable;
+        let is_blocked = |since| cluster.assessment().is_storage_blocked_at(protocol, since);
+        let mut services: Vec<_> = cluster.called(protocol).leading_problems().collect();
         // No restart helps a server that waits for its storage.
         services.retain(|(_, it)| !it.last_failure().is_some_and(is_blocked));
         services.sort_by_key(|(_, it)| Reverse(it.last_failure()));
@@ -42,7 +44,12 @@ impl<'a> Faults<'a> {
         faults
     }
 
-    fn add(&mut self, name: &'a Name, service: &NfsService, startable: &[&Gateway]) {
+    fn add(&mut self, name: &'a Name, service: &CalledService, startable: &[&Gateway]) {
+        if service.lacks_keepalived {
+            self.ingresses.push(name);
+            self.is_ingress_in_doubt = true;
+            return;
+        }
         let is_a_server_silent = service
             .missing
             .iter()
@@ -68,62 +75,58 @@ impl<'a> Faults<'a> {
                 MissingPart::Ingress { .. } if is_a_server_silent => {
                     self.is_ingress_in_doubt = true
                 }
+                MissingPart::Ingress { .. } if daemon.lacks_backend => {
+                    self.without_backend.push(name)
+                }
                 MissingPart::Ingress { .. } => self.ingresses.push(name),
             }
         }
+        // An ingress may have several virtual addresses.
+        self.ingresses.dedup();
+        self.without_backend.dedup();
     }
 }
 
-pub(super) fn add_steps(context: Context<'_>, steps: &mut StepList) {
-    let (nfs, faults) = (&context.cluster.nfs, Faults::find(context.cluster));
+pub(super) fn add_steps(context: Context<'_>, protocol: ServiceProtocol, steps: &mut StepList) {
+    let cluster = context.cluster;
+    let (services, faults) = (cluster.called(protocol), Faults::find(cluster, protocol));
     steps.extend(check(&faults.returned_hosts, Action::CheckReturnedNfsHosts));
-    if !faults.servers.is_empty() {
-        let restart = Action::RestartNfsServers {
-            count: faults.servers.len(),
-            hits_others: faults
-                .servers
-                .iter()
-                .any(|(service, host)| hits_others(nfs, service, host)),
-        };
-        steps.push(restart.running(shell::restart_nfs_servers(&faults.servers)));
-        let services: BTreeSet<&Name> = faults.servers.iter().map(|(it, _)| *it).collect();
-        let starts: Vec<Command> = services
-            .into_iter()
-            .filter(|name| nfs.get(name).is_some_and(|it| !it.spec.is_unmanaged))
-            .map(|name| Command::StartService(service_word(name)))
-            .collect();
-        if !starts.is_empty() {
-            steps.push(Action::StartUnloadedNfsServers.running(starts));
-        }
-    }
-    let restarts: Vec<Command> = (faults.ingresses.iter())
-        .filter_map(|name| restart_ingress(nfs.get(name)?))
-        .collect();
-    let is_any_left = restarts.len() < faults.ingresses.len();
-    if !restarts.is_empty() {
-        steps.push(Action::RestartNfsIngress.running(restarts));
-    }
-    if is_any_left {
-        steps.push(Action::RestartNfsIngressDaemons.quoting(Command::ListDaemons));
-    }
+    restart_servers(services, &faults.servers, steps);
+    let specs = |names: &[&Name]| -> Vec<&ServiceSpec> {
+        let found = names.iter().filter_map(|name| services.get(name));
+        found.map(|it| &it.spec).collect()
+    };
+    let ingresses = specs(&faults.ingresses).into_iter();
+    steps.extend(restart(
+        ingresses.map(|it| it.ingress.as_ref().filter(|_| !it.is_ingress_unmanaged)),
+        [Action::RestartIngress, Action::RestartIngressDaemons],
+    ));
+    let backends = specs(&faults.without_backend).into_iter();
+    steps.extend(restart(
+        backends.map(|it| it.backend.as_ref().filter(|_| !it.is_unmanaged)),
+        [
+            Action::RestartGatewaysBehindIngress,
+            Action::CheckGatewaysBehindIngress,
+        ],
+    ));
     if !faults.unreachable.is_empty() {
-        steps.push(Action::CheckWayToNfs(
+        steps.push(Action::CheckWayTo(
             context.own_node.into(),
             faults.unreachable,
         ));
     }
     if faults.is_ingress_in_doubt {
-        steps.push(Action::CheckNfsIngress.quoting(Command::ListDaemons));
+        steps.push(Action::CheckIngress.quoting(Command::ListDaemons));
     }
     if !faults.without_server.is_empty() {
         steps.push(Action::FindNfsServers(faults.without_server).quoting(Command::CephadmLog));
     }
-    let off = hosts_off(context.cluster);
+    let off = hosts_off(cluster, services);
     steps.extend(check(&off, Action::CheckNfsHostsAfterBoot));
 
     // A service on a host that is or was off is silent for a known reason.
     if off.is_empty() && faults.returned_hosts.is_empty() {
-        let lost = nfs.with_status(NfsStatus::Lost);
+        let lost = services.with_status(CallStatus::Lost);
         let mut silent = faults
             .servers
             .iter()
@@ -131,14 +134,49 @@ pub(super) fn add_steps(context: Context<'_>, steps: &mut StepList) {
             .chain(faults.ingresses);
         let command = silent
             .find(|it| lost.contains(it))
-            .map(|it| Command::Acknowledge(service_word(it)));
-        steps.defer(command.map(|it| Action::AcknowledgeStoppedNfs.quoting(it)));
+            .map(|it| Command::Acknowledge(service_word(protocol, it)));
+        steps.defer(command.map(|it| Action::AcknowledgeStopped(protocol).quoting(it)));
     }
+}
+
+fn restart_servers(nfs: &CalledServices, servers: &[(&Name, Name)], steps: &mut StepList) {
+    if servers.is_empty() {
+        return;
+    }
+    let restart = Action::RestartNfsServers {
+        count: servers.len(),
+        hits_others: (servers.iter()).any(|(service, host)| hits_others(nfs, service, host)),
+    };
+    steps.push(restart.running(shell::restart_nfs_servers(servers)));
+    let services: BTreeSet<&Name> = servers.iter().map(|(it, _)| *it).collect();
+    let starts: Vec<Command> = services
+        .into_iter()
+        .filter(|name| nfs.get(name).is_some_and(|it| !it.spec.is_unmanaged))
+        .map(|name| Command::StartService(service_word(ServiceProtocol::Nfs, name)))
+        .collect();
+    if !starts.is_empty() {
+        steps.push(Action::StartUnloadedNfsServers.running(starts));
+    }
+}
+
+/// Takes cephadm's names of services, with `None` for one that it has not named, or would not restart.
+fn restart<'a>(
+    services: impl Iterator<Item = Option<&'a String>>,
+    [by_cephadm, by_hand]: [Action; 2],
+) -> impl Iterator<Item = Step> {
+    let services: Vec<_> = services.collect();
+    let named = services.iter().flatten();
+    let commands: Vec<_> = named
+        .map(|it| Command::RestartService(Word::new(it)))
+        .collect();
+    let managed = (!commands.is_empty()).then(|| by_cephadm.running(commands));
+    let others = (services.contains(&None)).then(|| by_hand.quoting(Command::ListDaemons));
+    managed.into_iter().chain(others)
 }
 
 /// The mail that powers a host on may leave before NFS has an alert, and the next an hour later.
 pub(super) fn check_hosts_after_boot(cluster: &Cluster, steps: &StepList) -> Option<Step> {
-    let off = hosts_off(cluster);
+    let off = hosts_off(cluster, &cluster.nfs);
     let is_booted = steps
         .nodes_to_start()
         .flatten()
@@ -147,8 +185,8 @@ pub(super) fn check_hosts_after_boot(cluster: &Cluster, steps: &StepList) -> Opt
 }
 
 /// Returns the hosts of missing servers that must boot first.
-fn hosts_off(cluster: &Cluster) -> BTreeSet<Name> {
-    let missing = cluster.nfs.all().flat_map(|(_, it)| &it.missing);
+fn hosts_off(cluster: &Cluster, services: &CalledServices) -> BTreeSet<Name> {
+    let missing = services.all().flat_map(|(_, it)| &it.missing);
     let hosts = missing.filter_map(|daemon| {
         let host = Name::from(daemon.gateway.host.as_ref()?);
         let is_off = (daemon.is_unreachable && daemon.is_host_offline)
@@ -163,23 +201,13 @@ fn check(hosts: &BTreeSet<Name>, action: fn(Vec<Name>) -> Action) -> Option<Step
     (!hosts.is_empty()).then(|| action(hosts.iter().cloned().collect()).running(commands))
 }
 
-/// Returns `None` if cephadm has not named the ingress, or would not restart it.
-fn restart_ingress(service: &NfsService) -> Option<Command> {
-    let spec = &service.spec;
-    let name = spec
-        .ingress
-        .clone()
-        .filter(|_| !spec.is_ingress_unmanaged)?;
-    Some(Command::RestartIngress(Word::new(name)))
-}
-
-fn service_word(name: &Name) -> Word {
-    Word::new(format!("nfs.{}", name.0))
+fn service_word(protocol: ServiceProtocol, name: &Name) -> Word {
+    Word::new([protocol.prefix(), &name.0].concat())
 }
 
 /// Returns whether the pattern for the units of a service also matches a server that is not missing.
 /// The pattern for `homes` matches the units of `homes.old`, too.
-fn hits_others(nfs: &NfsServices, service: &Name, host: &Name) -> bool {
+fn hits_others(nfs: &CalledServices, service: &Name, host: &Name) -> bool {
     let prefix = format!("{}.", service.0);
     let mut matching = nfs
         .all()
