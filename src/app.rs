@@ -312,6 +312,7 @@ fn run_command(
             action: Some(Silence::End(options)),
         } => commands::silence::end(context, options),
         Command::Ack(options) => commands::ack::ack(context, options),
+        Command::Forget(options) => commands::forget::forget(context, options),
         Command::Risks(options) => commands::risks::risks(context, options),
         Command::OkToStop(options) => commands::ok_to_stop::ok_to_stop(context, options),
         Command::TestMail(options) => {

@@ -6,6 +6,7 @@ pub(crate) mod check;
 pub(crate) mod completions;
 pub(crate) mod config;
 pub(crate) mod demo;
+pub(crate) mod forget;
 pub(crate) mod history;
 pub(crate) mod nagios;
 pub(crate) mod ok_to_stop;
@@ -21,8 +22,11 @@ use std::io::{self, Write as _};
 
 use anyhow::anyhow;
 
+use crate::monitor::problems::entity::Entity;
 use crate::runtime::context::Context;
 use crate::runtime::exit::CommandError;
+use crate::state::State;
+use crate::text::sanitize_name;
 
 fn confirm(question: &str) -> Result<bool, CommandError> {
     let mut answer = String::new();
@@ -35,6 +39,22 @@ fn confirm(question: &str) -> Result<bool, CommandError> {
 
 fn is_yes(answer: &str) -> bool {
     ["y", "yes"].contains(&answer.trim().to_lowercase().as_str())
+}
+
+/// Without Consul's quorum, each node that still runs may send from its own state.
+fn warn_of_other_nodes(context: &Context, state: &State) {
+    let is_other = |node: &&String| {
+        **node != state.replica.me && !state.cluster.is_active(&Entity::Node((*node).into()))
+    };
+    let others: Vec<String> = state
+        .members
+        .keys()
+        .filter(is_other)
+        .map(|it| sanitize_name(it))
+        .collect();
+    if context.shares_state() && state.replica.is_ahead && !others.is_empty() {
+        context.log.warning(format!("only this node knows of it, because it could not be written to Consul: run the same command on {}", others.join(", ")));
+    }
 }
 
 /// A standby and its primary share no silences and no acknowledgements.

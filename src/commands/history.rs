@@ -129,6 +129,9 @@ fn event_to_json(event: &Event) -> Value {
         }
         EventKind::AcknowledgementExpired { by } => json!({"event": "ack_expired", "by": by}),
         EventKind::AcknowledgementWithdrawn => json!({"event": "ack_withdrawn"}),
+        EventKind::Forgotten { gateways, by } => {
+            json!({"event": "forgotten", "gateways": gateways, "by": by})
+        }
         EventKind::Reinstalled => json!({"event": "reinstalled"}),
         EventKind::Ended => json!({"event": "ended"}),
     };

@@ -98,6 +98,20 @@ pub struct Gateway {
 }
 
 impl Gateway {
+    /// Returns its id, or else its host.
+    pub(crate) fn name(&self) -> &str {
+        let name = self.id.as_deref().or(self.host.as_deref());
+        name.unwrap_or_default()
+    }
+
+    /// Returns, for example, `s3.a on node1`. Gateways on several hosts may share an id.
+    pub(crate) fn full_name(&self) -> String {
+        match (&self.id, &self.host) {
+            (Some(id), Some(host)) => format!("{id} on {host}"),
+            _ => self.name().to_owned(),
+        }
+    }
+
     pub(crate) fn zone_id(&self) -> Option<&str> {
         self.zone.as_ref().map(|it| it.id.as_str())
     }

@@ -70,6 +70,10 @@ pub(crate) enum EventKind {
     AcknowledgementExpired {
         by: Option<String>,
     },
+    Forgotten {
+        gateways: String,
+        by: Option<String>,
+    },
     /// Ceph has another `fsid` than before.
     Reinstalled,
     Ended,
@@ -148,6 +152,16 @@ impl Event {
             *covers = (!only.is_empty()).then(|| truncate(&only.join(", "), MAX_TEXT_CHARS));
         }
         event
+    }
+
+    pub(crate) fn of_forgetting(
+        names: impl Iterator<Item = String>,
+        by: Option<String>,
+        origin: u64,
+        at: Timestamp,
+    ) -> Event {
+        let gateways = truncate(&names.collect::<Vec<_>>().join(", "), MAX_TEXT_CHARS);
+        Event::new(origin, at, EventKind::Forgotten { gateways, by })
     }
 
     pub(crate) fn of_expired_ack(ack: &Ack, at: Timestamp) -> Event {

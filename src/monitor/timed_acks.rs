@@ -156,7 +156,7 @@ impl Cluster {
     fn end_ack(&mut self, limit: &AckLimit, now: Timestamp) {
         let is_in_force = self.is_in_force(limit);
         if let Some(state) = self.topics.get_mut(&limit.topic()) {
-            state.acknowledge(limit.category, |it| limit.has_problem(it), None, false, 0);
+            state.acknowledge(limit.category, |it| limit.has_problem(it), None, 0);
             if let Some(incident) = &mut state.incident {
                 if let Some(last) = incident.acks.get_mut(&limit.category)
                     && let Some(earlier) = limit.earlier_ack.as_ref().filter(|_| *last == limit.ack)

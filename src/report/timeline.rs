@@ -157,6 +157,9 @@ impl Timeline<'_> {
                 let by = by.as_deref().map(|it| format!(" by {}", one_line(it)));
                 format!("the acknowledgement{} ran out", by.unwrap_or_default())
             }
+            EventKind::Forgotten { gateways, by } => {
+                format!("forgotten: {}", one_line(gateways)) + &describe_origin(by.as_deref(), None)
+            }
             EventKind::Reinstalled => "Ceph has a new fsid: the cluster was replaced".to_owned(),
             EventKind::Ended => "over".to_owned(),
         }

@@ -94,6 +94,7 @@ impl ServiceNeed {
                 Check(_)
                 | Ack(_)
                 | Report(_)
+                | cli::Command::Forget(_)
                 | cli::Command::Risks(_)
                 | cli::Command::OkToStop(_)
                 | cli::Command::Queue {

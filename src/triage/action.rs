@@ -143,7 +143,7 @@ pub(crate) enum Action {
     CheckLateClients(Vec<Name>),
     StartGateways(Vec<Gateway>),
     StartGatewaysAfterBoot(Vec<Name>),
-    RetireGateways,
+    ForgetGateways,
     /// cephadm deletes the key of a server on an offline host, and deploys it anew after this check.
     CheckReturnedNfsHosts(Vec<Name>),
     CheckNfsHostsAfterBoot(Vec<Name>),

@@ -14,7 +14,7 @@ const PROGRAMS: [&str; 8] = [
 
 /// The commands that appear in the middle of a sentence. They are listed because nothing else shows
 /// where they end. `*` stands for the id of a placement group.
-const WITHIN_SENTENCES: [&str; 22] = [
+const WITHIN_SENTENCES: [&str; 21] = [
     "ceph crash archive-all",
     "ceph crash ls-new",
     "ceph device ls",
@@ -33,7 +33,6 @@ const WITHIN_SENTENCES: [&str; 22] = [
     "ceph pg * list_unfound",
     "ceph pg * query",
     "ceph versions",
-    "petanotify ack health",
     "petanotify config show",
     "petanotify test-mail",
     "rados list-inconsistent-obj *",

@@ -248,7 +248,7 @@ pub(crate) fn sentence(catalog: &Catalog, step: &Step) -> String {
         }
         FindNfsServers(services) =>
             tr!(catalog, "step-find-nfs-servers", what = name_services(catalog, ServiceProtocol::Nfs, &Vec::from_iter(services)), command),
-        RetireGateways => tr!(catalog, "step-retire-gateways", command),
+        ForgetGateways => tr!(catalog, "step-forget-gateways"),
         StartFailedDaemons(number) => tr!(catalog, "step-start-daemons", number),
 
         StartConsul { on, case, is_on_petasan: false } => staggered(start_consul(catalog, on, *case)),

@@ -310,9 +310,8 @@ fn gateways_by_zone(
         let is_only_missed = are_several && zone.id.is_none() && zone.running.is_empty();
         let mut member = |gateway: &Gateway, is_up: bool| {
             let host = gateway.host.as_deref();
-            let name = gateway.id.as_deref().or(host).unwrap_or_default();
             let machine = host.map(|it| machines.find_or_add(it));
-            Member::new(name, machine.filter(|_| !is_only_missed), is_up)
+            Member::new(gateway.name(), machine.filter(|_| !is_only_missed), is_up)
         };
         let members = services.entry(subject).or_default();
         members.extend(zone.running.iter().map(|it| member(it, true)));

@@ -348,11 +348,6 @@ impl Entity {
         }
     }
 
-    /// Ceph has no list of the gateways that it expects, except for the services that are called.
-    pub(crate) fn is_retired_by_acknowledgement(&self) -> bool {
-        matches!(self, Entity::Gateways(kind) if kind.protocol().is_none())
-    }
-
     /// Returns whether petanotify checks this only in some passes. One bad answer is then enough
     /// for an alert, and a pass without a problem does not mean that all is well.
     pub(crate) fn is_polled_rarely(&self) -> bool {

@@ -480,18 +480,13 @@ fn each_zone_that_loses_its_gateways_is_new_harm() {
 }
 
 #[test]
-fn acknowledgement_retires_only_the_zones_that_were_lost_by_then() {
-    let acknowledge = |it: Play| it.acknowledged(Category::Health, None);
+fn acknowledgement_covers_only_the_zones_that_were_lost_by_then() {
     let mut night = without_north();
-    assert_eq!(night.then(acknowledge).minutes(20), [""; 0]);
-    assert_says(&night.answers(), &["can read and write everything"], &[]);
-
-    let mut night = without_north();
-    night
-        .then(acknowledge)
-        .then(s3("node1@r/east node3@r/north"));
-    assert_says(&night.only_mail(5), &["zone west", "yes, now"], &[]);
-    assert_says(&night.answers(), &["cannot use S3 in zone west"], &[]);
+    night.then(|it| it.acknowledged(Category::Health, None));
+    assert_eq!(night.minutes(20), [""; 0]);
+    assert_says(&night.answers(), &["cannot use S3 in zone north"], &[]);
+    night.then(s3("node1@r/east"));
+    assert_says(&night.only_mail(5), &["west", "yes, now"], &[]);
 }
 
 #[test]

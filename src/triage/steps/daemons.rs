@@ -147,11 +147,11 @@ pub(super) fn add_steps_for_gateways(
         startable,
         hosts_off,
     } = MissingGateways::of(context.cluster, kind);
-    // A gateway on a host that is off is missing for a known reason, and so was not retired.
+    // A gateway on a host that is off is missing for a known reason.
     steps.defer(
         hosts_off
             .is_empty()
-            .then(|| Action::RetireGateways.quoting(Command::AcknowledgeHealth)),
+            .then(|| forget_gateways(context.cluster, kind)),
     );
     let instances: Option<Vec<_>> = startable.iter().map(|it| s3_instance(it)).collect();
     let action = if startable.is_empty() && !hosts_off.is_empty() {
@@ -165,6 +165,15 @@ pub(super) fn add_steps_for_gateways(
             .start_s3_gateways(&instances.unwrap_or_default())
     });
     steps.push(action.running(lines.unwrap_or_default()));
+}
+
+/// Each gateway has its own command, so that a dead one is not forgotten along with a removed one.
+fn forget_gateways(cluster: &Cluster, kind: GatewayKind) -> Step {
+    /// More gateways than this share their commands.
+    const MAX_COMMANDS: usize = 5;
+    let names = Vec::from_iter(cluster.names_to_forget(|it| it == kind));
+    let chunks = names.chunks(names.len().div_ceil(MAX_COMMANDS).max(1));
+    Action::ForgetGateways.running(chunks.map(|it| Command::Forget(it.to_vec())))
 }
 
 /// The service map has the name of the key without `client.rgw.`, or else without `client.`.

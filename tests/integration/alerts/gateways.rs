@@ -59,18 +59,27 @@ fn with_dead_s3() -> Site {
             }
         }
     });
-    assert_says(&alert, &["yes, now", "petanotify ack health"], &[]);
+    assert_says(
+        &alert,
+        &["yes, now", "petanotify forget s3"],
+        &["ack health"],
+    );
     site
 }
 
 #[test]
 fn acknowledged_incident_lasts_until_its_gateway_returns() {
-    for command in [&["ack"][..], &["ack", "last"]] {
+    for command in [
+        &["ack"][..],
+        &["ack", "last"],
+        &["ack", "health"],
+        &["ack", "gateways rgw"],
+    ] {
         let site = with_dead_s3();
         site.cluster
             .run(command)
             .exits(0)
-            .logs(&["still expected", "petanotify ack health"]);
+            .logs(&["still expected", "petanotify forget NAME"]);
         assert_eq!(site.play(10, |_| {}), "");
         site.cluster.run(&["status", "--nagios"]).exits(2);
         assert_says(&site.play(5, run_s3), &["can read and write"], &[]);
@@ -78,13 +87,79 @@ fn acknowledged_incident_lasts_until_its_gateway_returns() {
 }
 
 #[test]
-fn naming_the_check_gives_a_gateway_up_also_after_a_takeover() {
+fn forgotten_gateway_ends_its_alert_and_is_watched_again_if_it_returns() {
     let site = with_dead_s3();
-    for command in [&["ack"][..], &["ack", "health"]] {
-        site.cluster.run(command).exits(0);
-        site.play(5, |_| {});
-    }
+    site.cluster.run(&["ack"]).exits(0);
+    let run = site.cluster.run(&["forget", "s3"]);
+    run.exits(0).prints("forgotten: s3 on node2\n");
+    let end = site.play(5, |_| {});
+    assert_says(&end, &["no longer expected"], &["up again", "yes, now"]);
     site.cluster.run(&["status", "--nagios"]).exits(0);
+    let timeline = site.cluster.run(&["history", "last"]).stdout;
+    assert_says(&timeline, &["forgotten: s3 on node2"], &[]);
+
+    site.play(70, run_s3);
+    let alert = site.play(2, |world| {
+        world.edit = |_, _| {};
+        run_s3_on(&[])(world);
+    });
+    assert_says(&alert, &["yes, now"], &[]);
+}
+
+#[test]
+fn forget_changes_nothing_unless_each_name_is_of_a_missing_gateway() {
+    let mut crew = with_missing_s3(&[2, 3], &[2], &[OPS]);
+    for (name, said) in [("s3.node2", "was not missing"), ("health", "is no gateway")] {
+        let run = crew.site.cluster.run(&["forget", "s3.node3", name]);
+        run.exits(1).logs(&[said, "missing: s3.node3"]);
+    }
+    crew.wait([21, 25, 30]);
+    crew.site.cluster.run(&["status", "--nagios"]).exits(1);
+}
+
+#[test]
+fn forgetting_one_of_two_missing_gateways_leaves_the_outage() {
+    let mut crew = with_missing_s3(&[2, 3], &[], &[OPS, PAGER]);
+    let said = ["petanotify forget s3.node2", "petanotify forget s3.node3"];
+    assert_says(&crew.text(OPS, ..), &said, &[]);
+    crew.run("forget s3.node3");
+    crew.wait([21, 25, 30]);
+    assert!(crew.told(OPS, 21..).is_empty() && crew.has_open_page());
+    crew.play([31, 32, 36], run_s3_on(&[2]));
+    assert!(!crew.has_open_page());
+    crew.site.cluster.run(&["status", "--nagios"]).exits(0);
+}
+
+#[test]
+fn gateway_that_returns_before_the_next_pass_is_not_forgotten() {
+    let mut crew = with_missing_s3(&[2, 3], &[2], &[OPS]);
+    crew.run("forget s3.node3");
+    crew.play([21], run_s3_on(&[2, 3]));
+    crew.play([22, 23, 40, 45], run_s3_on(&[2]));
+    crew.site.cluster.run(&["status", "--nagios"]).exits(1);
+}
+
+#[test]
+fn gateways_that_share_a_name_are_forgotten_with_their_host() {
+    let site = Site::set_up(|world| {
+        world.edit = |question, answer| {
+            if question == "status" {
+                let on = |host| json!({"metadata": {"id": "-main", "hostname": host}});
+                let daemons = json!({"1": on("node1"), "2": on("node2")});
+                answer["servicemap"] = json!({"services": {"rgw": {"daemons": daemons}}});
+            }
+        }
+    });
+    let alert = site.play(2, |world| {
+        world.edit = |_, _| {};
+        run_s3_on(&[])(world);
+    });
+    assert_says(&alert, &["petanotify forget -- '-main on node2'"], &[]);
+    let run = site.cluster.run(&["forget", "--", "-main"]);
+    run.exits(1).logs(&["on several hosts"]);
+    site.cluster
+        .run(&["forget", "--", "-main on node2"])
+        .exits(0);
 }
 
 fn run_s3_on(hosts: &[i64]) -> impl FnOnce(&mut World) + use<> {

@@ -8,10 +8,11 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use flate2::read::DeflateDecoder;
 use jiff::Timestamp;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::schema::Schema;
 use super::upgrade::values_lost_by_saving;
+use crate::support::ceph::Status;
 use crate::support::cluster::Cluster;
 use crate::support::lab::recorded;
 
@@ -22,7 +23,10 @@ const STORED_SINCE_1_12: &[&str] = &[
     "AckAdvice",
     "AckLimit",
     "AdminAction::acknowledge.until",
+    "AdminAction::forget",
     "Backstop",
+    "EventKind::forgotten",
+    "GatewayService.forgotten",
     "CalledService.is_behind_firewall",
     "CalledService.lacks_keepalived",
     "Cluster.ack_limits",
@@ -203,4 +207,19 @@ fn status_and_queue_list_show_each_state_of_1_12() {
             topics.values().all(|it| it["incident"].is_null())
         );
     }
+}
+
+#[test]
+fn gateway_that_1_12_has_given_up_stays_so() {
+    let node = Fixture::read(format!("{FOLDER_PREFIX}gateway-given-up/state.json")).install();
+    let daemons = json!({"1": {"metadata": {"id": "s3", "hostname": "node1"}}});
+    let services = json!({"services": {"rgw": {"daemons": daemons}}});
+    let fsid = node.state()["identity"]["fsid"].take();
+    let status = Status::healthy()
+        .with("servicemap", services)
+        .with("fsid", fsid);
+    node.ceph.capacity(status.into());
+    node.run_minutes(2);
+    let expected = &node.state()["cluster"]["gateways"]["rgw"]["expected"];
+    assert_eq!(*expected, json!([{"host": "node1", "id": "s3"}]));
 }

@@ -22,6 +22,7 @@ NOT_TYPED = (
     # These are advised only for an OSD that will not return, and for gateways that were removed on purpose.
     "ceph osd out ",
     "petanotify ack ",
+    "petanotify forget ",
 )
 
 SLOW_START = "[Service]\nExecStartPre=/bin/sleep 30\n"
