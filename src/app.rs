@@ -313,6 +313,7 @@ fn run_command(
         } => commands::silence::end(context, options),
         Command::Ack(options) => commands::ack::ack(context, options),
         Command::Forget(options) => commands::forget::forget(context, options),
+        Command::Trust(options) => commands::trust::trust(context, options),
         Command::Risks(options) => commands::risks::risks(context, options),
         Command::OkToStop(options) => commands::ok_to_stop::ok_to_stop(context, options),
         Command::TestMail(options) => {

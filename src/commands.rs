@@ -16,6 +16,7 @@ pub(crate) mod risks;
 pub(crate) mod silence;
 pub(crate) mod status;
 pub(crate) mod test_mail;
+pub(crate) mod trust;
 pub(crate) mod wording;
 
 use std::io::{self, Write as _};

@@ -15,7 +15,7 @@ use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::{AlertDescription, Error, InvalidMessage, OtherError};
 use ureq::tls::{Certificate, RootCerts};
 
-use crate::config::admin_file;
+use crate::config::{Fingerprint, admin_file};
 use crate::text::count;
 
 /// Returns the cryptography for all TLS connections.
@@ -88,6 +88,10 @@ pub(crate) enum TlsFault {
     NotYetValid,
     /// The certificate can't be verified, for example because it is signed with SHA-1.
     UnsupportedKind,
+    /// The certificate can't be verified, and has this key in place of the known one.
+    UnknownKey(Fingerprint),
+    /// The handshake is not signed with the key of the certificate.
+    Copied,
     NoCommonProtocol,
     /// The server requires a client certificate, or refuses ours.
     NeedsClientCertificate,

@@ -1,5 +1,6 @@
 //! The ways to send a message: webhooks, mail servers and the fallback command.
 
+use jiff::Timestamp;
 use lettre::Address;
 use lettre::message::Mailbox;
 
@@ -49,7 +50,7 @@ impl<'a> Channel<'a> {
                 Box::new(Graph::new(relay, resolver.clone()))
             }
             Channel::Server(relay) => Box::new(Session::new(
-                history.apply(relay),
+                history.apply(relay, context.now),
                 resolver.clone(),
                 log.clone(),
             )),
@@ -66,14 +67,11 @@ impl<'a> Channel<'a> {
         self,
         transport: &dyn Transport,
         history: &mut CertificateHistory,
+        now: Timestamp,
     ) {
-        let Channel::Server(relay) = self else {
-            return;
-        };
-        if let Some(verification) = transport.verification() {
-            history.record(relay, verification);
+        if let Channel::Server(relay) = self {
+            history.record(relay, transport.verification(), now);
         }
-        history.reconcile(relay);
     }
 
     pub(crate) fn serves(self, to: &Destination) -> bool {

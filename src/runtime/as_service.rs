@@ -95,6 +95,7 @@ impl ServiceNeed {
                 | Ack(_)
                 | Report(_)
                 | cli::Command::Forget(_)
+                | cli::Command::Trust(_)
                 | cli::Command::Risks(_)
                 | cli::Command::OkToStop(_)
                 | cli::Command::Queue {

@@ -180,19 +180,18 @@ impl Session {
         };
         if let (Security::Tls, Some(tls)) = (security, &tls) {
             connection.start_tls_handshake(tls)?;
-            self.record_verification(tls);
+            self.record_handshake(tls, &connection);
         }
         connection.send_command(Stage::Greeting, "")?;
         connection.ehlo(&self.transports)?;
         if let (Security::Starttls, Some(tls)) = (security, &tls) {
             connection.starttls()?;
             connection.start_tls_handshake(tls)?;
-            self.record_verification(tls);
+            self.record_handshake(tls, &connection);
             // Send EHLO again, because the server may offer other extensions over TLS (RFC 3207,
             // section 4.2).
             connection.ehlo(&self.transports)?;
         }
-        self.handshake = connection.stream.tls().and_then(Handshake::from_connection);
         if let Some(is_optional) = self.relay.login.as_ref().map(Login::has_empty_password) {
             self.fetch_token(deadline)?;
             match connection.log_in(&mut self.transports) {
@@ -212,18 +211,26 @@ impl Session {
         Ok(connection)
     }
 
-    /// Records the result of a handshake with a server that may show any certificate. After a valid
-    /// one, later connections of this session need a valid one, too.
-    fn record_verification(&mut self, tls: &Tls) {
+    /// If the settings do not decide about the certificate, later connections of this session are held
+    /// to what this one has shown.
+    fn record_handshake(&mut self, tls: &Tls, connection: &Connection) {
+        self.handshake = connection.stream.tls().and_then(Handshake::from_connection);
         if self.relay.trust != TrustPolicy::Opportunistic {
             return;
         }
+        let key = self.handshake.as_ref().and_then(|it| it.key);
         self.verification = Some(match tls.waived_error() {
-            Some(fault) => Verification::Waived(fault.cause_and_advice(&self.relay)),
+            Some(fault) => Verification::Waived(fault.cause_and_advice(&self.relay), key),
             None => Verification::Passed,
         });
-        if self.verification == Some(Verification::Passed) && self.relay.has_secret() {
+        if !self.relay.has_secret() {
+            return;
+        }
+        if self.verification == Some(Verification::Passed) {
             self.relay.require_certificate(TrustPolicy::VerifiedBefore);
+            self.tls = None;
+        } else if let Some(key) = key.filter(|it| self.relay.known_keys != [it.fingerprint]) {
+            self.relay.known_keys = vec![key.fingerprint];
             self.tls = None;
         }
     }

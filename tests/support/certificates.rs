@@ -9,6 +9,7 @@ use rcgen::{
 use rustls::crypto::CryptoProvider;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::server::WebPkiClientVerifier;
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{RootCertStore, ServerConfig};
 
 pub(crate) struct Authority {
@@ -126,7 +127,16 @@ impl Identity {
         )
     }
 
-    /// The same for a server that accepts only clients with a certificate of `authority`.
+    /// A server that shows a copy of this certificate, and has only the key of `other`.
+    pub(crate) fn server_with_key_of(&self, other: &Identity) -> Arc<ServerConfig> {
+        let keys = crypto_provider().key_provider;
+        let key = keys.load_private_key(other.private_key()).unwrap();
+        let shown = SingleCertAndKey::from(CertifiedKey::new(self.chain.clone(), key));
+        let config = builder().with_no_client_auth();
+        Arc::new(config.with_cert_resolver(Arc::new(shown)))
+    }
+
+    /// A server that accepts only clients with a certificate of `authority`.
     pub(crate) fn server_for_clients_of(&self, authority: &Authority) -> Arc<ServerConfig> {
         let provider = crypto_provider();
         let verifier =

@@ -5,7 +5,7 @@
 use super::stage::Stage;
 use crate::clients::certificates::TlsFault;
 use crate::config::is_placeholder;
-use crate::config::{Credential, Relay, Security};
+use crate::config::{Credential, Fingerprint, Relay, Security};
 
 /// The placeholder for a section such as `smtp` or `smtp.relay[0]`.
 pub(crate) const SECTION: &str = "{smtp}";
@@ -19,6 +19,8 @@ pub(super) enum Advice<'a> {
     WithAcceptAny(&'a str),
     /// The user name, or its password or token, may be wrong.
     CheckLogin(WrongLoginSign),
+    /// The server has shown this key in place of the known one.
+    TrustKey(Fingerprint),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -28,12 +30,17 @@ pub(super) enum WrongLoginSign {
     Silence,
 }
 
-use Advice::{CheckLogin, Plain, WithAcceptAny};
+use Advice::{CheckLogin, Plain, TrustKey, WithAcceptAny};
 
 impl Advice<'_> {
     pub(super) fn describe(self, relay: &Relay) -> String {
         let sign = match self {
             Plain(text) | WithAcceptAny(text) => return text.to_owned(),
+            TrustKey(key) => {
+                return format!(
+                    "only if its administrator confirms the new key, accept it: petanotify trust {key}"
+                );
+            }
             CheckLogin(sign) => sign,
         };
         let check = if relay.login.is_some() && password(relay).is_none() {
@@ -239,6 +246,8 @@ impl Refusal<'_> {
 
 pub(super) fn tls_advice(fault: TlsFault, relay: &Relay) -> Option<Advice<'static>> {
     Some(match fault {
+        TlsFault::UnknownKey(key) => TrustKey(key),
+        TlsFault::Copied => Plain("somebody may be posing as the server: tell its administrator"),
         TlsFault::NoCommonProtocol => Plain(
             "the server must offer TLS 1.3, or 1.2 with ECDHE and AES-GCM or ChaCha20, and have a \
              key of RSA, P-256, P-384 or Ed25519",

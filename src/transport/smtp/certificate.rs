@@ -7,11 +7,13 @@ use jiff::Timestamp;
 use rustls::pki_types::CertificateDer;
 use rustls::{CertificateError, ClientConnection, Error, ProtocolVersion};
 use x509_cert::TbsCertificate;
-use x509_cert::der::Decode as _;
 use x509_cert::der::asn1::ObjectIdentifier;
+use x509_cert::der::{Decode as _, Encode as _};
 use x509_cert::name::Name;
 
 use crate::clients::certificates::{TlsFault, certificate_error};
+use crate::config::Fingerprint;
+use crate::state::certificates::ShownKey;
 use crate::text::one_line;
 
 /// The type of RSA keys (RFC 8017, appendix A.1).
@@ -43,6 +45,7 @@ pub(crate) struct Handshake {
     pub version: &'static str,
     /// `None` if the certificate can't be parsed.
     pub certificate: Option<Certificate>,
+    pub key: Option<ShownKey>,
 }
 
 impl Handshake {
@@ -54,8 +57,13 @@ impl Handshake {
         };
         let shown = tls.peer_certificates().and_then(<[_]>::first);
         let certificate = shown.and_then(Certificate::parse);
+        let key = shown.map(|der| ShownKey {
+            fingerprint: fingerprint(der),
+            expires: certificate.as_ref().map(|it| it.expires),
+        });
         Some(Handshake {
             version,
+            key,
             certificate,
         })
     }
@@ -66,17 +74,31 @@ pub(super) fn parse_tbs(der: &CertificateDer<'_>) -> Option<TbsCertificate> {
     Some(certificate.tbs_certificate().clone())
 }
 
+/// A certificate that can't be parsed stands for its key as a whole.
+pub(super) fn fingerprint(der: &CertificateDer<'_>) -> Fingerprint {
+    let key = parse_tbs(der).and_then(|it| it.subject_public_key_info().to_der().ok());
+    Fingerprint::of(key.as_deref().unwrap_or(der))
+}
+
 pub(super) fn is_self_signed(der: &CertificateDer<'_>) -> bool {
     parse_tbs(der).is_some_and(|content| content.subject() == content.issuer())
 }
 
 /// Returns whether the key is an RSA key of less than 2048 bits, which rustls refuses.
 pub(super) fn has_short_key(der: &CertificateDer<'_>) -> bool {
-    parse_tbs(der).is_some_and(|content| {
-        let key = content.subject_public_key_info();
-        // The encoded key is only a few bytes longer than its modulus.
-        key.algorithm.oid == RSA && key.subject_public_key.raw_bytes().len() < 2048 / 8
-    })
+    rsa_key_bits(der).is_some_and(|it| it < 2048)
+}
+
+/// Returns whether the key is an RSA key of more than 8192 bits, which rustls refuses too.
+pub(super) fn has_long_key(der: &CertificateDer<'_>) -> bool {
+    rsa_key_bits(der).is_some_and(|it| it > 8192 + 128)
+}
+
+/// Includes the encoding, which adds up to 128 bits.
+fn rsa_key_bits(der: &CertificateDer<'_>) -> Option<usize> {
+    let content = parse_tbs(der)?;
+    let key = content.subject_public_key_info();
+    (key.algorithm.oid == RSA).then(|| 8 * key.subject_public_key.raw_bytes().len())
 }
 
 /// Returns the error for a chain of certificates that leads to no trusted authority. The error says

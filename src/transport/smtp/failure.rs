@@ -291,6 +291,9 @@ impl SmtpError {
         {
             message += &format!(" ({oddity})");
         }
+        if let SmtpFault::Tls(TlsFault::UnknownKey(_) | TlsFault::Copied) = self.cause {
+            message += ", so the password was not sent";
+        }
         if let Some(reason) = self.why_certificate_is_required(relay) {
             message += &format!(", so the password was not sent: {reason}");
             if let Some(text) = &mut words

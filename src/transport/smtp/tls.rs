@@ -7,16 +7,18 @@ use rustls::client::{WebPkiServerVerifier, verify_server_name};
 use rustls::crypto::{
     CryptoProvider, WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature,
 };
-use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use rustls::pki_types::{CertificateDer, ServerName, SignatureVerificationAlgorithm, UnixTime};
 use rustls::server::ParsedCertificate;
 use rustls::{
     CertificateError, ClientConfig, ClientConnection, DigitallySignedStruct, Error, RootCertStore,
     SignatureScheme,
 };
 use x509_cert::der::Encode as _;
+use x509_cert::spki::SubjectPublicKeyInfoOwned;
 
 use super::certificate::{
-    format_name, has_short_key, is_self_signed, parse_tbs, untrusted_chain_error,
+    fingerprint, format_name, has_long_key, has_short_key, is_self_signed, parse_tbs,
+    untrusted_chain_error,
 };
 use super::failure::{SmtpError, SmtpFault, bare_host};
 use super::stage::Stage;
@@ -25,7 +27,7 @@ use crate::clients::certificates::{
     self, TlsFault, certificate_error, classify_certificate_error, classify_tls_error,
     crypto_provider,
 };
-use crate::config::{Relay, TrustPolicy};
+use crate::config::{Fingerprint, Relay, TrustPolicy};
 
 #[derive(Clone)]
 pub(super) struct Tls {
@@ -74,14 +76,15 @@ fn setup_error(message: impl Into<String>) -> SmtpError {
 /// authority, or be in `ca_file` itself, like the self-signed certificate of an appliance.
 #[derive(Debug)]
 struct CertificateVerifier {
-    /// Verifies certificates with the trusted authorities. `None` if nothing is verified. Then
-    /// signatures are not checked either, because they prove nothing if any certificate will do.
+    /// Verifies certificates with the trusted authorities. `None` if nothing is verified.
     authorities: Option<Arc<WebPkiServerVerifier>>,
     named: Vec<CertificateDer<'static>>,
     algorithms: WebPkiSupportedAlgorithms,
     /// If this is false, a fault does not end the handshake, and is recorded in `waived`.
     is_required: bool,
     waived: OnceLock<SmtpError>,
+    /// See [`Relay::known_keys`]. `None` unless only the key protects a password.
+    known_keys: Option<Vec<Fingerprint>>,
 }
 
 impl CertificateVerifier {
@@ -95,6 +98,7 @@ impl CertificateVerifier {
             algorithms: provider.signature_verification_algorithms,
             is_required: relay.verify,
             waived: OnceLock::new(),
+            known_keys: relay.is_trusted_by_key().then(|| relay.known_keys.clone()),
         };
         if !relay.verify && relay.trust != TrustPolicy::Opportunistic {
             return Ok(trust);
@@ -146,6 +150,39 @@ impl CertificateVerifier {
             SmtpError::new(Stage::Tls, SmtpFault::Tls(fault), message)
         });
         Ok(())
+    }
+
+    /// For a server that no authority has vouched for.
+    fn require_known_key(&self, shown: &CertificateDer<'_>) -> Result<(), Error> {
+        let key = fingerprint(shown);
+        match &self.known_keys {
+            Some(known) if !known.is_empty() && !known.contains(&key) => {
+                let message = "can't be verified, and has another key than at the last login";
+                Err(certificate_error(TlsFault::UnknownKey(key), message))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Anybody can show a copy of a certificate, so only the signature proves a key. But a server must
+    /// go on working if its kind of key can't be checked, such as P-521 or a short one of RSA.
+    fn require_proof_of_key(
+        &self,
+        message: &[u8],
+        shown: &CertificateDer<'_>,
+        signed: &DigitallySignedStruct,
+    ) -> Result<(), Error> {
+        // The kind of the key decides, because the server chooses the scheme.
+        let is_supported = parse_tbs(shown).is_some_and(|content| {
+            let mut algorithms = self.algorithms.all.iter();
+            algorithms.any(|it| fits(*it, content.subject_public_key_info()))
+        });
+        let can_be_checked = is_supported && !has_short_key(shown) && !has_long_key(shown);
+        if self.known_keys.is_some() && can_be_checked && !self.is_signed(message, shown, signed) {
+            let words = "is shown without its key, as a copy would be";
+            return Err(certificate_error(TlsFault::Copied, words));
+        }
+        self.require_known_key(shown)
     }
 
     fn check_certificate(
@@ -202,6 +239,9 @@ impl CertificateVerifier {
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
         let is_named = || self.named.contains(shown) && self.is_signed(message, shown, signed);
+        if verdict.is_err() {
+            self.require_proof_of_key(message, shown, signed)?;
+        }
         if self.authorities.is_none() || (verdict.is_err() && is_named()) {
             return Ok(HandshakeSignatureValid::assertion());
         }
@@ -221,20 +261,24 @@ impl CertificateVerifier {
             return false;
         };
         let key = content.subject_public_key_info();
-        let kind = key.algorithm.to_der().unwrap_or_default();
         self.algorithms
             .mapping
             .iter()
             .filter(|(scheme, _)| *scheme == signed.scheme)
             .flat_map(|(_, algorithms)| *algorithms)
+            .filter(|algorithm| fits(**algorithm, key))
             .any(|algorithm| {
-                let key = key.subject_public_key.raw_bytes();
-                let verdict = algorithm.verify_signature(key, message, signed.signature());
-                // The algorithm must also fit the type of the key (`kind`). Compare only the end of
-                // `kind`, because rustls stores the types without their ASN.1 header.
-                kind.ends_with(&algorithm.public_key_alg_id()) && verdict.is_ok()
+                let bytes = key.subject_public_key.raw_bytes();
+                (algorithm.verify_signature(bytes, message, signed.signature())).is_ok()
             })
     }
+}
+
+/// Returns whether an algorithm is for this type of key.
+fn fits(algorithm: &dyn SignatureVerificationAlgorithm, key: &SubjectPublicKeyInfoOwned) -> bool {
+    // rustls stores the types without their ASN.1 header.
+    let kind = key.algorithm.to_der().unwrap_or_default();
+    kind.ends_with(&algorithm.public_key_alg_id())
 }
 
 /// Checks that a certificate from `ca_file` has not expired, and that it is for the host `name`.
@@ -292,11 +336,14 @@ impl ServerCertVerifier for CertificateVerifier {
         ocsp: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        self.check_certificate(shown, intermediates, name, ocsp, now)
-            .or_else(|error| {
-                self.refuse_or_waive(with_other_name(error, shown, name))?;
-                Ok(ServerCertVerified::assertion())
-            })
+        let checked = self.check_certificate(shown, intermediates, name, ocsp, now);
+        if checked.is_err() || self.authorities.is_none() {
+            self.require_known_key(shown)?;
+        }
+        checked.or_else(|error| {
+            self.refuse_or_waive(with_other_name(error, shown, name))?;
+            Ok(ServerCertVerified::assertion())
+        })
     }
 
     fn verify_tls12_signature(

@@ -52,6 +52,14 @@ fn logins(cluster: &Cluster) -> usize {
     connections.iter().filter(|it| it.login.is_some()).count()
 }
 
+fn remove_state(cluster: &Cluster) {
+    for name in cluster.state_names() {
+        if name.starts_with("state.json") {
+            fs::remove_file(cluster.state_folder().join(name)).unwrap();
+        }
+    }
+}
+
 /// Returns the standard output of a command in one line.
 fn output(cluster: &Cluster, arguments: &[&str]) -> String {
     let stdout = cluster.run(arguments).stdout;
@@ -126,6 +134,112 @@ fn password_is_withheld_from_an_invalid_certificate_after_a_valid_one() {
     }
 }
 
+const OTHER_KEY: [&str; 2] = [
+    "another key than at the last login",
+    "password was not sent",
+];
+
+/// Runs the command with which `config check` says to accept the server's key.
+fn accept_as_advised(cluster: &Cluster) {
+    let advice = cluster.run(&["config", "check"]).exits(1).stdout.clone();
+    let mut lines = advice.lines().map(str::trim);
+    let key = lines.find_map(|it| it.strip_prefix("petanotify trust "));
+    cluster.run(&["trust", key.expect(&advice)]).exits(0);
+}
+
+#[test]
+fn password_goes_to_another_key_only_once_that_is_accepted() {
+    for (security, name) in [(TLS, HOST), (STARTTLS, ["appliance.example"])] {
+        let (cluster, _) = cluster_with(security);
+        cluster.ceph.healthy();
+        let old = Identity::self_signed(&name);
+        show(&cluster, security, &old);
+        assert!(cluster.pass(0).is_empty());
+
+        show(&cluster, security, &Identity::self_signed(&name));
+        cluster.ceph.situation("18.2.7", "one-osd-down");
+        cluster
+            .check()
+            .exits(1)
+            .logs(&["stays queued"])
+            .logs(&OTHER_KEY);
+        cluster.run(&["test-mail"]).exits(1).logs(&OTHER_KEY);
+        cluster.run(&["trust", &"0".repeat(64)]).exits(0);
+        cluster.run(&["queue", "flush"]).exits(1).logs(&OTHER_KEY);
+        accept_as_advised(&cluster);
+        assert_eq!(logins(&cluster), 1);
+        cluster.run(&["queue", "flush"]).exits(0);
+        assert!(!cluster.relay.mails().is_empty());
+
+        show(&cluster, security, &old);
+        cluster.run(&["test-mail"]).exits(1).logs(&OTHER_KEY);
+    }
+}
+
+#[test]
+fn copy_of_a_certificate_gets_no_password() {
+    let (cluster, authority) = cluster_with(STARTTLS);
+    let own = Identity::self_signed(&HOST);
+    show(&cluster, STARTTLS, &own);
+    assert_eq!(cluster.pass(0).len(), 1);
+    for real in [own, authority.issue(&HOST)] {
+        let config = real.server_with_key_of(&Identity::self_signed(&HOST));
+        let offered = true;
+        cluster.relay.use_tls(Tls::Upgrade { config, offered });
+        let run = cluster.run(&["test-mail"]);
+        run.exits(1)
+            .logs(&["without its key", "password was not sent"]);
+    }
+    assert_eq!(logins(&cluster), 1);
+}
+
+#[test]
+fn key_is_remembered_without_the_state_whichever_command_saw_it() {
+    for command in [&["check"][..], &["test-mail"], &["config", "check"]] {
+        let (cluster, _) = cluster_with(STARTTLS);
+        fs::create_dir_all(cluster.state_folder()).unwrap();
+        show(&cluster, STARTTLS, &Identity::self_signed(&HOST));
+        cluster.run(command);
+        remove_state(&cluster);
+        show(&cluster, STARTTLS, &Identity::self_signed(&HOST));
+        cluster.check().logs(&OTHER_KEY);
+        assert_eq!(logins(&cluster), 1);
+    }
+}
+
+#[test]
+fn nodes_share_the_key_and_the_acceptance_of_another() {
+    let (one, two, _) = two_nodes();
+    show(&one, STARTTLS, &Identity::self_signed(&HOST));
+    for node in [&one, &two] {
+        node.check().exits(0);
+    }
+    show(&one, STARTTLS, &Identity::self_signed(&HOST));
+    two.run(&["test-mail"]).exits(1).logs(&OTHER_KEY);
+    accept_as_advised(&two);
+    assert_eq!(logins(&one), 1);
+    one.ceph.situation("18.2.7", "one-osd-down");
+    assert_eq!(one.pass(0).len(), 1);
+}
+
+#[test]
+fn no_key_is_accepted_for_a_server_that_needs_a_valid_certificate() {
+    let (mut cluster, authority) = cluster_with(STARTTLS);
+    show(&cluster, STARTTLS, &authority.issue(&HOST));
+    cluster.pass(0);
+    let command = ["trust", &"0".repeat(64)];
+    cluster
+        .run(&command)
+        .exits(1)
+        .logs(&["has had a valid certificate"]);
+    cluster.set("smtp.verify", "true");
+    cluster.run(&command).exits(1).logs(&["smtp.ca_file"]);
+    cluster
+        .run(&["trust", "yes"])
+        .exits(2)
+        .logs(&["64 hexadecimal digits"]);
+}
+
 #[test]
 fn server_without_a_login_may_always_show_any_certificate() {
     let mut cluster = petasan();
@@ -141,10 +255,10 @@ fn server_without_a_login_may_always_show_any_certificate() {
     cluster.run(&["test-mail"]).exits(0);
 }
 
-#[test]
-fn next_leader_knows_of_the_valid_certificate_even_if_an_older_node_drops_it() {
-    const LEADER: &str = "PetaSAN/Services/ClusterLeader";
-    const SHARED: &str = "petanotify/state";
+const LEADER: &str = "PetaSAN/Services/ClusterLeader";
+
+/// The first one leads.
+fn two_nodes() -> (Cluster, Cluster, Authority) {
     let (mut one, authority) = cluster_with(STARTTLS);
     let mut two = Cluster::with_consul(one.consul.agent_of("node2"));
     two.unset_section("smtp");
@@ -153,6 +267,13 @@ fn next_leader_knows_of_the_valid_certificate_even_if_an_older_node_drops_it() {
         node.ceph.healthy();
     }
     one.consul.servers().give_lock(LEADER, "node1");
+    (one, two, authority)
+}
+
+#[test]
+fn next_leader_knows_of_the_valid_certificate_even_if_an_older_node_drops_it() {
+    const SHARED: &str = "petanotify/state";
+    let (one, two, authority) = two_nodes();
     show(&one, STARTTLS, &authority.issue(&HOST));
     one.check().exits(0);
     two.check().exits(0);
@@ -232,11 +353,7 @@ fn valid_certificate_is_remembered_without_the_state_whichever_command_saw_it() 
         let printed = output(&cluster, command);
         assert!(!printed.contains("not verified"), "{printed}");
         assert_eq!(logins(&cluster), 1);
-        for name in cluster.state_names() {
-            if name.starts_with("state.json") {
-                fs::remove_file(cluster.state_folder().join(name)).unwrap();
-            }
-        }
+        remove_state(&cluster);
 
         show(
             &cluster,

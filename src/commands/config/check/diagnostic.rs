@@ -10,6 +10,7 @@ use crate::config::environment::Environment;
 use crate::error::ClientError;
 use crate::terminal::Style;
 use crate::text::{count, one_line};
+use crate::wording::commands::split_final_command;
 
 /// Names that JSON keeps for scripts, and what people read instead.
 const SHOWN_NAMES: [(&str, &str); 1] = [("last pass", "last run")];
@@ -43,9 +44,11 @@ impl Subject {
     /// Returns a warning. If `found` contains no advice, uses `otherwise` as the advice.
     pub(super) fn warning(self, found: impl Into<ClientError>, otherwise: &str) -> Diagnostic {
         let error = found.into();
+        let advice = error.advice.as_deref();
+        let advice = advice.map_or_else(|| otherwise.to_owned(), set_command_apart);
         Diagnostic {
             outcome: Grade::Warning,
-            advice: Some(to_sentence(error.advice.as_deref().unwrap_or(otherwise))),
+            advice: Some(to_sentence(&advice)),
             ..self.ok(error)
         }
     }
@@ -133,6 +136,16 @@ pub(super) fn split_advice(message: &str) -> ClientError {
     match message.rsplit_once("; ") {
         Some((words, hint)) => ClientError::new(words, hint),
         None => message.into(),
+    }
+}
+
+/// Gives a final command a line of its own, which is not wrapped.
+fn set_command_apart(advice: &str) -> String {
+    match split_final_command(advice) {
+        Some((text, command)) if text.ends_with(": ") => {
+            format!("{}\n  {command}", text.trim_end())
+        }
+        _ => advice.to_owned(),
     }
 }
 

@@ -23,8 +23,7 @@ use crate::pass::import;
 use crate::pass::routing::{Routing, certificate_history};
 use crate::pass::time_budget::MAX_MAIL_TIME;
 use crate::runtime::context::Context;
-use crate::state::certificates::Verification;
-use crate::state::certificates::{CertificateHistory, list_as_verified};
+use crate::state::certificates::{CertificateHistory, Verification};
 use crate::text::{count, list_first};
 use crate::transport::Transport as _;
 use crate::transport::graph::Graph;
@@ -103,7 +102,7 @@ pub(super) fn diagnose(context: &Context, log: &Log) -> Vec<Diagnostic> {
                     vec![check_graph(relay, context)]
                 }
                 Channel::Server(relay) => {
-                    check_server(&history.apply(relay), recipients, context, log)
+                    check_server(relay, history.clone(), recipients, context, log)
                 }
                 other => vec![check_channel(context, other, contacts, history, log)],
             })
@@ -254,16 +253,16 @@ fn check_plaintext_login(context: &Context, import: &Import) -> Option<Diagnosti
 /// Connects to a mail server, logs in and asks whether it accepts the recipients. Sends no mail.
 fn check_server(
     relay: &Relay,
+    mut history: CertificateHistory,
     recipients: &[&Address],
     context: &Context,
     log: &Log,
 ) -> Vec<Diagnostic> {
     let now = context.now;
+    let relay = &history.apply(relay, now);
     let mut session = Session::new(relay.clone(), context.resolver.clone(), log.clone());
     let answers = session.probe(recipients, Instant::now() + MAX_MAIL_TIME);
-    if session.verification() == Some(&Verification::Passed) {
-        list_as_verified(relay);
-    }
+    history.record(relay, session.verification(), now);
     let mut found = vec![match &answers {
         Ok(outcomes) => describe_accepted_probe(relay, &session, outcomes, now),
         Err(cause) => {
@@ -319,6 +318,7 @@ fn describe_accepted_probe(
         Some(Handshake {
             version,
             certificate: Some(certificate),
+            ..
         }) => {
             let is_verified = relay.verify || session.verification() == Some(&Verification::Passed);
             let (message, advice) =
@@ -344,10 +344,15 @@ fn describe_accepted_probe(
         taken.count(),
         count(outcomes.len(), "recipient")
     );
-    if let Some(Verification::Waived(fault)) = session.verification() {
+    if let Some(Verification::Waived(fault, shown)) = session.verification() {
         let cure = fault.advice.as_deref().unwrap_or(VERIFY);
-        let risk = "any certificate is accepted until the server shows a valid one, so anybody \
-                    could pose as the server";
+        let risk = match shown.filter(|_| relay.has_secret()) {
+            Some(key) if key.is_due_for_renewal(now) => {
+                "its certificate has ended or ends soon, so any new key gets the password"
+            }
+            Some(_) => "the password goes only to the key that it had at the first login",
+            None => "any certificate is accepted, so anybody could pose as the server",
+        };
         return SERVER.warning(
             format!("{message}: {}", fault.message),
             &format!("{risk}: {cure}"),
