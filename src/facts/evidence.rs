@@ -37,6 +37,8 @@ pub struct Evidence {
     pub disks: Option<Vec<(Disk, Vec<OsdId>)>>,
     /// `None` also while a manager that has just started has no figures.
     pub groups: Option<Vec<PlacementGroup>>,
+    /// How many objects each group that recovers or backfills has restored or moved, by its id.
+    pub recovered: Option<BTreeMap<String, u64>>,
     /// An OSD that is down keeps its last figures until it is out.
     pub osd_space: Option<BTreeMap<OsdId, Space>>,
 }
@@ -159,10 +161,15 @@ pub enum Deployment {
 /// From `ceph pg dump pgs_brief`.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PlacementGroup {
+    /// Such as `2.1f`.
+    pub id: String,
     pub pool: i64,
     pub state: String,
+    /// The OSDs on which the group belongs.
+    pub up: Vec<OsdId>,
     /// The OSDs that serve the group, as it last reported.
     pub acting: Vec<OsdId>,
+    pub primary: Option<OsdId>,
 }
 
 /// From `ceph osd dump`.

@@ -10,6 +10,7 @@ pub mod questions;
 pub(crate) mod repair;
 pub(crate) mod replacements;
 pub(crate) mod room;
+pub(crate) mod standstill;
 pub(crate) mod symptoms;
 pub(crate) mod writers;
 

@@ -15,7 +15,9 @@ use super::codes::{
     self, CEPHADM_FAILED_DAEMON, Coverage, Mailed, RECENT_CRASH, SCRUB_CODES, Source,
     leading_number,
 };
-use super::diagnosis::pg_states::{self, STALE, STUCK, has_missing_copies};
+use super::diagnosis::pg_states::{
+    self, BACKFILLING, RECOVERING, STALE, STUCK, has_missing_copies,
+};
 use super::diagnosis::questions::{FirstAnswers, Inquiry, Questions};
 use super::effect::Restriction;
 use super::problems::entity::{Entity, Name};
@@ -25,7 +27,7 @@ use super::{Category, age};
 use crate::config::Checks;
 use crate::facts::{Health, HealthCheck, OsdId, OsdTree};
 use crate::monitor::memory::unplaced;
-use crate::monitor::timing::{REPORT_WAIT, REST};
+use crate::monitor::timing::{LOOK_INTERVAL, REPORT_WAIT, REST};
 use crate::text::fnv1a;
 
 /// A pass asks for the disks of at most this many OSDs. Without librados, each takes a process.
@@ -123,10 +125,13 @@ impl Inquiry {
             || (is_small
                 && (is_data_affected || (is_any_down && !has_manager))
                 && figures != before.diagnosis.figures);
+        let recovered = groups
+            && (answers.health).is_some_and(|it| is_look_due(it, before, is_due, is_small, now));
         let mut questions = Questions {
             osd_map: needs_maps && (is_any_down || is_filling || groups),
             crush_map: needs_maps && (is_any_down || is_rule_in_doubt),
-            groups: needs_maps && groups,
+            groups: (needs_maps && groups) || recovered,
+            recovered,
             osd_space: needs_maps && groups && is_any_awaited,
             crashes: has_manager && is_report_expected,
             ..Questions::default()
@@ -172,6 +177,26 @@ impl Inquiry {
             questions,
         }
     }
+}
+
+/// Returns whether it is time to look at the placement groups of a recovery.
+fn is_look_due(
+    health: &Health,
+    before: &Cluster,
+    is_inquiry_due: bool,
+    is_small: bool,
+    now: Timestamp,
+) -> bool {
+    let is_recovering = pg_states::any(health, &[&[RECOVERING, BACKFILLING].concat()]);
+    let interval = LOOK_INTERVAL * if is_small { 1 } else { 2 };
+    let is_time = match &before.recovery {
+        Some(watch) => watch.is_due(interval, now),
+        // A recovery that a flag or a full OSD stops is not watched, and must not be asked about in each pass.
+        None => before.repair.is_some() || is_inquiry_due,
+    };
+    is_time
+        && health.degraded_objects > 0
+        && (is_recovering || before.repair_standstill().is_some())
 }
 
 /// Returns the OSDs that have just returned after a crash. Their metadata shows whether they are new.

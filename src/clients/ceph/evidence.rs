@@ -16,6 +16,7 @@ use super::{Question, Session, parse};
 use crate::facts::{Evidence, OsdId};
 use crate::logging::Log;
 use crate::monitor::diagnosis::questions::Questions;
+use crate::monitor::diagnosis::standstill::WORKING;
 
 /// The time limit for all questions together. With the time to end a command that hangs, they delay
 /// a mail by at most 10 s.
@@ -81,6 +82,11 @@ fn ask_at_once(session: &Session, wanted: &Questions, limit: Duration, log: &Log
             answer::parse_crush_map,
         );
         let groups = asker.start(wanted.groups, groups_question(), answer::parse_groups);
+        let recovered = asker.start(
+            wanted.recovered,
+            Question::to_manager("pg ls").with("states", WORKING),
+            answer::parse_recovered,
+        );
         let osd_space = asker.start(
             wanted.osd_space,
             Question::to_manager("osd df"),
@@ -144,6 +150,7 @@ fn ask_at_once(session: &Session, wanted: &Questions, limit: Duration, log: &Log
                 .collect(),
             disks: disks.finish(),
             groups: groups.finish().flatten(),
+            recovered: recovered.finish().flatten(),
             osd_space: osd_space.finish(),
         }
     })

@@ -69,7 +69,7 @@ impl Question {
 
     pub(super) fn max_bytes(&self) -> usize {
         match self.prefix {
-            "osd dump" | "osd crush dump" | "pg dump" => MAX_DUMP_BYTES,
+            "osd dump" | "osd crush dump" | "pg dump" | "pg ls" => MAX_DUMP_BYTES,
             "osd metadata" | "osd pool get-quota" | REPORT_COUNT => MAX_SINGLE_BYTES,
             _ => MAX_BYTES,
         }

@@ -452,6 +452,7 @@ impl Play {
             pool: 1,
             state: "undersized".to_owned(),
             acting: up.iter().take(left).map(|(id, _)| **id).collect(),
+            ..PlacementGroup::default()
         }
     }
 

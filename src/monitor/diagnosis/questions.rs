@@ -38,6 +38,8 @@ pub struct Questions {
     pub osd_map: bool,
     pub crush_map: bool,
     pub groups: bool,
+    /// How far the groups are that recover or backfill.
+    pub recovered: bool,
     pub osd_space: bool,
     pub log: bool,
     pub crashes: bool,

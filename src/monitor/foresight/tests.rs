@@ -164,6 +164,7 @@ impl Built {
                 pool,
                 state,
                 acting,
+                ..PlacementGroup::default()
             });
         }
         self

@@ -64,7 +64,7 @@ fn of_copies(cluster: &Cluster, impact: Impact) -> Data {
     Data::Missing { percent, repair }
 }
 
-/// A known obstacle says more than a count that does not fall.
+/// A known obstacle says more than groups that make no progress.
 fn stuck_repair(cluster: &Cluster, impact: Impact) -> Repair {
     let placement = cluster.consequences.placement.clone();
     let obstacle = placement.filter(|it| it.outlook.is_certainly_stuck());

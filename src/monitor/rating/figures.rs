@@ -5,12 +5,14 @@ use std::collections::BTreeSet;
 use jiff::Timestamp;
 
 use super::sightings;
-use crate::facts::{CheckError, Health, OsdId, OsdTree};
+use crate::facts::{CheckError, Evidence, Health, OsdId, OsdTree};
 use crate::monitor::age;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::codes::{self, PG_AVAILABILITY, SLOW_OPS, subjects};
 use crate::monitor::diagnosis::pg_states::{self, UNKNOWN};
+use crate::monitor::diagnosis::questions::Questions;
 use crate::monitor::diagnosis::repair::RepairProgress;
+use crate::monitor::diagnosis::standstill::RecoveryWatch;
 use crate::monitor::effect::{Outlook, Restriction};
 use crate::monitor::harm::HarmLevel;
 use crate::monitor::memory::consequences::Consequences;
@@ -174,9 +176,11 @@ impl Cluster {
         );
         if is_count_reliable {
             let progress = RepairProgress::next(self.repair, health, now);
-            // Only a fall ends a standstill, and not a pass in which the groups peer.
-            self.repair = progress
-                .filter(|it| data == DataRedundancy::Restoring || it.standstill().is_some());
+            // Only progress ends a standstill, and not a pass in which the groups peer.
+            let is_followed =
+                data == DataRedundancy::Restoring || self.repair_standstill().is_some();
+            self.repair = progress.filter(|_| is_followed);
+            self.recovery.take_if(|_| self.repair.is_none());
             let remaining = self.repair.and_then(|it| it.remaining(now));
             found.repair_seconds = remaining.map(|it| it.as_secs());
         }
@@ -189,8 +193,25 @@ impl Cluster {
         (Impact { data, ..shown }, found)
     }
 
-    pub(super) fn repair_standstill(&self) -> Option<Timestamp> {
-        self.repair?.standstill()
+    /// Follows the placement groups of a recovery, if this pass has asked about them.
+    pub(in crate::monitor) fn watch_recovery(
+        &mut self,
+        questions: &Questions,
+        evidence: &Evidence,
+        now: Timestamp,
+    ) {
+        let before = self.recovery.take();
+        self.recovery = before.or_else(|| self.repair?.stored_standstill());
+        if questions.recovered {
+            self.recovery = Some(RecoveryWatch::next(self.recovery.take(), evidence, now));
+        }
+    }
+
+    pub(in crate::monitor) fn repair_standstill(&self) -> Option<Timestamp> {
+        match &self.recovery {
+            Some(watch) => watch.standstill(),
+            None => self.repair?.stored_standstill()?.standstill(),
+        }
     }
 
     /// Keeps what was last seen of clients while Ceph cannot tell.

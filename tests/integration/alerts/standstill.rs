@@ -1,4 +1,4 @@
-//! Ceph shows a recovery, but the number of missing copies does not fall.
+//! Ceph shows a recovery, but its placement groups make no progress.
 
 use jiff::civil::Time;
 use jiff::tz::TimeZone;
@@ -10,7 +10,7 @@ use crate::support::ceph::{Status, tree_of};
 use crate::support::cluster::Cluster;
 
 const HOSTS: [&str; 4] = ["node1", "node2", "node3", "node4"];
-const RECOVERING: &str = "active+recovering+degraded";
+const RECOVERING: &str = "active+degraded+remapped+backfilling";
 
 fn status(state: &str, missing: u64) -> Status {
     let summary = format!("Degraded data redundancy: {missing}/90000 objects degraded (0.1%)");
@@ -20,10 +20,29 @@ fn status(state: &str, missing: u64) -> Status {
         .warning("PG_DEGRADED", &summary)
 }
 
-/// Plays a pass every five minutes, one for each count, and returns the mails in one line each.
+/// Shows three groups that lack copies. Each has restored this many objects.
+fn show_groups(cluster: &Cluster, restored: u64) {
+    let group = |id| {
+        json!({"pgid": id, "state": RECOVERING, "up": [2, 4, 6], "acting": [2, 4, 6],
+            "acting_primary": 2, "stat_sum": {"num_objects_recovered": restored}})
+    };
+    let groups = ["1.0", "1.1", "1.2"].map(group);
+    let answer = json!({"pg_ready": true, "pg_stats": groups});
+    cluster.ceph.further("pg dump", &answer);
+    cluster.ceph.further("pg ls", &answer);
+}
+
+/// Plays a pass for each count of missing copies, while the groups restore nothing.
 fn play(cluster: &Cluster, counts: impl IntoIterator<Item = u64>) -> Vec<String> {
-    let each = counts.into_iter().flat_map(|missing| {
+    play_restoring(cluster, counts.into_iter().map(|missing| (missing, 0)))
+}
+
+/// Plays a pass every five minutes, with these counts of missing copies and of restored objects.
+/// Returns the mails in one line each.
+fn play_restoring(cluster: &Cluster, counts: impl IntoIterator<Item = (u64, u64)>) -> Vec<String> {
+    let each = counts.into_iter().flat_map(|(missing, restored)| {
         cluster.ceph.capacity(status(RECOVERING, missing).into());
+        show_groups(cluster, restored);
         cluster.advance_time(SignedDuration::from_mins(4));
         cluster.mails_of_minutes(1)
     });
@@ -41,9 +60,7 @@ fn screen(cluster: &Cluster) -> String {
 
 /// The time of day in the mail depends on the clock, which is the machine's for the built program.
 fn minutes_of_standstill(mail: &str, now: Timestamp) -> i64 {
-    let (_, rest) = mail
-        .split_once("number has not fallen below what it was at")
-        .unwrap();
+    let (_, rest) = mail.split_once("have made no progress since").unwrap();
     let (time, _) = rest.split_once(" UTC").unwrap();
     let since: Time = time[time.len() - "12:00".len()..].parse().unwrap();
     let lasted = TimeZone::UTC.to_datetime(now).time().duration_since(since);
@@ -51,10 +68,10 @@ fn minutes_of_standstill(mail: &str, now: Timestamp) -> i64 {
 }
 
 #[test]
-fn count_that_stays_or_rises_is_reported_once_and_then_cleared() {
+fn standstill_is_reported_once_and_then_cleared_whatever_clients_do_to_the_count() {
     for rise in [0, 3] {
         let cluster = running(&HOSTS);
-        let counts = |passes: std::ops::Range<u64>| passes.map(move |it| 111 + rise * it);
+        let counts = |passes: std::ops::Range<u64>| passes.map(move |it| 111 + rise * (it % 4));
         assert_eq!(play(&cluster, counts(0..12)), [""; 0]);
         assert_says(&screen(&cluster), &["Ceph is restoring"], &[]);
         let mails = play(&cluster, counts(12..28));
@@ -71,11 +88,9 @@ fn count_that_stays_or_rises_is_reported_once_and_then_cleared() {
 }
 
 #[test]
-fn any_fall_is_progress() {
-    let one_in_fifty_minutes = (0..80).map(|it| 111 - it / 10);
-    let beside_writers = (0..80).map(|it| 111 + 2 * it - 3 * (it / 10));
-    assert_eq!(play(&running(&HOSTS), one_in_fifty_minutes), [""; 0]);
-    assert_eq!(play(&running(&HOSTS), beside_writers), [""; 0]);
+fn any_restored_object_is_progress() {
+    let beside_writers = (0..80).map(|it| (111 + 2 * it, it / 10));
+    assert_eq!(play_restoring(&running(&HOSTS), beside_writers), [""; 0]);
 }
 
 #[test]
@@ -123,56 +138,53 @@ fn pass_without_a_count_ends_no_standstill() {
 }
 
 #[test]
-fn time_without_a_pass_counts_only_if_the_count_is_the_same() {
-    for (missing, said) in [(111, "stands still"), (500, "is restoring")] {
-        let cluster = running(&HOSTS);
-        play(&cluster, [111]);
-        cluster.advance_time(SignedDuration::from_hours(5));
-        play(&cluster, [missing]);
-        assert_says(&screen(&cluster), &[said], &[]);
-    }
-}
-
-#[test]
-fn higher_count_after_an_hour_without_a_pass_is_no_standstill() {
+fn time_without_a_pass_makes_no_standstill() {
     let cluster = running(&HOSTS);
-    play(&cluster, [300, 200, 200]);
+    play(&cluster, [111; 3]);
     cluster.advance_time(SignedDuration::from_mins(52));
-    play(&cluster, [900]);
+    play(&cluster, [111]);
     assert_says(&screen(&cluster), &["is restoring"], &["stands still"]);
 }
 
 #[test]
-fn fall_ends_a_standstill_while_a_group_stays_unknown() {
+fn progress_ends_a_standstill_while_a_group_stays_unknown() {
     let cluster = running(&HOSTS);
     play(&cluster, [111; 14]);
     assert_says(&screen(&cluster), &["stands still"], &[]);
     let groups = [("active+clean", 28), ("unknown", 1), (RECOVERING, 3)];
-    for missing in [100, 90, 80] {
-        let falling = status(RECOVERING, missing).groups(&groups);
-        cluster.ceph.capacity(falling.into());
-        cluster.run_minutes(1);
-    }
+    let falling = status(RECOVERING, 100).groups(&groups);
+    cluster.ceph.capacity(falling.into());
+    show_groups(&cluster, 4);
+    cluster.run_minutes(5);
     assert_says(&screen(&cluster), &["is restoring"], &["stands still"]);
 }
 
 #[test]
-fn higher_count_after_a_gap_belongs_to_a_new_repair() {
+fn standstill_ends_with_progress_and_not_with_deletions() {
     let cluster = running(&HOSTS);
     assert_eq!(play(&cluster, [111; 30]).len(), 1);
-    cluster.advance_time(SignedDuration::from_hours(48));
-    play(&cluster, [9000, 8000]);
-    assert_says(&screen(&cluster), &["is restoring"], &["stands still"]);
-}
-
-#[test]
-fn standstill_ends_only_below_the_count_at_which_it_stopped() {
-    let cluster = running(&HOSTS);
-    assert_eq!(play(&cluster, [111; 30]).len(), 1);
-    assert_eq!(play(&cluster, [112, 111, 111, 900, 500, 111, 111]), [""; 0]);
+    assert_eq!(play(&cluster, [112, 111, 900, 500, 100, 90]), [""; 0]);
     assert_says(&screen(&cluster), &["stands still"], &[]);
-    assert_eq!(play(&cluster, [110, 100, 90]).len(), 1);
+    let mails = play_restoring(&cluster, [(90, 1), (95, 2), (99, 3)]);
+    assert_eq!(mails.len(), 1);
     assert_says(&screen(&cluster), &["is restoring"], &["stands still"]);
+}
+
+#[test]
+fn groups_are_asked_for_every_five_minutes_and_only_during_a_recovery() {
+    let mut cluster = Cluster::new();
+    cluster.set("checks.nodes.enabled", "false");
+    cluster.ceph.osds(tree_of(&HOSTS, 2, &[]));
+    let looks = || {
+        let calls = cluster.ceph.calls();
+        let is_look = |it: &&String| it.contains("pg ls backfilling recovering");
+        calls.iter().filter(is_look).count()
+    };
+    cluster.run_minutes(2);
+    assert_eq!(looks(), 0);
+    cluster.ceph.capacity(status(RECOVERING, 111).into());
+    cluster.run_minutes(8);
+    assert_eq!(looks(), 2);
 }
 
 #[test]

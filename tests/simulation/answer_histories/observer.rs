@@ -343,6 +343,7 @@ fn describe_group(world: &World, group: &Group) -> PlacementGroup {
             words.join("+")
         },
         acting: acting.map(|id| osd_id(*id)).collect(),
+        ..PlacementGroup::default()
     }
 }
 

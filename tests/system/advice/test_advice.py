@@ -248,12 +248,30 @@ class Advice(Reader):
     def test_recovery_stopped(self):
         """a recovery that a setting has stopped is reported, and the commands show its groups and that setting"""
         settings = self.throttle_recovery(STOPPED_RECOVERY)
-        self.assertRegex(self.pass_minutes(140), "Today: .*their number has not fallen below")
+        self.assertRegex(self.pass_minutes(140), "Today: .*have made no progress since")
         self.assertNotRegex(self.text, "Add OSDs|lift the flags")
         groups = self.shell(*self.advised("ceph pg ls degraded"))
         self.assertRegex(groups, r"active\S*degraded")
         osd = re.search(r"\]p(\d+)", groups)[1]
         self.expect_shown(settings, self.advised(SHOW_THROTTLES), osd)
+        self.ceph.command("config", "rm", "osd", "osd_max_backfills")
+        self.ceph.wait_until_clean()
+        self.assertIn("all copies", self.pass_minutes(12))
+
+    def test_recovery_stopped_beside_a_client(self):
+        """a stopped recovery is reported once, and not called solved, while a client writes and deletes"""
+        self.throttle_recovery(STOPPED_RECOVERY)
+        mails, counts = "", set()
+        for turn in range(24):
+            before = self.count_missing()
+            names = [f"passing-{turn // 2}-{it}" for it in range(4)]
+            for name in names:
+                self.shell(f"rados -p vms rm {name}" if turn % 2 else f"rados -p vms put {name} /etc/passwd")
+            counts.add(before)
+            mails += self.pass_minutes(8)
+        self.assertGreater(len(counts), 1)
+        self.assertEqual(len(re.findall("Today: .*?have made no progress since", mails)), 1, mails)
+        self.assertNotRegex(mails, "is restoring|no longer stuck")
         self.ceph.command("config", "rm", "osd", "osd_max_backfills")
         self.ceph.wait_until_clean()
         self.assertIn("all copies", self.pass_minutes(12))

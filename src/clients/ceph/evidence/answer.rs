@@ -187,32 +187,58 @@ pub fn parse_osd_map(printed: &[u8]) -> anyhow::Result<OsdMap> {
     })
 }
 
+/// The answer to `pg dump` and to `pg ls`, which leaves out an empty list.
+#[derive(Deserialize)]
+struct GroupList<T> {
+    pg_ready: bool,
+    #[serde(default = "Vec::new")]
+    pg_stats: Vec<T>,
+}
+
 /// Parses the output of `ceph pg dump pgs_brief`. Returns `None` if the manager has no figures yet.
 pub fn parse_groups(printed: &[u8]) -> anyhow::Result<Option<Vec<PlacementGroup>>> {
-    #[derive(Deserialize)]
-    struct Answer {
-        pg_ready: bool,
-        #[serde(default)]
-        pg_stats: Vec<Group>,
-    }
     #[derive(Deserialize)]
     struct Group {
         pgid: String,
         state: String,
+        #[serde(default)]
+        up: Vec<OsdId>,
         acting: Vec<OsdId>,
+        acting_primary: Option<OsdId>,
     }
     /// Stands for a chunk that has no OSD.
     const HOLE: OsdId = OsdId(i32::MAX as i64);
-    let answer: Answer = parse_json(printed)?;
+    let answer: GroupList<Group> = parse_json(printed)?;
     let groups = answer.pg_stats.into_iter().filter_map(|mut group| {
+        group.up.retain(|id| *id != HOLE);
         group.acting.retain(|id| *id != HOLE);
         Some(PlacementGroup {
             pool: group.pgid.split_once('.')?.0.parse().ok()?,
+            id: group.pgid,
             state: group.state,
+            up: group.up,
             acting: group.acting,
+            primary: group.acting_primary,
         })
     });
     Ok(answer.pg_ready.then(|| groups.collect()))
+}
+
+/// Parses the output of `ceph pg ls`. Returns `None` if the manager has no figures yet.
+pub fn parse_recovered(printed: &[u8]) -> anyhow::Result<Option<BTreeMap<String, u64>>> {
+    #[derive(Deserialize)]
+    struct Group {
+        pgid: String,
+        stat_sum: Sums,
+    }
+    #[derive(Deserialize)]
+    struct Sums {
+        num_objects_recovered: u64,
+    }
+    let answer: GroupList<Group> = parse_json(printed)?;
+    let counts =
+        (answer.pg_stats.into_iter()).map(|it| (it.pgid, it.stat_sum.num_objects_recovered));
+    Ok(answer.pg_ready.then(|| counts.collect()))
 }
 
 /// Parses the output of `ceph osd crush dump`.
