@@ -26,10 +26,6 @@ pub(super) const JUDGE_ERRORS: KnownFaults = &[
 
 /// Faults of petanotify.
 pub(super) const IN_HISTORIES: KnownFaults = &[
-    // A harm that keeps returning waits up to 10 minutes if the last mail was urgent about another.
-    (393, "promise 1: no urgent mail says NoMonitor", 11),
-    (563, "promise 1: no urgent mail says Blocked", 15),
-    (563, "promise 1: no urgent mail says Hanging", 9),
     // `status` dates a `PG_BACKFILL_FULL` of two hours from the manager's return.
     (452, UNREADABLE, 27),
     // The all-clear for a manager comes in the quiet hours, although nobody was woken.
@@ -48,8 +44,6 @@ pub(super) const IN_RESTLESS_HISTORIES: KnownFaults = &[
     (298, "a mail has only what is silenced or acknowledged", 7),
     // An OSD that failed before its node has the node's time.
     (343, "not its own begin (Osd)", 25),
-    // A new recipient's first mail, about acknowledged harms, is calm and no urgent one follows.
-    (390, "promise 1: no urgent mail says Hanging", 1),
     // A hang returns after "no longer critical", and joins the thread of a node that is down.
     (421, OTHER_THREAD, 1),
     // A problem returns in the pass that first reports another, and both get a new thread.
@@ -101,14 +95,18 @@ pub(super) const JUDGE_ERRORS_WITH_ROTA: KnownFaults = &[
     (586, OTHER_THREAD, 1),
 ];
 
-/// The kinds that only have to stay rare with new seeds. Only its seed excuses a missing urgent
-/// mail, and an unreadable line could be any fault.
+/// The kinds that only have to stay rare with new seeds. An unreadable line could be any fault.
 pub(super) fn kinds(of_series: KnownFaults) -> BTreeSet<&'static str> {
     let all = [JUDGE_ERRORS, IN_HISTORIES, IN_RESTLESS_HISTORIES, of_series]
         .into_iter()
         .flatten();
     let kinds = all.map(|(_, kind, _)| *kind);
-    kinds
-        .filter(|kind| !kind.starts_with("promise 1") && *kind != UNREADABLE)
-        .collect()
+    kinds.filter(|kind| *kind != UNREADABLE).collect()
+}
+
+#[test]
+fn nothing_excuses_a_missing_urgent_mail() {
+    let all = [IN_HISTORIES_WITH_ROTA, JUDGE_ERRORS_WITH_ROTA].map(kinds);
+    let mut pinned = all.iter().flatten();
+    assert_eq!(pinned.find(|it| it.starts_with("promise 1")), None);
 }

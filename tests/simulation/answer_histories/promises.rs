@@ -484,19 +484,71 @@ impl<'a> Mailbox<'a> {
         let counts =
             |it: &Letter| stop == Stop::NoMonitor || !it.claims.contains(&Claim::NoMonitor);
         let before = self.letters.iter().rfind(|it| it.at < since && counts(it));
-        let mut letters = self.counted().filter(|it| it.at >= since).chain(before);
+        // Such a mail still names what was known, and may be the first that has arrived.
+        let later = (self.counted()).filter(|it| before.is_none_or(|last| it.at > last.at));
+        let mut letters = later.chain(before);
         let due = if moment.settings.hold_passes == Some(1) {
             URGENT_WITHOUT_HOLD_BY
         } else {
             URGENT_BY
         };
-        if passes < due || letters.any(|it| it.says(stop)) {
+        if passes < due
+            || letters.any(|it| it.says(stop))
+            || self.was_acknowledged_before_first_mail(moment)
+            || self.is_just_back_after_acknowledgement(stop, since, moment)
+            || self.takes_turns(stop, since, moment)
+        {
             return Ok(());
         }
         self.fault(
             &format!("promise 1: no urgent mail says {stop:?}"),
             &format!("seen in {passes} passes"),
         )
+    }
+
+    fn letters_of_incident(&self) -> impl Iterator<Item = &Letter> {
+        self.counted().rev().take_while(|it| !it.is_all_clear)
+    }
+
+    /// "An acknowledged harm is still named in mails, but does not make them urgent."
+    fn was_acknowledged_before_first_mail(&self, moment: Moment<'_>) -> bool {
+        let first = self.letters_of_incident().last();
+        moment.are_all_stops_acknowledged()
+            && first.is_some_and(|it| Some(it.at) >= moment.world.last_ack)
+    }
+
+    /// "If you acknowledge while clients briefly work, an outage that returns rings again after 5
+    /// minutes."
+    fn is_just_back_after_acknowledgement(
+        &self,
+        stop: Stop,
+        since: Minute,
+        moment: Moment<'_>,
+    ) -> bool {
+        let World { now, last_ack, .. } = *moment.world;
+        let [.., earlier, _] = moment.ledger.spells(thing_of(stop)) else {
+            return false;
+        };
+        let was_in_brief_break = (earlier.first_well.zip(last_ack))
+            .is_some_and(|(well, ack)| (well..=since).contains(&ack) && ack - well < REST);
+        was_in_brief_break
+            && now - since < 5 + URGENT_BY * moment.settings.interval
+            && self.letters_of_incident().any(|it| it.says(stop))
+    }
+
+    /// "Stays down: after 10 minutes" also holds for a harm that has returned three times in a row,
+    /// the last two within 10 minutes, while the last mail is urgent about another.
+    fn takes_turns(&self, stop: Stop, since: Minute, moment: Moment<'_>) -> bool {
+        let Some(spells) = moment.ledger.spells(thing_of(stop)).last_chunk::<4>() else {
+            return false;
+        };
+        let is_brief = |pair: &[Spell]| {
+            (pair[0].first_well).is_some_and(|well| pair[1].first_wrong - well < BACKSTOP_WAIT)
+        };
+        spells[1..].windows(2).all(is_brief)
+            && moment.world.now - since < BACKSTOP_WAIT + URGENT_BY * moment.settings.interval
+            && self.letters.last().is_some_and(|it| it.is_urgent)
+            && self.letters_of_incident().any(|it| it.says(stop))
     }
 
     /// Promise 6, for a stop that has begun since the last mail. The wait doubles with each mail of
