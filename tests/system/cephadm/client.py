@@ -1,7 +1,7 @@
 """A new real client that writes and reads back, and exits with 0 if that worked.
 
     client.py rados OPTIONS        such as "--mon-host=… --key=…"
-    client.py s3 ADDRESS…          any of these gateways may serve it
+    client.py s3 ADDRESS[:PORT]…   any of these gateways may serve it
 
 It runs in the template's root, because an older librados cannot read the keys of Ceph 20.
 A blocked client waits until it is killed.
@@ -38,7 +38,8 @@ def request(address, method, path, body=None):
     date = email.utils.formatdate(usegmt=True)
     signature = hmac.digest(SECRET.encode(), f"{method}\n\n\n{date}\n{path}".encode(), "sha1")
     headers = {"Date": date, "Authorization": f"AWS {ACCESS_KEY}:{base64.b64encode(signature).decode()}"}
-    connection = http.client.HTTPConnection(address, S3_PORT)
+    host, _, port = address.partition(":")
+    connection = http.client.HTTPConnection(host, int(port or S3_PORT))
     connection.request(method, path, body, headers)
     return connection.getresponse().read()
 

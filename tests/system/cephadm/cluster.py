@@ -342,9 +342,10 @@ class Cluster:
         self.ceph("crash archive-all")
         self.wait_until_healthy()
 
-    def works(self, kind, limit):
+    def works(self, kind, limit, address=None):
         """Whether a new client of the kind `rados` or `s3` can write and read within `limit` seconds."""
-        targets = [self.client_options.read_text()] if kind == "rados" else [ADDRESSES[it] for it in GATEWAY_HOSTS]
+        gateways = [address] if address else [ADDRESSES[it] for it in GATEWAY_HOSTS]
+        targets = [self.client_options.read_text()] if kind == "rados" else gateways
         source = Path(client.__file__).read_bytes()
         try:
             run(["chroot", TEMPLATE, "/usr/bin/python3", "-B", "-", kind, *targets], stdin=source, limit=limit)

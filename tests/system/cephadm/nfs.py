@@ -18,8 +18,8 @@ INGRESS_IMAGES = {
 }
 
 
-def prepare_cluster(cluster):
-    """Adds the file system, and what an ingress needs."""
+def prepare_ingress(cluster):
+    """Adds what an ingress needs."""
 
     def prepare_host(host):
         for name, line in INGRESS_IMAGES.items():
@@ -28,11 +28,16 @@ def prepare_cluster(cluster):
         # haproxy binds to the virtual address. The setting holds only in this host's network namespace.
         host.shell("sysctl net.ipv4.ip_nonlocal_bind=1")
 
-    if cluster.json("fs ls"):
-        return
     in_parallel(prepare_host, cluster.hosts.values())
     for name in INGRESS_IMAGES:
         cluster.ceph(f"config set mgr mgr/cephadm/container_image_{name} localhost/{name}")
+
+
+def prepare_cluster(cluster):
+    """Adds the file system, and what an ingress needs."""
+    if cluster.json("fs ls"):
+        return
+    prepare_ingress(cluster)
     cluster.ceph(f"fs volume create {FILE_SYSTEM} --placement=n1,n2")
     wait_until(lambda: "up:active" in cluster.ceph("mds stat"), "an active MDS")
 
