@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::cli;
 use crate::facts::{Gateway, GatewayKind};
 use crate::monitor::cluster::Cluster;
-use crate::monitor::memory::gateways::names::NamedGateway;
+use crate::monitor::memory::gateways::names::{NamedGateway, find_gateway, names_to_forget};
 use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::runtime::locked_state::LockedState;
@@ -56,7 +56,7 @@ pub(crate) fn forget(context: &Context, options: &cli::Forget) -> Result<Complet
 fn select(cluster: &Cluster, names: &[String]) -> Result<BTreeSet<(GatewayKind, Gateway)>, String> {
     let mut selected = BTreeSet::new();
     for name in names {
-        let why = match cluster.find_gateway(name) {
+        let why = match find_gateway(&cluster.gateways, name) {
             NamedGateway::Missing(gateways) => {
                 selected.extend(gateways);
                 continue;
@@ -65,7 +65,7 @@ fn select(cluster: &Cluster, names: &[String]) -> Result<BTreeSet<(GatewayKind, 
             NamedGateway::NotMissing => "was not missing in the last run",
             NamedGateway::Unknown => "is no gateway in Ceph's service map",
         };
-        let missing = cluster.names_to_forget(|_| true);
+        let missing = names_to_forget(&cluster.gateways, |_, _| true);
         let list = if missing.is_empty() {
             "none".to_owned()
         } else {

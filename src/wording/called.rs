@@ -1,8 +1,7 @@
 //! Words what the calls to NFS services and virtual addresses have shown. An answer proves little, so
 //! no text says that a service works.
 
-use super::findings::list_gateways;
-use super::phrases::list_zones;
+use super::phrases::{list_gateways, list_zones};
 use super::selector::Selector as _;
 use crate::facts::{GatewayKind, ServiceProtocol};
 use crate::i18n::Catalog;

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use super::findings::{describe_last_monitors, list_gateways, meaning, name_file_systems};
+use super::findings::{describe_last_monitors, meaning, name_file_systems};
 use super::fullness::name_fullest_osd;
 use super::lines::LineWriter;
 use super::maintenance::describe_silenced_failure;
 use super::osd_causes::describe_suspect;
 use super::phrases::{
-    self, MAX_LISTED, count_and_list, format_osd_ids, format_osd_ranges, quote_word,
+    self, MAX_LISTED, count_and_list, format_osd_ids, format_osd_ranges, list_gateways, quote_word,
 };
 use super::selector::Selector as _;
 use super::titles::cause_titles;

@@ -2,9 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use super::phrases::{count_and_list, list_first, list_osds_on_hosts, list_zones, quote_word};
+use super::phrases::{
+    count_and_list, list_first, list_gateways, list_osds_on_hosts, list_zones, quote_word,
+};
 use super::selector::Selector as _;
-use crate::facts::{Gateway, GatewayKind};
+use crate::facts::GatewayKind;
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::codes::{is_of_disks, subjects};
@@ -249,35 +251,6 @@ pub(super) fn name_gateway_service(catalog: &Catalog, subject: &Name) -> String 
             name = quote_word(catalog, Name::from(name))
         ),
         Some(zone) => name_gateways(catalog, kind, 1, &[&zone.into()]),
-    }
-}
-
-/// Returns, for example, `s3.a on node1 and s3.b on node2`.
-pub(crate) fn list_gateways<'a>(
-    catalog: &Catalog,
-    gateways: impl IntoIterator<Item = &'a Gateway>,
-) -> String {
-    // Two NFS servers of one service on one host have the same name.
-    let mut seen = BTreeSet::new();
-    let distinct = gateways.into_iter().filter(|it| seen.insert(*it));
-    let names = distinct.map(|Gateway { host, id, .. }| {
-        match [id, host].map(|name| name.as_deref().map(sanitize_name)) {
-            [Some(name), Some(host)] => {
-                // Names such as "main" would read as words.
-                let is_word = name.chars().all(char::is_alphabetic);
-                let name = if is_word {
-                    tr!(catalog, "quoted", name)
-                } else {
-                    name
-                };
-                tr!(catalog, "on-host", name, host)
-            }
-            [id, host] => id.or(host).unwrap_or_default(),
-        }
-    });
-    match &names.collect::<Vec<_>>()[..] {
-        [list, last] => tr!(catalog, "list-and", list, last),
-        names => list_first(catalog, names, MAX_NAMES),
     }
 }
 

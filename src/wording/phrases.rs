@@ -9,6 +9,7 @@ use jiff::tz::TimeZone;
 
 use super::selector::Selector as _;
 use crate::config::{CheckName, Severity};
+use crate::facts::Gateway;
 use crate::facts::{Domain, DownOsd, OsdId, Quota};
 use crate::i18n::Catalog;
 use crate::monitor::age;
@@ -18,6 +19,7 @@ use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::usage::OsdUsage;
 use crate::monitor::problems::usage::{UsageLevel, UsageReading};
 use crate::notify::diff::ProblemRef;
+use crate::text::sanitize_name;
 use crate::triage::groups::osd_ids;
 use crate::{text, tr};
 
@@ -431,4 +433,36 @@ pub(super) fn describe_osd_usage(catalog: &Catalog, usage: &OsdUsage) -> (String
         list_osds_on_hosts(catalog, &[(usage.osd, usage.host.clone())]),
         format_threshold(catalog, usage.percent().floor()),
     )
+}
+
+/// A list of gateways names at most this many.
+const MAX_GATEWAYS: usize = 3;
+
+/// Returns, for example, `s3.a on node1 and s3.b on node2`.
+pub(crate) fn list_gateways<'a>(
+    catalog: &Catalog,
+    gateways: impl IntoIterator<Item = &'a Gateway>,
+) -> String {
+    // Two NFS servers of one service on one host have the same name.
+    let mut seen = BTreeSet::new();
+    let distinct = gateways.into_iter().filter(|it| seen.insert(*it));
+    let names = distinct.map(|Gateway { host, id, .. }| {
+        match [id, host].map(|name| name.as_deref().map(sanitize_name)) {
+            [Some(name), Some(host)] => {
+                // Names such as "main" would read as words.
+                let is_word = name.chars().all(char::is_alphabetic);
+                let name = if is_word {
+                    tr!(catalog, "quoted", name)
+                } else {
+                    name
+                };
+                tr!(catalog, "on-host", name, host)
+            }
+            [id, host] => id.or(host).unwrap_or_default(),
+        }
+    });
+    match &names.collect::<Vec<_>>()[..] {
+        [list, last] => tr!(catalog, "list-and", list, last),
+        names => list_first(catalog, names, MAX_GATEWAYS),
+    }
 }

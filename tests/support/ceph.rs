@@ -325,6 +325,18 @@ impl Ceph {
         fs::write(folder.join(format!("{question}.sh")), script).unwrap();
     }
 
+    /// Lists three placement groups in this state. Each has restored this many objects.
+    pub(crate) fn recovering_groups(&self, state: &str, restored: u64) {
+        let group = |id| {
+            json!({"pgid": id, "state": state, "up": [2, 3, 5], "acting": [2, 3, 5],
+                "acting_primary": 2, "stat_sum": {"num_objects_recovered": restored}})
+        };
+        let groups = ["1.0", "1.1", "1.2"].map(group);
+        let answer = json!({"pg_ready": true, "pg_stats": groups});
+        self.further("pg dump", &answer);
+        self.further("pg ls", &answer);
+    }
+
     /// Gives these lines as the details of a health check.
     pub(crate) fn details(&self, code: &str, lines: &[&str]) {
         let lines: Vec<Value> = lines.iter().map(|it| json!({"message": it})).collect();

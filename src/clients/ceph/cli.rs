@@ -99,7 +99,11 @@ pub(super) fn command(
 ) -> Result<Command, Error> {
     let words = settings.command.split_first();
     let (program, arguments) = words.ok_or_else(Error::no_command)?;
-    if let Some(word) = question.words().into_iter().find(|it| !is_plain(it)) {
+    if let Some(word) = question
+        .words_without_option()
+        .into_iter()
+        .find(|it| !is_plain(it))
+    {
         return Err(Error::unsafe_word(&word));
     }
     let mut command = Command::new(program);

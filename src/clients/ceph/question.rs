@@ -77,6 +77,13 @@ impl Question {
 
     /// Returns the words that follow `ceph` on the command line.
     pub(super) fn words(&self) -> Vec<String> {
+        let mut words = self.words_without_option();
+        words.extend(self.option.map(|(name, value)| format!("--{name}={value}")));
+        words
+    }
+
+    /// Only these words can come from the cluster.
+    pub(super) fn words_without_option(&self) -> Vec<String> {
         let values = self.arguments.iter().flat_map(|(_, value)| match value {
             Value::Array(items) => items.as_slice(),
             single => std::slice::from_ref(single),
@@ -89,7 +96,6 @@ impl Question {
             .split(' ')
             .map(str::to_owned)
             .chain(values)
-            .chain(self.option.map(|(name, value)| format!("--{name}={value}")))
             .collect()
     }
 

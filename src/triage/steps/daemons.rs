@@ -7,6 +7,7 @@ use crate::facts::GatewayKind;
 use crate::facts::{Closure, Gateway};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::codes::{CodeStep, details};
+use crate::monitor::memory::gateways::names::names_to_forget;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::finding::Finding;
 use crate::triage::action::{Action, Step};
@@ -148,11 +149,8 @@ pub(super) fn add_steps_for_gateways(
         hosts_off,
     } = MissingGateways::of(context.cluster, kind);
     // A gateway on a host that is off is missing for a known reason.
-    steps.defer(
-        hosts_off
-            .is_empty()
-            .then(|| forget_gateways(context.cluster, kind)),
-    );
+    let is_unexplained = hosts_off.is_empty() && !startable.is_empty();
+    steps.defer(is_unexplained.then(|| forget_gateways(context.cluster, kind, &startable)));
     let instances: Option<Vec<_>> = startable.iter().map(|it| s3_instance(it)).collect();
     let action = if startable.is_empty() && !hosts_off.is_empty() {
         Action::StartGatewaysAfterBoot(Vec::from_iter(hosts_off))
@@ -168,10 +166,12 @@ pub(super) fn add_steps_for_gateways(
 }
 
 /// Each gateway has its own command, so that a dead one is not forgotten along with a removed one.
-fn forget_gateways(cluster: &Cluster, kind: GatewayKind) -> Step {
+fn forget_gateways(cluster: &Cluster, kind: GatewayKind, missing: &[&Gateway]) -> Step {
     /// More gateways than this share their commands.
     const MAX_COMMANDS: usize = 5;
-    let names = Vec::from_iter(cluster.names_to_forget(|it| it == kind));
+    let missing: BTreeSet<&Gateway> = missing.iter().copied().collect();
+    let is_wanted = |of_kind, gateway: &Gateway| of_kind == kind && missing.contains(gateway);
+    let names = Vec::from_iter(names_to_forget(&cluster.gateways, is_wanted));
     let chunks = names.chunks(names.len().div_ceil(MAX_COMMANDS).max(1));
     Action::ForgetGateways.running(chunks.map(|it| Command::Forget(it.to_vec())))
 }

@@ -220,7 +220,7 @@ fn with_gateways(hosts: &[&str]) -> Status {
 }
 
 #[test]
-fn missing_gateways_are_reported_until_they_return_or_are_acknowledged() {
+fn missing_gateways_are_reported_until_they_return_or_are_forgotten() {
     let cluster = running(&THREE);
     let show = |hosts: &[&str]| cluster.ceph.capacity(with_gateways(hosts).into());
     show(&["node1", "node2"]);
@@ -231,8 +231,8 @@ fn missing_gateways_are_reported_until_they_return_or_are_acknowledged() {
         "nobody has to get up",
     ];
     assert_says(&cluster.only_mail_within(17), &fewer, &[ALL_IS_SERVED]);
-    cluster.run(&["ack", "health"]).exits(0);
-    assert!(cluster.run_minutes(5).is_empty());
+    cluster.run(&["forget", "s3 on node2"]).exits(0);
+    assert_says(&cluster.only_mail_within(5), &["no longer expected"], &[]);
     assert_says(&cluster.run(&["status"]).stdout, &["all is well"], &[]);
     show(&[]);
     let none = [

@@ -20,18 +20,6 @@ fn status(state: &str, missing: u64) -> Status {
         .warning("PG_DEGRADED", &summary)
 }
 
-/// Shows three groups that lack copies. Each has restored this many objects.
-fn show_groups(cluster: &Cluster, restored: u64) {
-    let group = |id| {
-        json!({"pgid": id, "state": RECOVERING, "up": [2, 4, 6], "acting": [2, 4, 6],
-            "acting_primary": 2, "stat_sum": {"num_objects_recovered": restored}})
-    };
-    let groups = ["1.0", "1.1", "1.2"].map(group);
-    let answer = json!({"pg_ready": true, "pg_stats": groups});
-    cluster.ceph.further("pg dump", &answer);
-    cluster.ceph.further("pg ls", &answer);
-}
-
 /// Plays a pass for each count of missing copies, while the groups restore nothing.
 fn play(cluster: &Cluster, counts: impl IntoIterator<Item = u64>) -> Vec<String> {
     play_restoring(cluster, counts.into_iter().map(|missing| (missing, 0)))
@@ -42,7 +30,7 @@ fn play(cluster: &Cluster, counts: impl IntoIterator<Item = u64>) -> Vec<String>
 fn play_restoring(cluster: &Cluster, counts: impl IntoIterator<Item = (u64, u64)>) -> Vec<String> {
     let each = counts.into_iter().flat_map(|(missing, restored)| {
         cluster.ceph.capacity(status(RECOVERING, missing).into());
-        show_groups(cluster, restored);
+        cluster.ceph.recovering_groups(RECOVERING, restored);
         cluster.advance_time(SignedDuration::from_mins(4));
         cluster.mails_of_minutes(1)
     });
@@ -154,7 +142,7 @@ fn progress_ends_a_standstill_while_a_group_stays_unknown() {
     let groups = [("active+clean", 28), ("unknown", 1), (RECOVERING, 3)];
     let falling = status(RECOVERING, 100).groups(&groups);
     cluster.ceph.capacity(falling.into());
-    show_groups(&cluster, 4);
+    cluster.ceph.recovering_groups(RECOVERING, 4);
     cluster.run_minutes(5);
     assert_says(&screen(&cluster), &["is restoring"], &["stands still"]);
 }

@@ -88,7 +88,7 @@ fn misspelt_arguments_get_a_suggestion() {
     ] {
         let run = cluster.run(arguments);
         run.exits(2)
-            .logs(&["tip: a similar", &format!("'{meant}'")]);
+            .logs(&["tip: ", "similar", &format!("'{meant}'")]);
         assert_eq!(run.stdout, "");
     }
 }

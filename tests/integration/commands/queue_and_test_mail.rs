@@ -717,8 +717,9 @@ fn test_mail_uses_tls_and_login_from_petasan_settings() {
     let mails = cluster.relay.take_mails();
     assert_eq!(mails[0].subject(), "[ceph] test mail from petanotify");
     assert!(cluster.relay.connections().last().unwrap().secured);
-    // No import is kept, but the valid certificate is remembered.
-    assert_eq!(cluster.state_names(), ["verified-servers.json"]);
+    // No import is kept, but the first key and the valid certificate are remembered.
+    let remembered = ["server-keys.json", "verified-servers.json"];
+    assert_eq!(cluster.state_names(), remembered);
 }
 
 #[test]

@@ -313,6 +313,9 @@ fn page_about_a_standstill_ends_before_the_dead_osd_is_replaced() {
     };
     cluster.ceph.osds(osds(&[4]));
     let groups = [("active+clean", 29), ("active+recovering+degraded", 3)];
+    cluster
+        .ceph
+        .recovering_groups("active+recovering+degraded", 0);
     let stuck = Status::healthy().groups(&groups).missing_objects(111);
     assert_eq!(actions(stuck, 15), ["trigger"]);
     assert_eq!(actions(Status::healthy(), 3), ["resolve"]);

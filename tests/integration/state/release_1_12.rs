@@ -27,6 +27,7 @@ const STORED_SINCE_1_12: &[&str] = &[
     "AdminAction::trust",
     "Backstop",
     "CertificateHistory.keys",
+    "HarmSpell.was_stated",
     "KnownKey",
     "ShownKey",
     "EventKind::forgotten",

@@ -12,6 +12,9 @@ use crate::terminal::Style;
 use crate::text::{count, one_line};
 use crate::wording::commands::split_final_command;
 
+/// A longer command would not fit on the line of its advice.
+const MAX_INLINE_COMMAND: usize = 60;
+
 /// Names that JSON keeps for scripts, and what people read instead.
 const SHOWN_NAMES: [(&str, &str); 1] = [("last pass", "last run")];
 
@@ -139,10 +142,10 @@ pub(super) fn split_advice(message: &str) -> ClientError {
     }
 }
 
-/// Gives a final command a line of its own, which is not wrapped.
+/// Gives a long final command a line of its own, which is not wrapped.
 fn set_command_apart(advice: &str) -> String {
     match split_final_command(advice) {
-        Some((text, command)) if text.ends_with(": ") => {
+        Some((text, command)) if command.len() > MAX_INLINE_COMMAND => {
             format!("{}\n  {command}", text.trim_end())
         }
         _ => advice.to_owned(),
