@@ -143,14 +143,14 @@ impl RecoveryWatch {
             }
         }
         // The progress of other groups must not hide one that has its turn, and restores nothing.
-        let hung_since = |group: &WatchedGroup| {
-            let since = group.hangs_since.filter(|_| group.stage == Stage::Lacking);
-            since.filter(|it| age(*it, look.now) >= STANDSTILL)
-        };
+        let hangs_since = |it: &WatchedGroup| it.hangs_since.filter(|_| it.stage == Stage::Lacking);
+        let onsets = chosen.values().filter_map(hangs_since);
+        let overdue = onsets.filter(|it| age(*it, look.now) >= STANDSTILL).max();
         if self.standstill().is_none()
-            && let Some(since) = chosen.values().filter_map(hung_since).max()
+            && let Some(since) = overdue
         {
-            chosen.retain(|_, it| hung_since(it).is_some());
+            // Those that have hung for less than an hour must make progress, too.
+            chosen.retain(|_, group| hangs_since(group).is_some_and(|it| it < look.now));
             self.moved = since;
         }
         self.groups = chosen;

@@ -385,10 +385,14 @@ impl CalledServices {
         let mut before = std::mem::take(&mut self.services);
         for (name, listed) in calls.listing(pass.protocol) {
             let name = Name::from(name);
-            // A new address of S3 is watched once it has answered, like that of a new ingress.
+            // A new address of S3 is watched once it has answered, like that of a new ingress. But
+            // a change that fails must not end an alert, and another port needs no other route.
+            let is_listed =
+                |old: &SocketAddr| (listed.endpoints.iter()).any(|it| it.address.ip() == old.ip());
             let is_same = |known: &CalledService| {
                 pass.protocol == ServiceProtocol::Nfs
-                    || (listed.endpoints.iter()).any(|it| known.answered.contains(&it.address))
+                    || known.is_problem()
+                    || known.answered.iter().any(is_listed)
             };
             let mut service = match before.entry(name.clone()) {
                 Entry::Occupied(known) if is_same(known.get()) => known.remove(),

@@ -27,8 +27,8 @@ impl ShownKey {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct KnownKey {
     key: ShownKey,
-    /// An administrator has accepted this key. It replaces `key` at its first login, so that a wrong
-    /// fingerprint stops no mail.
+    /// An administrator has accepted this key. It replaces `key` only at its first login, so
+    /// that a wrong fingerprint does not lock the known key out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     successor: Option<Fingerprint>,
     /// When the first key was remembered.

@@ -74,10 +74,11 @@ pub(super) fn parse_tbs(der: &CertificateDer<'_>) -> Option<TbsCertificate> {
     Some(certificate.tbs_certificate().clone())
 }
 
-/// A certificate that can't be parsed stands for its key as a whole.
+/// A certificate that can't be parsed stands for its key as a whole. The prefix keeps a bare public
+/// key, which anybody can show, from passing for the certificate that has it.
 pub(super) fn fingerprint(der: &CertificateDer<'_>) -> Fingerprint {
     let key = parse_tbs(der).and_then(|it| it.subject_public_key_info().to_der().ok());
-    Fingerprint::of(key.as_deref().unwrap_or(der))
+    Fingerprint::of(&key.unwrap_or_else(|| [b"certificate:", der.as_ref()].concat()))
 }
 
 pub(super) fn is_self_signed(der: &CertificateDer<'_>) -> bool {
@@ -140,9 +141,18 @@ pub(super) fn format_name(name: &Name) -> String {
 mod tests {
     #![allow(clippy::unwrap_used)]
 
-    use rcgen::{CertificateParams, DnType, Issuer, KeyPair, date_time_ymd};
+    use rcgen::{CertificateParams, DnType, Issuer, KeyPair, PublicKeyData as _, date_time_ymd};
 
     use super::*;
+
+    #[test]
+    fn bare_public_key_does_not_pass_for_its_certificate() {
+        let key = KeyPair::generate().unwrap();
+        let certificate = CertificateParams::default().self_signed(&key).unwrap();
+        let bare = CertificateDer::from(key.subject_public_key_info());
+        assert_eq!(fingerprint(certificate.der()), Fingerprint::of(&bare));
+        assert_ne!(fingerprint(certificate.der()), fingerprint(&bare));
+    }
 
     #[test]
     fn issuer_and_end_are_read() {

@@ -131,6 +131,15 @@ fn forgetting_one_of_two_missing_gateways_leaves_the_outage() {
 }
 
 #[test]
+fn successor_of_a_forgotten_gateway_does_not_stand_in_for_a_dead_one() {
+    let mut crew = with_missing_s3(&[1, 2], &[3], &[OPS]);
+    crew.run("forget s3.node1");
+    crew.wait([21, 25, 30]);
+    let screen = crew.site.cluster.run(&["status", "--nagios"]);
+    screen.exits(1).prints("s3.node2");
+}
+
+#[test]
 fn gateway_that_returns_before_the_next_pass_is_not_forgotten() {
     let mut crew = with_missing_s3(&[2, 3], &[2], &[OPS]);
     crew.run("forget s3.node3");

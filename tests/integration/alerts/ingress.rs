@@ -107,14 +107,17 @@ fn address_that_has_never_answered_or_is_removed_gets_no_alert() {
         });
         assert_eq!(site.play(20, |_| {}), "");
 
-        let moved = Site::set_up(serve);
-        moved.play(0, port(FRONT + 1, reply));
-        assert_eq!(moved.play(20, listen_on(Some(FRONT + 1))), "");
-
         let removed = Site::set_up(serve);
         let mails = removed.play(2, port(FRONT, reply)) + &removed.play(20, listen_on(None));
         assert_eq!(mails, "");
     }
+}
+
+#[test]
+fn change_to_a_port_that_does_not_answer_rings() {
+    let site = Site::set_up(serve);
+    site.play(0, port(FRONT + 1, Silent));
+    assert_says(&site.play(3, listen_on(Some(FRONT + 1))), &[URGENT], &[]);
 }
 
 #[test]

@@ -273,4 +273,8 @@ fn last_host_on_which_an_ingress_runs_may_not_stop() {
         &[of_nfs, "ingress.front on gate2"],
     );
     expect(&cluster, "ok-to-stop gate2", 0, &["not well"]);
+
+    daemons.remove(3);
+    report_daemons(&cluster, &daemons);
+    expect(&cluster, "ok-to-stop gate1", 1, &[of_nfs]);
 }

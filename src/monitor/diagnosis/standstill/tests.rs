@@ -78,6 +78,15 @@ fn standstill_lasts_while_a_hung_group_is_left() {
 }
 
 #[test]
+fn group_that_began_to_hang_later_is_part_of_the_standstill() {
+    let hung_from =
+        |step: u64, from, until| (HUNG, if step < until { step.min(from) } else { step });
+    let groups = |it| rows([hung_from(it, 0, 15), hung_from(it, 3, 20), (HUNG, it)]);
+    let steps = standing_steps(|it| Some(groups(it)));
+    assert_eq!(steps, (10..20).collect::<Vec<_>>());
+}
+
+#[test]
 fn queue_must_move_twice_within_an_hour() {
     let healed_at = |step, at| (if step < at { WAITING } else { CLEAN }, 0);
     let steps = standing_steps(|it| Some(rows([12, 24, 26, 99].map(|at| healed_at(it, at)))));

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{GatewaySubject, Member, Service, ServiceKind};
 use crate::facts::{
-    CallReply, Calls, Endpoint, GatewayKind, ListedService, ServiceProtocol, Survey,
+    CallReply, Calls, DaemonKind, Endpoint, GatewayKind, ListedService, ServiceProtocol, Survey,
 };
 use crate::monitor::foresight::machines::Machines;
 use crate::monitor::memory::called::{CallStatus, CalledService, CalledServices};
@@ -117,10 +117,16 @@ pub(super) fn find_ingresses(survey: &Survey, machines: &mut Machines) -> Vec<Se
 /// Returns the hosts of an ingress, and whether each can serve the virtual address. That takes all its
 /// daemons: keepalived has the address, and haproxy answers there.
 fn ingress_hosts<'a>(calls: &'a Calls, service: &ListedService) -> BTreeMap<&'a str, bool> {
-    let mut hosts = BTreeMap::new();
-    for daemon in calls.daemons_of_ingress(&service.spec).unwrap_or_default() {
-        *hosts.entry(&*daemon.host).or_insert(true) &= daemon.is_running == Some(true);
-    }
+    let daemons = calls.daemons_of_ingress(&service.spec).unwrap_or_default();
+    let runs = |host: &str, kind| {
+        (daemons.iter()).any(|it| it.host == host && it.kind == kind && it.is_running == Some(true))
+    };
+    let can_serve = |host| {
+        runs(host, DaemonKind::Keepalived)
+            && (service.is_keepalive_only || runs(host, DaemonKind::Haproxy))
+    };
+    let names = daemons.iter().map(|it| it.host.as_str());
+    let mut hosts: BTreeMap<_, _> = names.map(|it| (it, can_serve(it))).collect();
     // Such an ingress stops only together with its server, which is protected anyway.
     let has_server =
         |host: &&str| (service.endpoints.iter()).any(|it| it.server_host() == Some(host));
