@@ -494,7 +494,7 @@ impl<'a> Mailbox<'a> {
         };
         if passes < due
             || letters.any(|it| it.says(stop))
-            || self.was_acknowledged_before_first_mail(moment)
+            || self.has_heard_of_acknowledged(stop, moment)
             || self.is_just_back_after_acknowledgement(stop, since, moment)
             || self.takes_turns(stop, since, moment)
         {
@@ -510,11 +510,16 @@ impl<'a> Mailbox<'a> {
         self.counted().rev().take_while(|it| !it.is_all_clear)
     }
 
-    /// "An acknowledged harm is still named in mails, but does not make them urgent."
-    fn was_acknowledged_before_first_mail(&self, moment: Moment<'_>) -> bool {
-        let first = self.letters_of_incident().last();
-        moment.are_all_stops_acknowledged()
-            && first.is_some_and(|it| Some(it.at) >= moment.world.last_ack)
+    /// "An acknowledged harm is still named in mails, but does not make them urgent." That concerns a
+    /// recipient who has joined later, or whose mails were refused until then.
+    fn has_heard_of_acknowledged(&self, stop: Stop, moment: Moment<'_>) -> bool {
+        let spell = moment.ledger.spells(thing_of(stop)).last();
+        let Some((spell, ack)) = spell.zip(moment.world.last_ack) else {
+            return false;
+        };
+        spell.first_wrong + URGENT_BY * moment.settings.interval <= ack
+            && moment.are_all_stops_acknowledged()
+            && self.letters_of_incident().any(|it| it.at >= ack)
     }
 
     /// "If you acknowledge while clients briefly work, an outage that returns rings again after 5
