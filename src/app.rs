@@ -1,5 +1,7 @@
 //! Sets up a command, runs it, and turns its result into an exit status.
 
+use std::ffi::OsString;
+use std::io::Write as _;
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -17,7 +19,7 @@ use crate::runtime::exit::{CommandError, Completion, MISCONFIGURED, WRONG_USAGE}
 use crate::runtime::locked_state;
 use crate::state::identity::state_file_beside;
 use crate::terminal::Style;
-use crate::text::one_line;
+use crate::text::{is_safe_to_print, one_line};
 use crate::{clients, config};
 
 pub use crate::clients::ceph::librados::run_if_helper;
@@ -267,6 +269,14 @@ pub fn refuse_usage(error: &clap::Error) -> ExitCode {
         let text = error.to_string();
         let first = text.split("\n\n").next().unwrap_or_default();
         console.print_json_error(&one_line(first.trim_start_matches("error: ")), WRONG_USAGE);
+    }
+    // The message quotes the refused argument.
+    let is_unsafe = |it: OsString| !it.to_string_lossy().chars().all(is_safe_to_print);
+    if error.use_stderr() && std::env::args_os().any(is_unsafe) {
+        let text = error.to_string();
+        let lines: Vec<String> = text.lines().map(one_line).collect();
+        let _ = writeln!(std::io::stderr(), "{}", lines.join("\n"));
+        return ExitCode::from(WRONG_USAGE);
     }
     error.exit()
 }

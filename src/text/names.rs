@@ -50,6 +50,11 @@ fn split_leading_digits(text: &[u8]) -> (&[u8], &[u8]) {
     (&digits[begin.unwrap_or(digits.len())..], rest)
 }
 
+/// Such a name is not compared with others, because that takes long.
+pub(crate) fn is_too_long_for_typo(name: &str) -> bool {
+    name.len() > 128
+}
+
 /// Returns the known name that is most similar to `name`, to suggest it after a typing mistake.
 /// Returns `None` if `name` is known.
 ///
@@ -59,6 +64,9 @@ pub(crate) fn most_similar<'a>(
     known: impl IntoIterator<Item = &'a str>,
     plain: impl Fn(&str) -> String,
 ) -> Option<&'a str> {
+    if is_too_long_for_typo(name) {
+        return None;
+    }
     let wanted = plain(name);
     let likeness = |one: &str| normalized_damerau_levenshtein(&wanted, &plain(one));
     let rated = known.into_iter().map(|one| (likeness(one), one));

@@ -534,22 +534,22 @@ pub fn parse_osd_tree(printed: &[u8]) -> anyhow::Result<OsdTree> {
     // An OSD that is listed as both up and down counts as down.
     tree.up.retain(|osd| !tree.down.contains_key(osd));
     tree.serving.retain(|osd, _| tree.up.contains(osd));
-    add_hosts(&mut tree, &nodes);
+    add_hosts(&mut tree, &nodes)?;
     Ok(tree)
 }
 
-fn add_hosts(tree: &mut OsdTree, nodes: &[Node]) {
+fn add_hosts(tree: &mut OsdTree, nodes: &[Node]) -> anyhow::Result<()> {
     let buckets = nodes.iter().map(|node| (node.id, node)).collect();
     let mut domains: Vec<_> = nodes
         .iter()
         .filter(|node| !["osd", "host", "root"].contains(&node.kind.as_str()))
-        .map(|domain| (domain, domain.descendants(&buckets)))
-        .collect();
+        .map(|domain| Ok((domain, domain.descendants(&buckets)?)))
+        .collect::<anyhow::Result<_>>()?;
     domains.sort_by_key(|(_, held)| held.len());
     for node in nodes.iter().filter(|node| node.kind == "host") {
         let mut up = 0;
         let mut has_osds = false;
-        for osd in node.descendants(&buckets).into_iter().map(OsdId) {
+        for osd in node.descendants(&buckets)?.into_iter().map(OsdId) {
             up += u32::from(tree.up.contains(&osd));
             has_osds |= tree.up.contains(&osd) || tree.down.contains_key(&osd);
             // A machine below two CRUSH roots has two host names, such as node2 and node2-fast.
@@ -581,7 +581,11 @@ fn add_hosts(tree: &mut OsdTree, nodes: &[Node]) {
             );
         }
     }
+    Ok(())
 }
+
+/// Ceph has 12 kinds of bucket by default. The work for a tree grows with the square of its depth.
+const MAX_TREE_DEPTH: usize = 64;
 
 #[derive(Deserialize)]
 struct Node {
@@ -598,18 +602,19 @@ struct Node {
 }
 
 impl Node {
-    fn descendants(&self, buckets: &BTreeMap<i64, &Node>) -> BTreeSet<i64> {
+    fn descendants(&self, buckets: &BTreeMap<i64, &Node>) -> anyhow::Result<BTreeSet<i64>> {
         let mut held = BTreeSet::new();
-        let mut next = self.children.clone();
-        while let Some(id) = next.pop() {
+        let mut level = self.children.clone();
+        for _ in 0..=MAX_TREE_DEPTH {
             // Visit each id only once, because a damaged CRUSH map may contain a cycle.
-            if held.insert(id)
-                && let Some(node) = buckets.get(&id)
-            {
-                next.extend(&node.children);
+            level.retain(|id| held.insert(*id));
+            if level.is_empty() {
+                return Ok(held);
             }
+            let below = level.iter().filter_map(|id| buckets.get(id));
+            level = below.flat_map(|it| &it.children).copied().collect();
         }
-        held
+        anyhow::bail!("the CRUSH tree is more than {MAX_TREE_DEPTH} levels deep")
     }
 }
 

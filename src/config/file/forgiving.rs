@@ -8,12 +8,16 @@ use std::iter;
 use toml::de::{DeTable, DeValue};
 
 use super::document::{Document, ROOT, Setting, Source, dotted_name};
-use crate::config::keys::{find_key, is_section, takes_list};
+use crate::config::keys::{KEYS, find_key, is_section, takes_list};
+use crate::config::raw::SECRETS;
 use crate::config::value::{INVISIBLE, QUOTES, RawValue, ValueKind, unquote};
 
 /// No setting nests brackets deeper. The limit keeps a file full of open brackets from being
 /// searched to its end once for each of them.
 const MAX_DEPTH: usize = 8;
+
+/// The rest of a line with more settings than this is left out.
+const MAX_JOINED: usize = 8;
 
 /// What people write between the entries in braces.
 const SEPARATORS: [char; 3] = [',', ';', '\n'];
@@ -32,8 +36,10 @@ pub(super) fn read(text: &str) -> Document {
     let mut document = Document::new();
     let mut section = ROOT;
     let mut number = 0;
-    while let Some(whole_line) = lines.get(number) {
-        number += 1;
+    // The second of two settings in one line.
+    let mut second = None;
+    while let Some(whole_line) = second.or(lines.get(number).copied()) {
+        number += usize::from(second.take().is_none());
         let mut line = whole_line.trim_start_matches(is_blank);
         if let Some((name, rest)) = parse_heading(line) {
             section = document.begin(name, number);
@@ -42,7 +48,7 @@ pub(super) fn read(text: &str) -> Document {
         if strip_comment(line).is_empty() {
             continue;
         }
-        let Some((name, start)) = parse_assignment(line) else {
+        let Some((name, mut start)) = parse_assignment(line) else {
             if let Some(name) = broken_heading(line) {
                 section = document.begin(name.to_owned(), number);
                 document.broken_headings.push(number);
@@ -51,15 +57,32 @@ pub(super) fn read(text: &str) -> Document {
             }
             continue;
         };
-        let below = &lines[number..];
-        let (value, more_lines) = toml_value(start, below).unwrap_or_else(|| {
+        let mut below = &lines[number..];
+        let mut parsed = toml_value(start, below);
+        if parsed.is_none()
+            && let Some(end) = find_second_setting(start)
+        {
+            // A value that runs into a key may end with a password, which must not be shown.
+            let count = document
+                .joined_lines
+                .iter()
+                .rev()
+                .take_while(|it| **it == number)
+                .count();
+            if end == 0 || count == MAX_JOINED {
+                document.invalid_lines.push(number);
+                continue;
+            }
+            document.joined_lines.push(number);
+            second = Some(&start[end..]);
+            (start, below) = (&start[..end], &[]);
+            parsed = toml_value(start, below);
+        }
+        let (value, more_lines) = parsed.unwrap_or_else(|| {
             let (loose, count) = loose_value(start, below);
             let mut written = iter::once(&start).chain(&below[..count]);
             if !is_toml(&loose) && written.any(|it| has_unclear_bounds(it)) {
                 document.unclear_values.push(number);
-            }
-            if has_second_setting(start) {
-                document.joined_lines.push(number);
             }
             (loose, count)
         });
@@ -69,11 +92,36 @@ pub(super) fn read(text: &str) -> Document {
     document
 }
 
-fn has_second_setting(value: &str) -> bool {
-    let end = quoted_length(value).filter(|_| value.starts_with(QUOTES));
-    let second = end.and_then(|it| parse_assignment(&value[it..]));
-    second.is_some_and(|(name, _)| {
-        name.starts_with(char::is_alphabetic) && !name.contains(char::is_whitespace)
+/// Returns where another setting begins in a value, if an editor has joined two lines. Returns 0 if the
+/// value runs into the key of a secret without a blank.
+fn find_second_setting(value: &str) -> Option<usize> {
+    let is_name =
+        |it: &str| it.starts_with(char::is_alphabetic) && !it.contains(char::is_whitespace);
+    let after_quotes = quoted_length(value).filter(|_| value.starts_with(QUOTES));
+    if let Some(end) = after_quotes
+        .filter(|it| parse_assignment(&value[*it..]).is_some_and(|(name, _)| is_name(name)))
+    {
+        return Some(end);
+    }
+    let text = strip_comment(value);
+    let marks = text
+        .match_indices('=')
+        .take(MAX_JOINED)
+        .filter(|_| !has_braces(value));
+    marks.map(|(at, _)| &text[..at]).find_map(|before| {
+        let word = before.trim_end().rsplit([' ', '\t', ']']).next()?;
+        let begin = before.trim_end().len() - word.len();
+        let last = word.rsplit('.').next()?;
+        let is_key = SECRETS.contains(&last)
+            || KEYS
+                .iter()
+                .any(|it| it.name.rsplit('.').next() == Some(last));
+        // A URL such as `https://h/?token=1` has no blank before its `=`.
+        let is_secret = before.ends_with(' ') && SECRETS.iter().any(|it| word.ends_with(it));
+        match (is_key && begin > 0, is_secret) {
+            (true, _) => Some(begin),
+            (false, is_secret) => is_secret.then_some(0),
+        }
     })
 }
 

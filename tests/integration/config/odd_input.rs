@@ -1,0 +1,49 @@
+//! Input that nobody means, which must neither show a secret nor take long.
+
+use serde_json::{Value, json};
+
+use crate::support::cluster::Cluster;
+
+fn show(text: &str) -> String {
+    let cluster = Cluster::new();
+    let file = cluster.file("odd.toml", text, 0o600);
+    let run = cluster.run(&["config", "show", "--config", file.to_str().unwrap()]);
+    run.stdout + &run.stderr
+}
+
+#[test]
+fn value_that_runs_into_a_password_does_not_show_it() {
+    for name in ["\"lab\" ", "\"lab\"", "lab ", "\"lab ", "lab"] {
+        let shown = show(&format!("cluster.name = {name}smtp.password = \"Zq9x\"\n"));
+        assert!(!shown.contains("Zq9x"), "{name}: {shown}");
+        assert!(
+            name == "lab" || shown.contains("\"lab\""),
+            "{name}: {shown}"
+        );
+    }
+}
+
+#[test]
+fn keys_below_a_very_long_heading_get_no_suggestion() {
+    let shown = show(&format!("[{}]\nwarn_precent = 1\n", "a".repeat(4000)));
+    assert!(shown.contains("unknown") && !shown.contains("did you mean"));
+}
+
+#[test]
+fn refused_argument_is_quoted_without_escape_codes() {
+    let run = Cluster::new().run(&["ack", "--by", "a\u{1b}[2J\u{9b}31m\u{202e}b"]);
+    run.exits(2).logs(&["--by"]);
+    assert!(run.stderr.is_ascii() && !run.stderr.contains('\u{1b}'));
+}
+
+#[test]
+fn tree_of_absurd_depth_is_refused() {
+    let rack = |n: i64| json!({"id": -n, "name": "r", "type": "rack", "children": [-n - 1]});
+    let parse = |depth| {
+        let tree = json!({"nodes": (1..=depth).map(rack).collect::<Value>()});
+        petanotify::clients::ceph::answer::parse_osd_tree(tree.to_string().as_bytes())
+    };
+    assert!(parse(64).is_ok());
+    let error = parse(100_000).unwrap_err().to_string();
+    assert_eq!(error, "the CRUSH tree is more than 64 levels deep");
+}
