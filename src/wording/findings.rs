@@ -6,6 +6,7 @@ use super::phrases::{
     count_and_list, list_first, list_gateways, list_osds_on_hosts, list_zones, quote_word,
 };
 use super::selector::Selector as _;
+use crate::config::CheckName;
 use crate::facts::GatewayKind;
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
@@ -38,7 +39,14 @@ pub(crate) fn meaning(
     finding: &Finding,
 ) -> Option<String> {
     if let Some((osd, _)) = finding.disk_error.as_deref() {
-        return Some(tr!(catalog, "disk-error-title", osd = osd.to_string()));
+        let is_seen = (cluster.checks.get(&CheckName::Osds)).is_some_and(|it| it.error.is_none());
+        let runs = (is_seen && !cluster.is_active(&Entity::Osd(*osd))).selector();
+        return Some(tr!(
+            catalog,
+            "disk-error-title",
+            osd = osd.to_string(),
+            runs
+        ));
     }
     if let Some(node) = entity.service_node() {
         return Some(tr!(catalog, "rescue-title", node = node.to_string()));

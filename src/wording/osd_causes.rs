@@ -98,7 +98,17 @@ pub(crate) fn describe_reason(
             if common.is_some() && causes().all(|it| it.crash_error.as_deref() == common) =>
         {
             let hosts = list_hosts(catalog, &hosts_of(catalog, group), 2);
-            tr!(catalog, "osds-crashed-alike", number, place = hosts, time)
+            // Each cause has the latest crash of its OSD.
+            let listed = (group.iter())
+                .filter_map(|(it, problem)| cluster.crashes.first_during(it.osd()?, problem));
+            let since = (listed.chain(first).min()).map(|at| format_clock_time(at, now, zone));
+            tr!(
+                catalog,
+                "osds-crashed-alike",
+                number,
+                place = hosts,
+                time = since.unwrap_or_default()
+            )
         }
         DownReason::Crashed => match causes().next().and_then(|it| it.equal_crashes) {
             Some(times) if number == 1 => {

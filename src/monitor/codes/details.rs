@@ -1,6 +1,7 @@
 //! Reads names from the lines of `ceph health detail`. Ceph has no fields for them.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use crate::facts::OsdId;
 
@@ -75,6 +76,14 @@ pub(crate) fn placement_group(line: &str) -> Option<&str> {
 /// Reads "mon.b (rank 1) addr … is down (out of quorum)".
 pub(crate) fn missing_monitor(line: &str) -> Option<&str> {
     line.strip_prefix("mon.")?.split(' ').next()
+}
+
+/// Reads "mon.b clock skew 3.456e+06s > max 0.05s". Returns `None` for less than a minute, which
+/// the time service may still correct, as after a reboot.
+pub(crate) fn large_clock_skew(line: &str) -> Option<Duration> {
+    let (seconds, _) = line.split_once(" clock skew ")?.1.split_once("s > ")?;
+    let skew = Duration::try_from_secs_f64(seconds.parse::<f64>().ok()?.abs()).ok()?;
+    (skew >= Duration::from_secs(60)).then_some(skew)
 }
 
 /// Reads "fs cephfs is degraded" or "fs cephfs has 1 failed mds".

@@ -15,7 +15,7 @@ use crate::monitor::codes::subjects;
 use crate::monitor::diagnosis::replacements::Replacements;
 use crate::monitor::problems::osd_cause::OsdCause;
 use crate::monitor::problems::problem::Problem;
-use crate::monitor::timing::{FLAP_WINDOW, MAX_DISK_ERROR_AGE, WARNING_PAUSE};
+use crate::monitor::timing::{FLAP_WINDOW, MAX_DISK_ERROR_AGE, REPORT_LAG, WARNING_PAUSE};
 use crate::stored::is_default;
 
 /// This many further crashes of the same daemons are reported even within [`WARNING_PAUSE`].
@@ -44,6 +44,9 @@ pub struct CrashCount {
     /// Each listed crash of an OSD.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) of_osds: Vec<(OsdId, Timestamp)>,
+    /// How many of the reported crashes are of OSDs that are down.
+    #[serde(skip_serializing_if = "is_default")]
+    of_down_osds: u64,
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) replacements: Replacements,
 }
@@ -111,6 +114,23 @@ impl CrashCount {
             ..OsdCause::default()
         };
         Some((crash.osd, cause))
+    }
+
+    /// Counts the further crashes of OSDs that mails call down as reported: systemd starts such an OSD
+    /// again and again. `number` is how many crashes they have in all, and `count` is that of Ceph.
+    pub(crate) fn pass_over_down_osds(&mut self, number: u64, count: u64) {
+        let further = number.saturating_sub(std::mem::replace(&mut self.of_down_osds, number));
+        // The first crashes go the usual way, which notes the daemons.
+        if self.reported > 0 {
+            self.reported = self.reported.saturating_add(further).min(count);
+        }
+    }
+
+    /// Returns the first listed crash of an OSD during its problem or just before.
+    pub(crate) fn first_during(&self, osd: OsdId, problem: &Problem) -> Option<Timestamp> {
+        let listed = self.of_osds.iter();
+        let during = listed.filter(|(id, at)| *id == osd && age(*at, problem.since) <= REPORT_LAG);
+        during.map(|(_, at)| *at).min()
     }
 
     /// Records Ceph's `count`, and returns whether a mail is due. `is_explained` says whether

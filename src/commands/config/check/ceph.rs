@@ -62,9 +62,7 @@ pub(super) fn diagnose(context: &Context, log: &Log) -> Vec<Diagnostic> {
         ];
     }
     let is_asked = cluster.outcome == Grade::Ok && checks.health.is_some();
-    let disks = is_asked
-        .then(|| check_smart(&session, settings.timeout, log))
-        .flatten();
+    let disks = is_asked.then(|| check_smart(&session, settings.timeout, log));
     [cluster]
         .into_iter()
         .chain(ports)
@@ -95,20 +93,23 @@ fn check_pool_names(rules: &PoolRules, answers: &Answers) -> Vec<Diagnostic> {
 }
 
 /// Warns if no disk reports its health (SMART), because petanotify then can't warn before a disk
-/// fails. Does not warn if Ceph lists no disks, as in virtual machines.
-fn check_smart(session: &Session, limit: Duration, log: &Log) -> Option<Diagnostic> {
+/// fails. If Ceph lists no disks, as in virtual machines, that is only a note.
+fn check_smart(session: &Session, limit: Duration, log: &Log) -> Diagnostic {
     match disks::ask(session, &mut SmartCursor::default(), 1, limit, log) {
-        Err(error) => Some(DISKS.warning(from_anyhow(&error), "Look by hand:\n  ceph device ls")),
-        Ok(asked) if asked.known.is_empty() => None,
-        Ok(asked) if !asked.failing.is_empty() => Some(DISKS.ok(format!(
+        Err(error) => DISKS.warning(from_anyhow(&error), "Look by hand:\n  ceph device ls"),
+        Ok(asked) if asked.known.is_empty() => DISKS.note(
+            "Ceph lists no disks, so their health (SMART) is not watched",
+            "That is usual in virtual machines.",
+        ),
+        Ok(asked) if !asked.failing.is_empty() => DISKS.ok(format!(
             "{}; {} of those asked reported their health (SMART)",
             count(asked.known.len(), "disk"),
             asked.failing.len()
-        ))),
-        Ok(_) => Some(DISKS.warning(
+        )),
+        Ok(_) => DISKS.warning(
             "none of the disks that were asked has reported its health (SMART)",
             SMARTCTL,
-        )),
+        ),
     }
 }
 

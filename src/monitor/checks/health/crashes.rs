@@ -62,6 +62,14 @@ impl Evaluation<'_> {
         {
             crashes.read_details(lines);
         }
+        if let Some(count) = count.filter(|_| !evidence.crashes.is_empty()) {
+            let is_told = |osd| {
+                let problem = topic_state.and_then(|it| it.problems.get(&Entity::Osd(osd)));
+                problem.is_some_and(|it| it.is_active() && it.is_announced())
+            };
+            let of_down = evidence.crashes.iter().filter(|it| is_told(it.osd));
+            crashes.pass_over_down_osds(of_down.count() as u64, count);
+        }
         let disk_error = check.and_then(|_| crashes.new_disk_error(evidence, is_down, self.now));
         let is_covered = |seen| disk_error.is_some() || is_explained(seen);
         let is_due = crashes.observe(count.unwrap_or(0), hold, is_covered, self.now);
