@@ -46,6 +46,11 @@ pub(crate) trait Transport {
 
     fn send(&mut self, message: Message<'_>, until: Instant) -> DeliveryOutcome;
 
+    /// Returns whether the service takes no further message in this minute. That is no failure.
+    fn is_at_limit(&self) -> bool {
+        false
+    }
+
     /// Returns whether the last message was refused for its text or its sender, so that another
     /// recipient would probably not get it either.
     fn has_refused_for_everybody(&self) -> bool {

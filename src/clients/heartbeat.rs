@@ -187,15 +187,14 @@ fn log_url(url: &str) -> Option<String> {
 
 fn is_healthchecks(url: &str) -> bool {
     let uri = url.parse::<Uri>().unwrap_or_default();
-    // healthchecks.io can also be self-hosted. The URLs then contain /ping/ and a UUID, for example
-    // https://example.org/ping/5ec7e700-0000-4000-8000-000000000000/fail.
-    let id = uri
-        .path()
-        .split_once("/ping/")
-        .and_then(|(_, id)| id.split('/').next());
-    let is_in_uuid = |c: char| c == '-' || c.is_ascii_hexdigit();
-    uri.host() == Some("hc-ping.com")
-        || id.is_some_and(|id| id.len() == 36 && id.chars().all(is_in_uuid))
+    // A self-hosted one has /ping/UUID, or /ping/KEY/SLUG with a key of 22 characters. An action, such
+    // as /fail, may follow.
+    let (_, rest) = uri.path().split_once("/ping/").unwrap_or_default();
+    let (id, slug) = rest.split_once('/').unwrap_or((rest, ""));
+    let is_uuid = id.len() == 36 && id.chars().all(|c| c == '-' || c.is_ascii_hexdigit());
+    let is_key =
+        id.len() == 22 && (id.chars()).all(|c| c.is_ascii_alphanumeric() || "-_".contains(c));
+    uri.host() == Some("hc-ping.com") || is_uuid || (is_key && !slug.is_empty())
 }
 
 #[cfg(test)]
@@ -245,6 +244,12 @@ mod tests {
             (format!("https://h:8000/ping/{ID}?rid=1"), true),
             (format!("https://h/checks/ping/{ID}/"), true),
             ("https://h/ping/key".to_owned(), false),
+            (
+                "https://h/ping/0123456789abcdefghi-_K/ceph".to_owned(),
+                true,
+            ),
+            ("https://h/ping/0123456789abcdefghi-_K".to_owned(), false),
+            ("https://h/ping/key/ceph".to_owned(), false),
             (format!("https://h/{ID}"), false),
             (format!("https://h/api/push/{ID}"), false),
         ] {

@@ -253,11 +253,8 @@ fn read_secret(raw: &mut RawSettings, key: &KeyName, name: &str, environment: &E
             path
         }
     };
-    match read_secret_file(&path) {
-        Ok(secret) => {
-            let plain = key.trim_end_matches("_file").to_owned();
-            raw.secrets.insert(plain, secret);
-        }
+    match read_secret_file(&path, key) {
+        Ok(secret) => raw.keep_secret(key, secret.reveal()),
         Err(message) => return raw.reject(key, &message),
     }
     raw.warnings.extend(access::warn_if_world_readable(&path));
@@ -296,10 +293,14 @@ fn is_passed_after_reload(file: &Path) -> bool {
     path.starts_with("/etc/petanotify/webhook-")
 }
 
-fn read_secret_file(path: &Path) -> Result<Secret, String> {
+fn read_secret_file(path: &Path, key: &KeyName) -> Result<Secret, String> {
     // Do not show the path in the error message, because people sometimes write the secret itself
     // instead of a path.
     let text = admin_file::read_text(path).map_err(|error| format!("cannot read it: {error}"))?;
+    let whole = Secret::new(&text);
+    if whole.is_pem() && key.ends_with("client_secret_file") {
+        return Ok(whole);
+    }
     let mut lines: Vec<&str> = text
         .split(['\r', '\n'])
         .filter(|it| !it.is_empty())
@@ -334,7 +335,7 @@ mod tests {
             ("\n\n", None),
         ] {
             std::fs::write(&file, text).unwrap();
-            let secret = read_secret_file(file.path()).ok();
+            let secret = read_secret_file(file.path(), key!("smtp.password_file")).ok();
             assert_eq!(secret.as_ref().map(Secret::reveal), expected, "{text:?}");
         }
     }

@@ -47,7 +47,7 @@ impl<'a> Channel<'a> {
                 Box::new(WebhookTransport::new(webhook, resolver.clone()))
             }
             Channel::Server(relay) if relay.protocol == Protocol::Graph => {
-                Box::new(Graph::new(relay, resolver.clone()))
+                Box::new(Graph::new(relay, resolver.clone(), context.pace.clone()))
             }
             Channel::Server(relay) => Box::new(Session::new(
                 history.apply(relay, context.now),

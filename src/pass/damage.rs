@@ -63,32 +63,31 @@ pub(super) fn send_if_due(
     if lacking.is_empty() || Instant::now() >= until {
         return;
     }
+    let everybody = subscribers(context, &locked.state, routing);
+    let everybody: Vec<_> = everybody.map(|to| recipient_key(&to.address)).collect();
+    // Not from the state, so that the mail has exactly what is recorded.
+    let news_for = |to: &Recipient| {
+        let own = lacking.iter().find(|(it, _)| it.address == to.address);
+        own.map_or(&[][..], |(_, it)| it)
+    };
     let round = Round {
         context,
         routing,
         what: "the mail about growing damage",
-        // Not from `known`, so that the mail has exactly what is recorded below.
         write: &|known, sender, to| {
-            let own = lacking.iter().find(|(it, _)| it.address == to.address);
-            let news = own.map_or(&[][..], |(_, it)| it);
-            mail::damage::write(&context.mail_source(known), news, sender)
+            mail::damage::write(&context.mail_source(known), news_for(to), sender)
+        },
+        record: &|known, to| {
+            let key = recipient_key(&to.address);
+            known
+                .history
+                .damage
+                .record_delivery(&key, news_for(to), &everybody);
         },
         until,
     };
     let outcome = round.send(locked, lacking.iter().map(|(to, _)| *to).collect());
-    let everybody =
-        subscribers(context, &locked.state, routing).map(|to| recipient_key(&to.address));
-    let (everybody, log) = (
-        everybody.collect::<Vec<_>>(),
-        &mut locked.state.history.damage,
-    );
-    for (to, news) in &lacking {
-        let key = recipient_key(&to.address);
-        if outcome.reached.contains(&key) {
-            log.record_delivery(&key, news, &everybody);
-        }
-    }
     if outcome.has_failed {
-        log.record_failed_mail(context.now);
+        locked.state.history.damage.record_failed_mail(context.now);
     }
 }

@@ -92,17 +92,17 @@ pub(super) fn send_if_due(
                 sender,
             )
         },
+        record: &|known, to| {
+            let silenced = News::of(context, known, to).silenced;
+            let withheld = silenced.into_iter().map(Risk::id).collect();
+            known
+                .history
+                .risks
+                .record_delivery(recipient_key(&to.address), withheld);
+        },
         until,
     };
-    let outcome = round.send(locked, lacking.clone());
-    for to in lacking {
-        let key = recipient_key(&to.address);
-        if outcome.reached.contains(&key) {
-            let silenced = News::of(context, &locked.state, to).silenced;
-            let withheld = silenced.into_iter().map(Risk::id).collect();
-            locked.state.history.risks.record_delivery(key, withheld);
-        }
-    }
+    let outcome = round.send(locked, lacking);
     if outcome.has_failed {
         locked.state.history.risks.record_failed_mail(context.now);
     }

@@ -89,14 +89,16 @@ pub(crate) fn send_if_due(
         routing,
         what: "the weekly report",
         write: &|known, sender, _| write_report(context, known, routing, sender, due).to_bulletin(),
+        record: &|known, to| {
+            known
+                .history
+                .report
+                .record_delivery(recipient_key(&to.address))
+        },
         until,
     };
     let outcome = round.send(locked, lacking);
     let log = &mut locked.state.history.report;
-    outcome
-        .reached
-        .into_iter()
-        .for_each(|to| log.record_delivery(to));
     if outcome.is_complete && !routing.recipients.is_empty() {
         log.finish();
     } else if outcome.has_failed {

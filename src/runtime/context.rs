@@ -28,6 +28,7 @@ use crate::state::file::{LoadedState, StateStore};
 use crate::state::identity::state_file_beside;
 use crate::state::{Clock, State};
 use crate::terminal::Style;
+use crate::transport::graph::Pace;
 
 /// The default address of a Consul agent.
 const CONSUL: (Ipv4Addr, u16) = (Ipv4Addr::LOCALHOST, 8500);
@@ -66,6 +67,7 @@ pub(crate) struct Context {
     /// Only a pass gives it the addresses of earlier passes, so that all other commands show a
     /// broken name server.
     pub resolver: Resolver,
+    pub pace: Pace,
     pub simulation: Option<Simulation>,
 }
 
@@ -109,6 +111,7 @@ impl Context {
             english: Catalog::builtin(Language::English),
             agent: OnceLock::new(),
             resolver: Resolver::new(now),
+            pace: Pace::default(),
             simulation: None,
         }
     }

@@ -1,6 +1,8 @@
 //! Sends mails through Microsoft Graph (<https://learn.microsoft.com/graph/api/user-sendmail>), which
 //! also works where a tenant has turned SMTP AUTH off.
 
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use base64::Engine as _;
@@ -13,7 +15,9 @@ use ureq::http::{Request, Response, StatusCode};
 
 use super::{Message, Transport, smtp};
 use crate::clients::certificates::{system_roots, system_roots_and};
-use crate::clients::http::{self, Authorities, HttpError, HttpErrorKind, MAX_RETRY_AFTER};
+use crate::clients::http::{
+    self, Authorities, ConnectTime, HttpError, HttpErrorKind, MAX_RETRY_AFTER,
+};
 use crate::clients::resolver::Resolver;
 use crate::config::{Credential, Login, Relay, Secret, Security};
 use crate::error::ClientError;
@@ -49,12 +53,27 @@ const ADVICE: [(&str, &str); 6] = [
     (INVALID_RECIPIENT, "is the recipient's address right?"),
 ];
 
+/// Counts the mails of each mailbox in one pass. Alerts, notices and reports share its limit.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Pace(Arc<Mutex<BTreeMap<String, u32>>>);
+
+impl Pace {
+    /// Adds to the count of the relay's mailbox, and returns the sum.
+    fn add(&self, relay: &Relay, mails: u32) -> u32 {
+        let mailbox = relay.login.as_ref().map(|it| it.username.to_lowercase());
+        let mut counts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let count = counts.entry(mailbox.unwrap_or_default()).or_default();
+        *count += mails;
+        *count
+    }
+}
+
 pub(crate) struct Graph<'a> {
     relay: &'a Relay,
     resolver: Resolver,
     /// One token serves all mails of a pass.
     token: Option<Secret>,
-    accepted: u32,
+    pace: Pace,
     /// Why no further mail is tried in this pass.
     down: Option<ClientError>,
     has_refused_for_everybody: bool,
@@ -69,12 +88,12 @@ pub(crate) fn base_url(relay: &Relay) -> String {
 }
 
 impl<'a> Graph<'a> {
-    pub(crate) fn new(relay: &'a Relay, resolver: Resolver) -> Self {
+    pub(crate) fn new(relay: &'a Relay, resolver: Resolver, pace: Pace) -> Self {
         Graph {
             relay,
             resolver,
             token: None,
-            accepted: 0,
+            pace,
             down: None,
             has_refused_for_everybody: false,
         }
@@ -118,12 +137,17 @@ impl<'a> Graph<'a> {
     }
 
     /// An error means that no other mail could be sent either.
-    fn post(&mut self, mail: &[u8], until: Instant) -> Result<DeliveryOutcome, ClientError> {
-        if self.accepted >= MAILS_PER_MINUTE {
-            let message = format!(
-                "a mailbox may send {MAILS_PER_MINUTE} mails a minute, so the next run sends the rest"
-            );
-            return Err(self.error(message.into()));
+    fn post(
+        &mut self,
+        mail: &[u8],
+        until: Instant,
+        answer_by: Instant,
+    ) -> Result<DeliveryOutcome, ClientError> {
+        // A pass asks first, so only `test-mail` gets here.
+        if self.is_at_limit() {
+            let message = format!("a mailbox may send only {MAILS_PER_MINUTE} mails a minute");
+            let advice = "wait a minute, and name the remaining addresses after test-mail";
+            return Err(self.error(ClientError::new(message, advice)));
         }
         let (mailbox, token) = self.log_in(until)?;
         let mailbox = http::percent_encode(mailbox).replace('/', "%2F");
@@ -131,17 +155,20 @@ impl<'a> Graph<'a> {
             .request(&format!("/v1.0/users/{mailbox}/sendMail"))?
             .method("POST")
             .header(AUTHORIZATION, format!("Bearer {}", token.reveal()))
-            .header(CONTENT_TYPE, "text/plain");
-        let (body, time) = (STANDARD.encode(mail), self.time_limit(until));
+            .header(CONTENT_TYPE, "text/plain")
+            .extension(ConnectTime(self.time_limit(until) / 2));
+        let left = answer_by.saturating_duration_since(Instant::now());
+        let time = left.min(self.relay.timeout * smtp::DATA_TIMEOUT_FACTOR);
+        let body = STANDARD.encode(mail);
         match http::send_request(&self.resolver, request, &body, time) {
             Ok(answer) => self.read_answer(&answer, &token),
             Err(HttpError {
                 fault: HttpErrorKind::TimedOut | HttpErrorKind::HungUp,
-                mut error,
+                error,
             }) => {
-                self.down = Some(self.error(error.clone()));
-                error.message += "; the mail may have been accepted all the same";
-                Ok(DeliveryOutcome::Unconfirmed(self.error(error)))
+                let cause = self.error(error);
+                self.down = Some(cause.clone());
+                Ok(self.unconfirmed(cause))
             }
             Err(failure) => Err(self.http_error(failure)),
         }
@@ -154,7 +181,7 @@ impl<'a> Graph<'a> {
     ) -> Result<DeliveryOutcome, ClientError> {
         let status = answer.status();
         if status == StatusCode::ACCEPTED {
-            self.accepted += 1;
+            self.pace.add(self.relay, 1);
             return Ok(DeliveryOutcome::Sent(status.to_string()));
         }
         let page: Value = serde_json::from_str(answer.body()).unwrap_or_default();
@@ -183,11 +210,20 @@ impl<'a> Graph<'a> {
                 Err(cause)
             }
             _ if code == Some(INVALID_RECIPIENT) => Ok(DeliveryOutcome::Refused(cause)),
+            504 => Ok(self.unconfirmed(cause)),
+            // Graph always gives a reason, so this is a proxy, which may work again in a minute.
+            400 if code.is_none() => Ok(DeliveryOutcome::Deferred(cause)),
             // These may be about this mail alone, so the others are still tried.
             400 | 413 if cause.advice.is_none() => Ok(DeliveryOutcome::Refused(cause)),
             500.. => Ok(DeliveryOutcome::Deferred(cause)),
             _ => Err(cause),
         }
+    }
+
+    fn unconfirmed(&self, mut cause: ClientError) -> DeliveryOutcome {
+        self.pace.add(self.relay, 1);
+        cause.message += "; the mail may have been accepted all the same";
+        DeliveryOutcome::Unconfirmed(cause)
     }
 
     fn http_error(&self, HttpError { fault, mut error }: HttpError) -> ClientError {
@@ -230,11 +266,17 @@ impl Transport for Graph<'_> {
             return DeliveryOutcome::TransportDown(down.clone());
         }
         match (message.mail)() {
-            Ok(mail) => self.post(&mail, until).unwrap_or_else(|cause| {
-                DeliveryOutcome::TransportDown(self.down.insert(cause).clone())
-            }),
+            Ok(mail) => self
+                .post(&mail, until, message.answer_by)
+                .unwrap_or_else(|cause| {
+                    DeliveryOutcome::TransportDown(self.down.insert(cause).clone())
+                }),
             Err(error) => DeliveryOutcome::Refused(format!("{error:#}").into()),
         }
+    }
+
+    fn is_at_limit(&self) -> bool {
+        self.pace.add(self.relay, 0) >= MAILS_PER_MINUTE
     }
 
     fn has_refused_for_everybody(&self) -> bool {

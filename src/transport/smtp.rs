@@ -50,7 +50,7 @@ const QUIT_TIMEOUT: Duration = Duration::from_secs(1);
 /// A server may take this many times longer to confirm a whole mail than to answer a command (RFC
 /// 5321, section 4.5.3.2.6, recommends 10 minutes). If we stopped waiting too early, we would send
 /// a mail again that may have arrived.
-const DATA_TIMEOUT_FACTOR: u32 = 10;
+pub(super) const DATA_TIMEOUT_FACTOR: u32 = 10;
 
 struct OutgoingMail<'a> {
     /// The envelope sender. If a server accepts the mail but can't deliver it afterwards, it

@@ -176,6 +176,12 @@ impl<'a> WebhookTransport<'a> {
         let of_settings = "are URL, format and key still those that the service names?";
         match acceptance {
             Acceptance::Accepted => DeliveryOutcome::Sent(message),
+            // A proxy has passed the message on, and has stopped waiting for the answer.
+            Acceptance::Later(_)
+                if status == StatusCode::GATEWAY_TIMEOUT && !service.drops_duplicates =>
+            {
+                DeliveryOutcome::Unconfirmed(error(None))
+            }
             Acceptance::Later(pause) => DeliveryOutcome::Deferred(ClientError {
                 pause: pause.max(retry_after(response)).min(MAX_RETRY_AFTER),
                 ..error((status == StatusCode::NOT_FOUND).then_some(of_settings))

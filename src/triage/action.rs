@@ -28,6 +28,7 @@ pub(crate) enum Action {
     AskCeph,
     ReadHealthDetail,
     CheckConfiguration(Name),
+    RenewClientSecret,
     ReadServiceLog(Name),
     RestoreLabels(Name),
 

@@ -133,6 +133,7 @@ pub(crate) fn sentence(catalog: &Catalog, step: &Step) -> String {
         OfCode(prescribed, names) => of_code(catalog, *prescribed, names, [command, command2]),
         AskCeph => tr!(catalog, "step-ask-ceph", command),
         ReadHealthDetail => tr!(catalog, "step-health-detail", command),
+        RenewClientSecret => tr!(catalog, "step-renew-client-secret"),
         CheckConfiguration(node) => tr!(catalog, "step-config-check", node = node.to_string(), command),
         ReadServiceLog(node) => tr!(catalog, "step-service-log", node = node.to_string(), command),
         RestoreLabels(node) => tr!(catalog, "step-restore-labels", node = node.to_string(), command),

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use rustls::ServerConfig;
 use serde_json::{Value, json};
 
-use crate::support::consul::{Request, percent_decoded, read, respond};
+use crate::support::consul::{Request, percent_decoded, read, respond, respond_with};
 use crate::support::socket::{Closed, Socket, listen};
 
 pub(crate) const CLIENT: &str = "11111111-2222-4333-8444-555555555555";
@@ -19,6 +19,8 @@ pub(crate) enum Fault {
     Expired,
     /// Answers with this status.
     Status(u16),
+    /// Asks for a pause of 170 seconds.
+    Busy,
     Hang,
 }
 
@@ -99,6 +101,9 @@ fn serve(stream: TcpStream, script: &Mutex<Script>) -> Result<(), Closed> {
         let fault = script.lock().unwrap().fault.clone();
         let (status, answer) = match fault {
             Some(Fault::Hang) => return Err(socket.hang()),
+            Some(Fault::Busy) => {
+                return respond_with("Retry-After: 170\r\n", &mut socket, 429, b"", 0);
+            }
             Some(Fault::Status(status)) => (status, Value::Null),
             other => script.lock().unwrap().answer(&request, other.is_some()),
         };

@@ -51,6 +51,8 @@ pub(super) struct SmtpError {
     has_had_full_timeout: bool,
     /// Set if the address is a remembered one, and TLS has not shown whose it is now.
     pub(super) may_be_other_server: bool,
+    /// The pause that the token service has asked for.
+    pub(super) pause: Duration,
 }
 
 impl SmtpError {
@@ -63,6 +65,7 @@ impl SmtpError {
             offers_login: false,
             has_had_full_timeout: false,
             may_be_other_server: false,
+            pause: Duration::ZERO,
         }
     }
 
@@ -267,9 +270,9 @@ impl SmtpError {
             },
             advice,
             pause: if self.is_refused_login() {
-                LOGIN_PAUSE
+                LOGIN_PAUSE.max(self.pause)
             } else {
-                Duration::ZERO
+                self.pause
             },
             ..ClientError::default()
         }

@@ -1,10 +1,13 @@
 //! Fetches access tokens for OAuth 2 logins (RFC 6749), and names the SMTP login mechanisms that
 //! use them.
 
+mod assertion;
+
 use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use jiff::Timestamp;
 use serde_json::Value;
 use ureq::http::header::CONTENT_TYPE;
 use ureq::http::{Request, StatusCode};
@@ -29,6 +32,9 @@ pub(super) const MECHANISMS: [(&str, &str); 2] = [("XOAUTH2", ""), ("OAUTHBEARER
 /// years.
 const EXPIRED_SECRET: &str = "AADSTS7000222";
 
+/// Entra's code for a client secret that it does not know.
+const WRONG_SECRET: &str = "AADSTS7000215";
+
 /// Decodes the reason why a server refused a token. The server sends it as JSON in base64.
 pub(super) fn decode_challenge(question: &str) -> String {
     let decoded = STANDARD.decode(question.trim()).ok();
@@ -49,8 +55,20 @@ pub(super) fn fetch_token(
         }
         None => form.push(("grant_type", "client_credentials")),
     }
-    let secret = source.client_secret.as_ref();
-    form.extend(secret.map(|secret| ("client_secret", secret.reveal())));
+    let assertion;
+    match &source.client_secret {
+        Some(pem) if pem.is_pem() => {
+            assertion = assertion::sign(source, pem, Timestamp::now()).map_err(|error| {
+                token_error(source, SmtpFault::Other, &format!("{error:#}")).with_advice(
+                    "put the certificate and its RSA key, without a passphrase, into {smtp}.oauth2.client_secret_file",
+                )
+            })?;
+            form.push(("client_assertion_type", assertion::TYPE));
+            form.push(("client_assertion", &assertion));
+        }
+        Some(secret) => form.push(("client_secret", secret.reveal())),
+        None => {}
+    }
     form.extend(source.scope.as_deref().map(|scope| ("scope", scope)));
     let form = form
         .iter()
@@ -60,7 +78,13 @@ pub(super) fn fetch_token(
     let request =
         Request::post(&source.token_url).header(CONTENT_TYPE, "application/x-www-form-urlencoded");
     match http::send_request(resolver, request, &form, time) {
-        Ok(answer) => parse_token_response(answer.status(), answer.body(), source),
+        Ok(answer) => {
+            let token = parse_token_response(answer.status(), answer.body(), source);
+            token.map_err(|mut failure| {
+                failure.pause = http::retry_after(&answer).min(http::MAX_RETRY_AFTER);
+                failure
+            })
+        }
         Err(http::HttpError { error, fault }) => {
             let failure = token_error(source, SmtpFault::Other, &error.message);
             Err(match error.advice {
@@ -120,6 +144,9 @@ fn refusal_error(status: StatusCode, answer: &Value, source: &OAuth2) -> SmtpErr
     token_error(source, SmtpFault::Reply(535), message).with_advice(match error.as_str() {
         _ if description.contains(EXPIRED_SECRET) => {
             "the client secret has expired: make a new one in Entra, and put it in the place of the old one ({smtp}.oauth2.client_secret_file)"
+        }
+        _ if description.contains(WRONG_SECRET) => {
+            "the client secret is wrong: make a new one in Entra, and put its value, not its ID, in the place of the old one ({smtp}.oauth2.client_secret_file)"
         }
         "invalid_grant" if source.refresh_token.is_some() => {
             "the refresh token is not valid any more: have a new one handed out ({smtp}.oauth2.refresh_token_file)"

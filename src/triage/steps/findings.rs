@@ -12,6 +12,7 @@ use crate::monitor::codes::details::Names;
 use crate::monitor::codes::{self, CodeStep, leading_number, subjects};
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::finding::Finding;
+use crate::monitor::problems::own_fault::OwnFault;
 use crate::triage::action::{Action, Consent, FaultyDisks, Step};
 use crate::triage::groups::CauseGroup;
 use crate::triage::services::hosts_to_power_on;
@@ -70,7 +71,14 @@ pub(super) fn add_steps(
             steps.push(Action::ReplaceFailingDisk(osds).quoting(command));
         }
         (Entity::Job(_), _) => steps.push(Action::RerunReplicationJob),
-        (Entity::Contact(_), _) => steps.push(check_configuration(context)),
+        (Entity::Contact(name), _) => {
+            if let Some(OwnFault::Secret { .. } | OwnFault::SecretInLastWeek { .. }) =
+                OwnFault::from_name(&name.0)
+            {
+                steps.push(Action::RenewClientSecret);
+            }
+            steps.push(check_configuration(context));
+        }
         (Entity::Health(code), Some(CodeStep::CrushRule)) => {
             steps.push(CodeStep::CrushRule);
             steps.extend(

@@ -5,10 +5,13 @@ use std::net::{SocketAddr, TcpStream};
 use std::sync::{Arc, Mutex};
 
 use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
+use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use jiff::SignedDuration;
+use ring::signature::{RSA_PSS_2048_8192_SHA256, RsaKeyPair, UnparsedPublicKey};
 use rustls::ServerConfig;
-use serde_json::json;
+use rustls::pki_types::PrivatePkcs8KeyDer;
+use rustls::pki_types::pem::PemObject as _;
+use serde_json::{Value, json};
 
 use crate::support::certificates::Authority;
 use crate::support::cluster::{Cluster, Run};
@@ -141,6 +144,7 @@ fn no_refusal_loses_the_alert_or_shows_a_secret() {
     for (status, headers, code, advice) in [
         (200, "", "", "a proxy's page"),
         (307, "Location: /elsewhere\r\n", "", "not followed"),
+        (400, "", "", "400"),
         (401, "", "InvalidAuthenticationToken", "smtp.oauth2.scope"),
         (403, "", "ErrorAccessDenied", "Mail.Send"),
         (403, "", "ErrorSendAsDenied", "smtp.from"),
@@ -187,23 +191,91 @@ fn bad_address_stops_no_other() {
 
 #[test]
 fn mail_without_an_answer_is_repeated_after_a_pause() {
-    let site = Site::new();
-    site.alert(HANG_UP, "", "")
-        .logs(&["may have been accepted"]);
-    site.pass_after(1);
-    assert_eq!(site.posts().len(), 1);
-    site.pass_after(1).exits(0);
-    assert_eq!(site.posts().len(), 2);
+    for status in [HANG_UP, 504] {
+        let site = Site::new();
+        site.alert(status, "", "").logs(&["may have been accepted"]);
+        site.pass_after(1);
+        assert_eq!(site.posts().len(), 1);
+        site.pass_after(1).exits(0);
+        assert_eq!(site.posts().len(), 2);
+    }
 }
 
 #[test]
-fn pass_sends_at_most_thirty_mails() {
+fn pass_sends_at_most_thirty_mails_which_is_no_failure() {
     let mut site = Site::new();
     site.cluster.many_recipients(32);
-    site.alert(202, "", "").logs(&["30 mails a minute"]);
+    let run = site.alert(202, "", "");
+    run.exits(0).logs(&["the next run sends 2 mails"]);
     assert_eq!(site.posts().len(), 30);
     site.pass_after(1).exits(0);
     assert_eq!(site.posts().len(), 32);
+    let test = site.cluster.run(&["test-mail"]);
+    test.exits(1)
+        .logs(&["30 mails a minute", "name the remaining"]);
+}
+
+#[test]
+fn quiet_passes_fetch_no_token() {
+    let site = Site::new();
+    for minutes in [0, 1, 1, 600] {
+        site.pass_after(minutes).exits(0);
+    }
+    assert_eq!(site.tokens.forms().len(), 1);
+}
+
+#[test]
+fn busy_token_service_is_not_asked_until_its_pause_is_over() {
+    let site = Site::new();
+    site.tokens.fault(Some(Fault::Busy));
+    site.alert(202, "", "").exits(1);
+    site.tokens.fault(None);
+    site.pass_after(2).exits(1);
+    assert!(site.posts().is_empty());
+    site.pass_after(1).exits(0);
+    assert_eq!(site.posts().len(), 1);
+}
+
+#[test]
+fn blank_after_the_client_secret_does_no_harm() {
+    for end in [" ", "\u{a0}", "\u{200b}"] {
+        let site = Site::new();
+        site.cluster
+            .file("secret", &format!("{SECRET}{end}\n"), 0o600);
+        site.alert(202, "", "").exits(0);
+        assert_eq!(site.posts().len(), 1);
+    }
+}
+
+#[test]
+fn certificate_in_place_of_the_secret_signs_the_login() {
+    let pem = include_str!("../../fixtures/application.pem");
+    let site = Site::new();
+    site.cluster.file("secret", pem, 0o600);
+    site.cluster.check();
+    let form = site.tokens.forms().remove(0);
+    assert!(!form.contains_key("client_secret"));
+    let (content, signature) = form["client_assertion"].rsplit_once('.').unwrap();
+    let decode = |it: &str| URL_SAFE_NO_PAD.decode(it).unwrap();
+    let key = PrivatePkcs8KeyDer::from_pem_slice(pem.as_bytes()).unwrap();
+    let key = RsaKeyPair::from_pkcs8(key.secret_pkcs8_der()).unwrap();
+    let public = UnparsedPublicKey::new(&RSA_PSS_2048_8192_SHA256, key.public());
+    public
+        .verify(content.as_bytes(), &decode(signature))
+        .unwrap();
+    let claims: Value =
+        serde_json::from_slice(&decode(content.split_once('.').unwrap().1)).unwrap();
+    assert_eq!(
+        [&claims["aud"], &claims["sub"]],
+        [&site.tokens.url(), CLIENT]
+    );
+
+    let (without_key, _) = pem.split_once("-----BEGIN PRIVATE").unwrap();
+    site.cluster.file("secret", without_key, 0o600);
+    site.cluster
+        .run(&["test-mail"])
+        .exits(1)
+        .logs(&["no RSA key"]);
 }
 
 #[test]

@@ -292,7 +292,7 @@ fn check_server(
 }
 
 fn check_graph(relay: &Relay, context: &Context) -> Diagnostic {
-    let mut graph = Graph::new(relay, context.resolver.clone());
+    let mut graph = Graph::new(relay, context.resolver.clone(), context.pace.clone());
     let message = format!(
         "{}, has a token; test-mail shows whether it may send",
         Channel::Server(relay).describe()
