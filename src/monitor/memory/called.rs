@@ -264,6 +264,12 @@ impl CalledService {
             self.answered
                 .extend(listed.iter().filter(is_new_server).map(|it| it.address));
         }
+        // So must the new addresses of an ingress that has nothing else to call.
+        let is_new_ingress =
+            |it: &Endpoint| it.is_ingress() && !self.answered.contains(&it.address);
+        if !self.answered.is_empty() && listed.iter().all(is_new_ingress) {
+            self.answered.extend(listed.iter().map(|it| it.address));
+        }
         self.endpoints.clone_from(listed);
         self.spec.clone_from(&service.spec);
     }

@@ -128,6 +128,12 @@ pub(super) fn add_steps_for_osds<'a>(
         .into_iter()
         .flatten();
 
+    // Silent OSDs show that their machine is at fault. Any other machine may run.
+    let may_run = |host: &&OsdHost<'_>| {
+        (host.osds.iter()).any(|(_, it)| it.cause.effective_stop() != Some(Stop::Silent))
+    };
+    let hosts = running.iter().chain(lost.iter().filter(may_run));
+    let start_monitors = start_monitors_of(context, hosts.filter_map(|it| it.name));
     let mut starts = power_on_hosts(context, lost);
     starts.extend(osds::start(
         context,
@@ -137,11 +143,11 @@ pub(super) fn add_steps_for_osds<'a>(
     if cluster.assessment().are_pools_blocked() && !starts.is_empty() {
         starts.sort_by_key(|(latest, _)| Reverse(*latest));
         steps.extend(starts.into_iter().map(|(_, step)| step));
-        steps.extend(start_monitors_beside(context, &running));
+        steps.extend(start_monitors);
         steps.follow_up(watch_hung.into_iter().chain(checks).chain(look_up_crash));
     } else {
         steps.extend(checks.chain(starts.into_iter().map(|(_, step)| step)));
-        steps.extend(start_monitors_beside(context, &running));
+        steps.extend(start_monitors);
         steps.extend(watch_hung.into_iter().chain(look_up_crash));
     }
     if !destroyed.is_empty() {
@@ -255,9 +261,11 @@ fn power_on_hosts<'a>(context: Context<'a>, lost: Vec<OsdHost<'a>>) -> Vec<Start
 
 /// A monitor that fails with all OSDs of its machine has no alert of its own. If the machine runs,
 /// starting the OSDs does not bring the monitor back.
-fn start_monitors_beside(context: Context<'_>, running: &[OsdHost<'_>]) -> Option<Step> {
-    let machines: Vec<&Name> = running.iter().filter_map(|it| it.name).collect();
-    let monitors = monitors_lost_with(context.cluster, &machines);
+fn start_monitors_of<'a>(
+    context: Context<'_>,
+    machines: impl Iterator<Item = &'a Name>,
+) -> Option<Step> {
+    let monitors = monitors_lost_with(context.cluster, &machines.collect::<Vec<_>>());
     let lines = context.platform.start_monitors(&monitors);
     (!monitors.is_empty()).then(|| Action::StartMonitors(monitors).running(lines))
 }

@@ -136,7 +136,7 @@ fn successor_of_a_forgotten_gateway_does_not_stand_in_for_a_dead_one() {
     crew.run("forget s3.node1");
     crew.wait([21, 25, 30]);
     let screen = crew.site.cluster.run(&["status", "--nagios"]);
-    screen.exits(1).prints("s3.node2");
+    assert_says(&screen.exits(1).stdout, &["s3.node2"], &["s3.node1"]);
 }
 
 #[test]

@@ -186,6 +186,8 @@ fn healthy_setup_prints_a_line_per_item_without_side_effects() {
     let expected = [
         format!("ok       config    file       {config}"),
         "ok       ceph      cluster    4 OSDs, 4 up, ".to_owned(),
+        "note     ceph      disks      Ceph lists no disks, so their health (SMART)".to_owned(),
+        format!("{:30}That is usual", ""),
         format!(
             "ok       consul    agent      http://{}, 5 nodes, 5 alive",
             cluster.consul.address()
@@ -207,7 +209,7 @@ fn healthy_setup_prints_a_line_per_item_without_side_effects() {
     for (line, start) in lines.iter().zip(&expected) {
         assert!(line.starts_with(start), "{start}\n{}", run.stdout);
     }
-    assert!(lines[3].ends_with(", login as storage, takes 2 of 2 recipients"));
+    assert!(lines[5].ends_with(", login as storage, takes 2 of 2 recipients"));
 
     assert!(cluster.relay.seen().is_empty());
     let connections = cluster.relay.connections();

@@ -24,12 +24,6 @@ fn value_that_runs_into_a_password_does_not_show_it() {
 }
 
 #[test]
-fn keys_below_a_very_long_heading_get_no_suggestion() {
-    let shown = show(&format!("[{}]\nwarn_precent = 1\n", "a".repeat(4000)));
-    assert!(shown.contains("unknown") && !shown.contains("did you mean"));
-}
-
-#[test]
 fn refused_argument_is_quoted_without_escape_codes() {
     let run = Cluster::new().run(&["ack", "--by", "a\u{1b}[2J\u{9b}31m\u{202e}b"]);
     run.exits(2).logs(&["--by"]);

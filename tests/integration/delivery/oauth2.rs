@@ -324,7 +324,8 @@ fn client_secret_that_expires_within_a_week_is_named_once() {
         cluster.advance_time(SignedDuration::from_mins(16));
         cluster.check().exits(0);
         let status = status(&cluster);
-        assert_eq!(status.matches("client secret").count(), 1, "{status}");
+        assert_eq!(status.matches("client secret for").count(), 1, "{status}");
+        assert!(status.contains("Create a new client secret"), "{status}");
         assert!(status.contains(&format!("{verb} on {day}")), "{status}");
     }
 }
