@@ -3,6 +3,7 @@
 use serde_json::json;
 
 use crate::cli;
+use crate::config::Fingerprint;
 use crate::pass::import::CacheUse;
 use crate::pass::routing::Routing;
 use crate::runtime::context::Context;
@@ -16,6 +17,10 @@ pub(crate) fn trust(context: &Context, options: &cli::Trust) -> Result<Completio
         context.log.error(format!("no key was accepted: {reason}"));
         Ok(Completion::Incomplete)
     };
+    let key = match options.key.parse::<Fingerprint>() {
+        Ok(key) => key,
+        Err(reason) => return refuse(reason),
+    };
     let routing = Routing::from_consul(context, CacheUse::Read);
     let relays = &routing.transports.relays;
     let Some(relay) = relays.iter().find(|it| it.is_trusted_by_key()) else {
@@ -23,7 +28,7 @@ pub(crate) fn trust(context: &Context, options: &cli::Trust) -> Result<Completio
             "no mail server from PetaSAN's settings gets a password over TLS; for other servers, set smtp.ca_file",
         );
     };
-    let (server, key) = (server_name(relay), options.key);
+    let server = server_name(relay);
     let mut locked = LockedState::for_change(context)?;
     let state = &mut locked.state;
     if state.certificates.is_verified(relay) {

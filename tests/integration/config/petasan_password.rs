@@ -236,7 +236,7 @@ fn no_key_is_accepted_for_a_server_that_needs_a_valid_certificate() {
     cluster.run(&command).exits(1).logs(&["smtp.ca_file"]);
     cluster
         .run(&["trust", "yes"])
-        .exits(2)
+        .exits(1)
         .logs(&["64 hexadecimal digits"]);
 }
 
