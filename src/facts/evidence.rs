@@ -240,6 +240,8 @@ impl Pool {
 pub struct MappedOsd {
     pub is_up: bool,
     pub is_in: bool,
+    /// What `ceph osd reweight` has set, in percent. `None` if Ceph does not say.
+    pub reweight: Option<u8>,
     pub has_noout: bool,
     /// Set if the id was created, but has never been up.
     pub is_new: bool,

@@ -130,6 +130,7 @@ pub(crate) enum Action {
     TurnBalancerOn,
     TurnBalancerOnIfOff,
     CheckRunningBalancer,
+    Reweight(OsdId),
     CheckBalancerMode,
     MakeRoomIfBalancerFails,
 

@@ -214,6 +214,7 @@ pub(crate) fn sentence(catalog: &Catalog, step: &Step) -> String {
         CorrectLowRatio { percent } => tr!(catalog, "step-low-ratio", limit = format_threshold(catalog, *percent)),
         TurnBalancerOn => tr!(catalog, "step-balance", command),
         TurnBalancerOnIfOff => tr!(catalog, "step-balance-if-off", command),
+        Reweight(osd) => tr!(catalog, "step-reweight", osd = osd.to_string(), command),
         CheckRunningBalancer => tr!(catalog, "step-balancer-is-on", command),
         CheckBalancerMode => tr!(catalog, "step-balancer-unknown", command),
         MakeRoomIfBalancerFails => tr!(catalog, "step-osd-use", command),

@@ -128,6 +128,10 @@ pub struct OsdUsage {
     pub host: Option<Name>,
     pub class: Option<Name>,
     pub permille: u16,
+    /// The weight, in percent, with which it hands some of its data over. `None` unless the other OSDs
+    /// of its host and class have room for that, because CRUSH may have no other host.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lower_weight: Option<u8>,
 }
 
 /// Balanced OSDs are within this many percentage points of the average.

@@ -62,10 +62,13 @@ pub(super) fn add_steps(cluster: &Cluster, fault: &CauseGroup<'_>, steps: &mut S
         // The balancer waits while copies are missing.
         vec![CodeStep::BackfillFull.into()]
     } else {
-        vec![
+        // The balancer takes hours, and evens out the number of groups rather than the usage.
+        let reweight = fault.full_osds().and_then(|_| reweight_fullest(cluster));
+        let later = [
             balance(cluster),
             Action::MakeRoomIfBalancerFails.quoting(Command::OsdUsage),
-        ]
+        ];
+        reweight.into_iter().chain(later).collect()
     };
     match fault.full_osds().and_then(|_| raise_full_ratio(cluster)) {
         // Clients can then write again, so whatever else is broken is next.
@@ -75,6 +78,12 @@ pub(super) fn add_steps(cluster: &Cluster, fault: &CauseGroup<'_>, steps: &mut S
         }
         None => steps.extend(make_room),
     }
+}
+
+fn reweight_fullest(cluster: &Cluster) -> Option<Step> {
+    let fullest = cluster.fullest_osd(None)?;
+    let command = Command::reweight(fullest.osd, fullest.lower_weight?);
+    Some(Action::Reweight(fullest.osd).quoting(command))
 }
 
 /// Returns whether measured usage shows that the balancer can make room.

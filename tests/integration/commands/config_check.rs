@@ -187,7 +187,7 @@ fn healthy_setup_prints_a_line_per_item_without_side_effects() {
         format!("ok       config    file       {config}"),
         "ok       ceph      cluster    4 OSDs, 4 up, ".to_owned(),
         "note     ceph      disks      Ceph lists no disks, so their health (SMART)".to_owned(),
-        format!("{:30}That is usual", ""),
+        "    That is usual".to_owned(),
         format!(
             "ok       consul    agent      http://{}, 5 nodes, 5 alive",
             cluster.consul.address()

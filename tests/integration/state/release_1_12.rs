@@ -30,6 +30,7 @@ const STORED_SINCE_1_12: &[&str] = &[
     "HarmSpell.was_stated",
     "CrashCount.of_down_osds",
     "KnownKey",
+    "OsdUsage.lower_weight",
     "Problem.has_new_subject",
     "KnownMistake.is_mended",
     "KnownMistake.line",

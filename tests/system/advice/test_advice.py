@@ -113,6 +113,26 @@ class Advice(Reader):
         self.wait_for_code("OSD_FULL")
         self.expect_cure(r"write again: (ceph osd set-full-ratio [\d.]+)")
 
+    def test_one_full_osd(self):
+        """the lower weight frees one full OSD beside others with room"""
+        self.ceph.delete_pool("vms")
+        tree = self.ceph.json("osd", "tree")["nodes"]
+        weight = next(it["crush_weight"] for it in tree if it["id"] == 0)
+        self.addCleanup(self.ceph.command, "osd", "crush", "reweight", "osd.0", weight)
+        self.addCleanup(self.ceph.command, "osd", "reweight", 0, 1)
+        self.ceph.command("osd", "crush", "reweight", "osd.0", 4 * weight)
+        self.ceph.create_pool("vms", groups=32)
+        self.ceph.write("vms", 40)
+        self.ceph.wait_until_used(lambda used: used >= 40, "of 40 %")
+        usage = {it["id"]: it["utilization"] for it in self.ceph.json("osd", "df")["nodes"]}
+        limit = round(usage[0] / 100 - 0.02, 2)
+        for name, default in (("nearfull", 0.85), ("backfillfull", 0.9), ("full", 0.95)):
+            self.set_ratio(name, limit, default)
+        self.wait_for_code("OSD_FULL")
+        self.shell(*self.advised(r"ceph osd reweight 0 [\d.]+"))
+        self.wait_for_code("OSD_FULL", is_there=False)
+        self.expect_working()
+
     def test_limit_mistyped(self):
         """restoring the default ratios lets clients write"""
         self.ceph.write("vms", 10)

@@ -118,6 +118,7 @@ pub fn parse_osd_map(printed: &[u8]) -> anyhow::Result<OsdMap> {
         osd: i64,
         up: u8,
         r#in: u8,
+        weight: Option<f64>,
         #[serde(default)]
         state: Vec<String>,
         #[serde(default)]
@@ -154,6 +155,8 @@ pub fn parse_osd_map(printed: &[u8]) -> anyhow::Result<OsdMap> {
         let osd = MappedOsd {
             is_up: it.up == 1,
             is_in: it.r#in == 1,
+            reweight: (0..=100)
+                .rfind(|percent| Some(f64::from(*percent) / 100.0 - 0.005) <= it.weight),
             has_noout: has_noout(&it.state),
             is_new: it.up_from == 0 && it.state.iter().any(|word| word == "new"),
             up_from: it.up_from,
