@@ -95,34 +95,44 @@ pub(super) fn read(text: &str) -> Document {
 /// Returns where another setting begins in a value, if an editor has joined two lines. Returns 0 if the
 /// value runs into the key of a secret without a blank.
 fn find_second_setting(value: &str) -> Option<usize> {
-    let is_name =
-        |it: &str| it.starts_with(char::is_alphabetic) && !it.contains(char::is_whitespace);
     let after_quotes = quoted_length(value).filter(|_| value.starts_with(QUOTES));
-    if let Some(end) = after_quotes
-        .filter(|it| parse_assignment(&value[*it..]).is_some_and(|(name, _)| is_name(name)))
-    {
+    // Quotes within a text, as in JSON, are followed by neither a blank nor a key.
+    let begins_setting = |end: &usize| {
+        parse_assignment(&value[*end..]).is_some_and(|(name, _)| {
+            let is_word = name.starts_with(char::is_alphabetic)
+                && !name.contains(|c: char| c.is_whitespace() || QUOTES.contains(&c));
+            is_word && (value[*end..].starts_with(is_blank) || is_key(name))
+        })
+    };
+    if let Some(end) = after_quotes.filter(begins_setting) {
         return Some(end);
     }
     let text = strip_comment(value);
     let marks = text
-        .match_indices('=')
-        .take(MAX_JOINED)
+        .match_indices(['=', ':'])
         .filter(|_| !has_braces(value));
-    marks.map(|(at, _)| &text[..at]).find_map(|before| {
-        let word = before.trim_end().rsplit([' ', '\t', ']']).next()?;
-        let begin = before.trim_end().len() - word.len();
-        let last = word.rsplit('.').next()?;
-        let is_key = SECRETS.contains(&last)
-            || KEYS
-                .iter()
-                .any(|it| it.name.rsplit('.').next() == Some(last));
-        // A URL such as `https://h/?token=1` has no blank before its `=`.
-        let is_secret = before.ends_with(' ') && SECRETS.iter().any(|it| word.ends_with(it));
-        match (is_key && begin > 0, is_secret) {
-            (true, _) => Some(begin),
-            (false, is_secret) => is_secret.then_some(0),
+    marks.take(MAX_JOINED).find_map(|(at, mark)| {
+        let before = text[..at].trim_end();
+        let word = before.rsplit([' ', '\t', ']']).next()?;
+        let begin = before.len() - word.len();
+        let ends_with = |names: &[&str]| names.iter().any(|it| word.to_lowercase().ends_with(it));
+        // `token` and `key` are also usual in URLs, options and headers.
+        let is_secret = (ends_with(&SECRETS) && text[..at].ends_with(' ') && mark == "=")
+            || (ends_with(&["password", "client_secret", "refresh_token"])
+                && !word.contains(['?', '&', '/', '-']));
+        if begin > 0 && is_key(word) && (mark == "=" || is_secret) {
+            Some(begin)
+        } else {
+            is_secret.then_some(0)
         }
     })
+}
+
+/// Returns whether any section has a key that ends like this name.
+fn is_key(name: &str) -> bool {
+    let last = |it: &str| it.rsplit('.').next().unwrap_or_default().to_lowercase();
+    let own = last(name);
+    SECRETS.contains(&own.as_str()) || KEYS.iter().any(|it| last(it.name) == own)
 }
 
 /// Returns whether a mark may or may not belong to a value without quotes, as in `a.org/#/osd`,

@@ -44,18 +44,24 @@ pub(super) fn read(evidence: &Evidence, tree: &OsdTree) -> Option<Vec<OsdUsage>>
     Some(with_weight.collect())
 }
 
-/// Returns the weight that takes an OSD halfway down to the fullest of its neighbours. Even a single
-/// neighbour then ends no fuller than the OSD itself.
+/// Returns the weight that takes an OSD halfway down to the fullest of its neighbours, if they have room
+/// for that. An OSD whose weight is already lower gets none, because its data may still be moving.
 fn lower_weight(osd: &OsdUsage, all: &[OsdUsage], evidence: &Evidence) -> Option<u8> {
-    let weight = evidence.osd_map.as_ref()?.osds.get(&osd.osd)?.reweight?;
-    let place = (osd.host.as_ref()?, &osd.class);
-    let is_beside = |it: &&OsdUsage| {
-        it.osd != osd.osd && it.host.as_ref().map(|host| (host, &it.class)) == Some(place)
+    let is_untouched = evidence.osd_map.as_ref()?.osds.get(&osd.osd)?.reweight? == 100;
+    let host = osd.host.as_ref()?;
+    let beside = all
+        .iter()
+        .filter(|it| it.osd != osd.osd && it.host.as_ref() == Some(host) && it.class == osd.class);
+    let highest = beside.clone().map(|it| it.permille).max()?;
+    let target = osd.permille.midpoint(highest);
+    let share = |of: &OsdUsage, permille: u16| {
+        Some(evidence.osd_space.as_ref()?.get(&of.osd)?.total / 1000 * u64::from(permille))
     };
-    let beside = all.iter().filter(is_beside).map(|it| it.permille).max()?;
-    let target = osd.permille.midpoint(beside);
-    let lower = (u32::from(weight) * u32::from(target)).checked_div(osd.permille.into())?;
-    let has_room =
-        target < MAX_PERMILLE_AFTER_MOVE && osd.permille.saturating_sub(beside) >= MIN_GAP_PERMILLE;
-    lower.try_into().ok().filter(|it| has_room && *it > 0)
+    let rooms =
+        beside.filter_map(|it| share(it, MAX_PERMILLE_AFTER_MOVE.saturating_sub(it.permille)));
+    let has_room = target < MAX_PERMILLE_AFTER_MOVE
+        && osd.permille.saturating_sub(highest) >= MIN_GAP_PERMILLE
+        && share(osd, osd.permille.saturating_sub(target))? <= rooms.fold(0, u64::saturating_add);
+    let lower = (100 * u32::from(target)).checked_div(osd.permille.into())?;
+    lower.try_into().ok().filter(|_| is_untouched && has_room)
 }

@@ -24,6 +24,23 @@ fn value_that_runs_into_a_password_does_not_show_it() {
 }
 
 #[test]
+fn password_in_any_notation_stays_out_of_a_name_without_quotes() {
+    for rest in ["password=\"Zq9x\"", " password: Zq9x", " Password = Zq9x"] {
+        let shown = show(&format!("[cluster]\nname = lab{rest}\n"));
+        assert!(!shown.contains("Zq9x"), "{rest}: {shown}");
+    }
+}
+
+#[test]
+fn quotes_within_a_text_begin_no_second_setting() {
+    let shown = show("cluster.name = \"a\"b=c\"\n");
+    assert!(
+        shown.contains("b=c") && !shown.contains("two settings"),
+        "{shown}"
+    );
+}
+
+#[test]
 fn refused_argument_is_quoted_without_escape_codes() {
     let run = Cluster::new().run(&["ack", "--by", "a\u{1b}[2J\u{9b}31m\u{202e}b"]);
     run.exits(2).logs(&["--by"]);

@@ -32,6 +32,7 @@ const STORED_SINCE_1_12: &[&str] = &[
     "KnownKey",
     "OsdUsage.lower_weight",
     "Problem.has_new_subject",
+    "KnownMistake.has_returned",
     "KnownMistake.is_mended",
     "KnownMistake.line",
     "KnownMistake.told_at",
