@@ -65,6 +65,7 @@ fuzz_target!(|printed: &[u8]| {
                 .unwrap_or_default(),
             disks: evidence::osds::parse_disks(printed).ok(),
             groups: evidence::answer::parse_groups(printed).ok().flatten(),
+            recovered: evidence::answer::parse_recovered(printed).ok().flatten(),
             osd_space: evidence::osds::parse_space(printed).ok(),
             ranks: survey::parse_file_systems(printed).ok(),
             // `parse_file_systems` runs their parser too.

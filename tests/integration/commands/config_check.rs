@@ -229,7 +229,7 @@ fn healthy_setup_prints_a_line_per_item_without_side_effects() {
     assert!(cluster.state_names().is_empty(), "nothing is left behind");
     let document = Found::by(&cluster).run.json();
     assert_eq!(document["ok"], true);
-    assert_eq!(document["checks"].as_array().unwrap().len(), 8);
+    assert_eq!(document["checks"].as_array().unwrap().len(), 9);
     assert_eq!(
         document["checks"][0],
         json!({"section": "config", "name": "file", "outcome": "ok", "detail": config, "advice": null})
