@@ -1,7 +1,8 @@
 //! Notices that a recovery stands still, by following single placement groups.
 //!
 //! The number of missing copies cannot tell: clients that write and delete change it, and it stays
-//! the same while copies wait behind a rebalance.
+//! the same while copies wait behind a rebalance. So it counts only after an hour without an answer
+//! about the groups.
 
 #[cfg(test)]
 mod tests;
@@ -35,6 +36,12 @@ pub struct RecoveryWatch {
     /// When a group last made progress that did not end the standstill.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stirred: Option<Timestamp>,
+    /// Since when each look has failed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unanswered_since: Option<Timestamp>,
+    /// Set if the last answer followed a gap. Two gaps in a row are the pace of a slow timer.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub followed_gap: bool,
     /// By id. They are chosen anew at each look, but not during a standstill.
     pub groups: BTreeMap<String, WatchedGroup>,
 }
@@ -78,6 +85,8 @@ impl RecoveryWatch {
             answered,
             moved,
             stirred: None,
+            unanswered_since: None,
+            followed_gap: false,
             groups: BTreeMap::new(),
         }
     }
@@ -91,14 +100,17 @@ impl RecoveryWatch {
         (age(self.moved, self.answered) >= STANDSTILL).then_some(self.moved)
     }
 
-    /// Returns the watch after a pass that has asked about the groups.
-    pub(crate) fn next(before: Option<Self>, evidence: &Evidence, now: Timestamp) -> Self {
+    /// Returns the watch after a pass that has asked about the groups. `count_fell` is when the number
+    /// of missing copies last fell.
+    pub(crate) fn next(
+        before: Option<Self>,
+        evidence: &Evidence,
+        count_fell: Timestamp,
+        now: Timestamp,
+    ) -> Self {
         let before = before.unwrap_or_else(|| Self::between(now, now));
         let (Some(groups), Some(recovered)) = (&evidence.groups, &evidence.recovered) else {
-            return RecoveryWatch {
-                asked: now,
-                ..before
-            };
+            return before.without_answer(count_fell, now);
         };
         let look = Look {
             groups,
@@ -106,13 +118,17 @@ impl RecoveryWatch {
             now,
         };
         let follows_gap = age(before.answered, now) > MAX_LOOK_GAP + PASS_JITTER;
+        let is_comparable = !follows_gap || before.followed_gap;
         let begin = || RecoveryWatch {
             groups: look.choose(),
+            followed_gap: follows_gap,
             ..Self::between(now, now)
         };
         let watch = RecoveryWatch {
             asked: now,
             answered: now,
+            unanswered_since: None,
+            followed_gap: follows_gap,
             ..before.clone()
         };
         match (before.standstill(), before.groups.is_empty()) {
@@ -123,8 +139,25 @@ impl RecoveryWatch {
             (Some(_), false) => watch
                 .go_on_standing(look, follows_gap)
                 .unwrap_or_else(begin),
-            (None, false) if !follows_gap => watch.follow(look).unwrap_or_else(begin),
+            (None, false) if is_comparable => watch.follow(look).unwrap_or_else(begin),
             (None, _) => begin(),
+        }
+    }
+
+    /// A standstill that the groups have shown lasts until they show its end.
+    fn without_answer(self, count_fell: Timestamp, now: Timestamp) -> Self {
+        let since = self.unanswered_since.unwrap_or(now);
+        let is_shown = self.standstill().is_some() && !self.groups.is_empty();
+        let watch = if age(since, now) >= STANDSTILL && !is_shown {
+            Self::between(count_fell, now)
+        } else {
+            self
+        };
+        RecoveryWatch {
+            asked: now,
+            unanswered_since: Some(since),
+            followed_gap: false,
+            ..watch
         }
     }
 

@@ -203,7 +203,8 @@ impl Cluster {
         let before = self.recovery.take();
         self.recovery = before.or_else(|| self.repair?.stored_standstill());
         if questions.recovered {
-            self.recovery = Some(RecoveryWatch::next(self.recovery.take(), evidence, now));
+            let (watch, fell) = (self.recovery.take(), self.repair.map_or(now, |it| it.fell));
+            self.recovery = Some(RecoveryWatch::next(watch, evidence, fell, now));
         }
     }
 

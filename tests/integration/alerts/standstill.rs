@@ -219,3 +219,31 @@ fn standstill_that_is_cured_in_a_gap_gets_its_all_clear() {
     cluster.ceph.capacity(Status::healthy().into());
     assert_says(&cluster.only_mail_within(6), &["all copies"], &[]);
 }
+
+#[test]
+fn count_shows_a_standstill_while_ceph_refuses_to_list_the_groups() {
+    for (fall, mails) in [(0, 1), (1, 0)] {
+        let cluster = running(&HOSTS);
+        let of_pass = |number: u64| {
+            let missing = 111 - fall * number;
+            cluster.ceph.capacity(status(RECOVERING, missing).into());
+            cluster.advance_time(SignedDuration::from_mins(4));
+            cluster.run_minutes(1)
+        };
+        let subjects: Vec<String> = (0..40).flat_map(of_pass).collect();
+        assert_eq!(subjects.len(), mails, "{subjects:?}");
+        assert_eq!(screen(&cluster).contains("stands still"), mails == 1);
+    }
+}
+
+#[test]
+fn hourly_timer_notices_a_standstill() {
+    for (speed, mails) in [(0, 1), (1, 0)] {
+        let cluster = running(&HOSTS);
+        let of_pass = |hour: u64| {
+            cluster.advance_time(SignedDuration::from_mins(55));
+            play_restoring(&cluster, [(111, speed * hour)])
+        };
+        assert_eq!((0..7).flat_map(of_pass).count(), mails);
+    }
+}

@@ -30,7 +30,7 @@ fn look(watch: Option<RecoveryWatch>, rows: Option<&[Row]>, step: i64) -> Option
         ..Evidence::default()
     };
     let now = Timestamp::constant(1_000_000 + step * 3600 / HOUR, 0);
-    Some(RecoveryWatch::next(watch, &evidence, now))
+    Some(RecoveryWatch::next(watch, &evidence, now, now))
 }
 
 fn stands(watch: Option<&RecoveryWatch>) -> bool {
