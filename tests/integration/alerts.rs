@@ -46,6 +46,7 @@ mod replaced_osds;
 mod rescue;
 mod restarts;
 mod root_cause;
+mod sentences;
 mod silences;
 pub(crate) mod site;
 mod slow_requests;

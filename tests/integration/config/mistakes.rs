@@ -10,7 +10,7 @@ use crate::support::ceph::Status;
 use crate::support::cluster::Cluster;
 use crate::support::consul::Fault;
 use crate::support::petasan::mail_settings;
-use crate::support::relay::{Mail, Stage, fault_reply};
+use crate::support::relay::{self, Mail, Stage, fault_reply};
 use crate::support::time_of_day::{NIGHT, set_local_hour};
 
 /// Returns a healthy cluster with these recipients, each a name and further keys.
@@ -222,4 +222,33 @@ fn variables_of_a_consul_that_petanotify_does_not_use_are_no_mistake() {
     cluster.env("CONSUL_CACERT", "ca-of-another-program.pem");
     cluster.env("CONSUL_HTTP_SSL_VERIFY", "false");
     assert_eq!(texts(&cluster, 5), [""; 0]);
+}
+
+#[test]
+fn loss_of_a_recipient_is_told_to_who_is_awake_while_the_readers_sleep() {
+    let mut cluster = team(&[
+        ("ops", ""),
+        ("sleeper", "quiet_hours = \"22-7\""),
+        ("second", "after = \"20m\""),
+    ]);
+    set_local_hour(&mut cluster, NIGHT);
+    mistype(&cluster, "\"ops@example.org\"", "\"ops@example,org\"");
+    assert_eq!(readers(&mails(&cluster, 5, 78)), ["second@example.org"]);
+}
+
+#[test]
+fn kill_repeats_the_message_to_one_person_at_most() {
+    let mut cluster = Cluster::new();
+    cluster.recipients(&["a@example.org", "b@example.org", "c@example.org"]);
+    cluster.set("smtp.prot", "25");
+    assert!(mails(&cluster, 3, 78).is_empty());
+    cluster.advance_time(SignedDuration::from_mins(4));
+    let hang = relay::Fault::TakeAndHang;
+    cluster.relay.fault_after(2, Stage::End, hang);
+    let pass = cluster.start(&["check"]);
+    cluster.relay.wait_for(|_, mails| mails.len() == 3);
+    pass.kill();
+    cluster.relay.heal();
+    cluster.relay.take_mails();
+    assert_eq!(readers(&mails(&cluster, 3, 78)), ["c@example.org"]);
 }

@@ -639,6 +639,18 @@ fn dead_mail_server_blocks_no_webhook() {
 }
 
 #[test]
+fn message_that_a_gateway_has_timed_out_on_may_have_arrived() {
+    let service = Service::start("slack");
+    let cluster = with(&service);
+    service.fault(Some(Fault::Status(504, "", "")));
+    cluster.check();
+    service.fault(None);
+    cluster.check();
+    assert_eq!(service.take().len(), 0);
+    assert!(waits(&cluster).0 > 60);
+}
+
+#[test]
 fn no_mail_goes_to_a_webhook_that_has_left_the_settings() {
     let service = Service::start("slack");
     let mut cluster = with(&service);

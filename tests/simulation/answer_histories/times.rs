@@ -180,7 +180,7 @@ const HARMS: [Thing; 4] = [
 /// How an all-clear begins to say for how long clients were blocked.
 const BLOCKED: [&str; 3] = [
     "Clients were blocked ",
-    "Clients may have been blocked ",
+    "petanotify could not see whether clients were served ",
     "Writes were blocked ",
 ];
 
@@ -276,7 +276,7 @@ impl TimeJudge<'_> {
         let Some(said) = said.and_then(|it| duration(it.trim_end_matches('.'))) else {
             return ensure(false, "this test cannot read the line", line);
         };
-        let is_possible = line.contains("may have");
+        let is_possible = line.contains("could not see");
         let things = HARMS
             .into_iter()
             .chain(is_possible.then_some(Thing::Figures));
