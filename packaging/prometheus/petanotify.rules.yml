@@ -86,7 +86,7 @@ groups:
           summary: The cluster of {{ $labels.instance }} needs somebody today
           description: "The first step: petanotify status"
 
-      # With "unless", these rules also fire for a release that lacks petanotify_problems.
+      # With "unless", these rules also fire while petanotify_problems is missing.
       - alert: StorageFillingUp
         expr: >-
           petanotify_check_state{check="capacity",state="alert"} == 1
