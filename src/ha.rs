@@ -12,5 +12,4 @@
 pub mod consul;
 pub mod election;
 pub(crate) mod merge;
-pub(crate) mod release_0_1;
 pub mod replica;

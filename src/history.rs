@@ -10,6 +10,7 @@ pub(crate) mod impact;
 pub(crate) mod mistake_log;
 pub(crate) mod plans;
 pub(crate) mod report_log;
+mod retry;
 pub(crate) mod risk_log;
 pub(crate) mod tally;
 #[cfg(test)]
@@ -109,7 +110,7 @@ impl History {
             affected = counted;
         }
         let was_any_open = self.entries.iter().any(Entry::is_open);
-        for topic in Topic::ALL {
+        for topic in Topic::all() {
             affected = affected.max(self.observe_topic(cluster, topic, describe, now));
         }
         let has_failed = cluster.checks.values().any(|it| it.error.is_some());

@@ -4,6 +4,8 @@
 //! Administrators can replace any message with a file of their own. If a replacement has a mistake,
 //! the built-in message is used.
 
+mod variables;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::LazyLock;
@@ -13,6 +15,7 @@ use fluent_bundle::{FluentArgs, FluentResource, FluentValue};
 use fluent_syntax::ast::Entry;
 use fluent_syntax::parser;
 
+pub(crate) use self::variables::message_variables;
 use crate::config::Language;
 use crate::text::one_line;
 
@@ -226,8 +229,11 @@ fn is_removed(name: &str) -> bool {
     lines.flat_map(str::split_whitespace).any(|it| it == name)
 }
 
-/// Returns the messages in an administrator's file that only earlier releases have used.
+/// Returns the messages in an administrator's file that [`REMOVED`] lists.
 pub(crate) fn find_removed(written: &str) -> Vec<&str> {
+    if has_too_many_brackets(written) {
+        return Vec::new();
+    }
     let names = message_variables(written).into_keys();
     names.filter(|name| is_removed(name)).collect()
 }
@@ -241,26 +247,6 @@ pub(crate) fn known_variables(
         known.entry(name).or_default().extend(*variables);
     }
     known
-}
-
-/// Returns the names of all messages in a Fluent file, each with its variables.
-pub(crate) fn message_variables(text: &str) -> BTreeMap<&str, BTreeSet<&str>> {
-    let mut messages: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
-    let mut name = None;
-    for line in text.lines().filter(|line| !line.starts_with('#')) {
-        if line.starts_with(|c: char| c.is_ascii_alphabetic() || c == '-') {
-            name = line.split_once('=').map(|(begin, _)| begin.trim_end());
-        }
-        if let Some(name) = name {
-            // Outside of brackets, `$` is text.
-            let variables = line.split('{').skip(1).filter_map(|placeable| {
-                let rest = placeable.trim_start().strip_prefix('$')?;
-                rest.split(|c: char| !c.is_ascii_alphanumeric()).next()
-            });
-            messages.entry(name).or_default().extend(variables);
-        }
-    }
-    messages
 }
 
 #[cfg(test)]

@@ -22,27 +22,21 @@ impl Style {
     /// Returns the style for standard output. With `Auto`, there are colors only on a terminal, and
     /// only if `NO_COLOR` is not set (no-color.org).
     ///
-    /// Symbols such as `✓` need a UTF-8 locale. In a pipe or a file, they are used only with
-    /// `Always`, so that scripts get the same text everywhere.
+    /// In a pipe or a file, symbols such as `✓` are used only with `Always`, so that
+    /// scripts get the same text everywhere.
     pub(crate) fn for_stdout(
         console: &Console,
         color: ColorChoice,
         environment: &Environment,
     ) -> Style {
         let is_terminal = console.is_stdout_a_terminal();
-        let is_seen = is_terminal || color == ColorChoice::Always;
-        // The first variable that is set determines the encoding (POSIX, Environment Variables,
-        // 8.2).
-        let locale = ["LC_ALL", "LC_CTYPE", "LANG"]
-            .into_iter()
-            .find_map(|name| environment.text(name));
         Style {
             color: match color {
                 ColorChoice::Auto => is_terminal && environment.text("NO_COLOR").is_none(),
                 ColorChoice::Always => true,
                 ColorChoice::Never => false,
             },
-            unicode: is_seen && locale.is_some_and(|locale| is_utf8(&locale)),
+            unicode: is_terminal || color == ColorChoice::Always,
             width: match rustix::termios::tcgetwinsize(io::stdout()) {
                 Ok(size) if is_terminal && size.ws_col > 0 => size.ws_col.into(),
                 _ => usize::MAX,
@@ -93,31 +87,6 @@ impl Style {
             format!("\x1b[{code}m{text}\x1b[0m")
         } else {
             text.to_owned()
-        }
-    }
-}
-
-pub(crate) fn is_utf8(locale: &str) -> bool {
-    locale.to_uppercase().replace('-', "").contains(".UTF8")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn locale_tells_whether_it_has_utf_8() {
-        for (locale, utf8) in [
-            ("en_US.UTF-8", true),
-            ("C.utf8", true),
-            ("de_DE.UTF-8@euro", true),
-            ("C", false),
-            ("POSIX", false),
-            ("de_DE@euro", false),
-            ("ja_JP.eucJP", false),
-            ("", false),
-        ] {
-            assert_eq!(is_utf8(locale), utf8, "{locale:?}");
         }
     }
 }

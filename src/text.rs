@@ -12,7 +12,9 @@ pub(crate) use self::hash::{fnv1a, short_hash};
 pub(crate) use self::machines::{
     MachineIndex, is_same_machine, machine_name, strip_device_class, without_device_class,
 };
-pub(crate) use self::names::{is_too_long_for_typo, list_first, most_similar, natural_cmp};
+pub(crate) use self::names::{
+    best_match, is_too_long_for_typo, list_first, most_similar, natural_cmp,
+};
 pub(crate) use self::safe::{
     WHY_CHARS, escape_unsafe_json, is_safe_to_print, one_line, quote, sanitize_long_name,
     sanitize_name, shell_quote, shell_word, truncate,

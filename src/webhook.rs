@@ -69,9 +69,6 @@ pub(crate) struct Service {
     recognizes: fn(&Url<'_>) -> bool,
     /// The hosts at which such a URL is certainly this service, see [`Url::is_at`].
     hosts: &'static [&'static str],
-    /// Set if releases up to 1.2 sent the format of Slack to such a URL. A receiver may still
-    /// expect that.
-    pub was_slack: bool,
     /// Whether `key_file` has an effect.
     pub takes_key: bool,
     /// Set if a plain URL is of no use to anybody who lacks the key.
@@ -107,7 +104,6 @@ const BASIC: Service = Service {
     names: "",
     recognizes: |_| false,
     hosts: &[],
-    was_slack: false,
     takes_key: false,
     is_key_the_secret: false,
     lacks: |_| None,

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use rustls::CertificateError::{
@@ -16,7 +17,7 @@ use rustls::{AlertDescription, Error, InvalidMessage, OtherError};
 use ureq::tls::{Certificate, RootCerts};
 
 use crate::config::{Fingerprint, admin_file};
-use crate::text::count;
+use crate::text::format_duration;
 
 /// Returns the cryptography for all TLS connections.
 ///
@@ -67,8 +68,8 @@ pub(crate) fn read_pem_certificates(
     key: &str,
 ) -> anyhow::Result<Vec<CertificateDer<'static>>> {
     let file = format!("{key} {}", path.display());
-    let pem = admin_file::read(path).with_context(|| format!("cannot read {file}"))?;
-    match CertificateDer::pem_slice_iter(&pem).collect::<Result<Vec<_>, _>>() {
+    let pem = admin_file::read_text(path).with_context(|| format!("cannot read {file}"))?;
+    match CertificateDer::pem_slice_iter(pem.as_bytes()).collect::<Result<Vec<_>, _>>() {
         Ok(found) if !found.is_empty() => Ok(found),
         _ => bail!("{file} contains no certificate in PEM"),
     }
@@ -167,7 +168,7 @@ pub(crate) fn classify_tls_error(error: &Error) -> (TlsFault, String) {
 }
 
 /// Returns the kind of fault, and words that continue "its certificate ..." in an error message,
-/// such as "expired 11 days ago".
+/// such as "expired 11 d 3 h ago".
 pub(crate) fn classify_certificate_error(error: &CertificateError) -> (TlsFault, String) {
     if let CertificateError::Other(OtherError(cause)) = error {
         if let Some(CertificateFault(fault, message)) = cause.downcast_ref() {
@@ -239,13 +240,9 @@ fn format_presented_names(presented: &[String]) -> String {
 }
 
 fn approximate_duration(from: UnixTime, to: UnixTime) -> String {
-    let minutes = to.as_secs().saturating_sub(from.as_secs()).div_ceil(60);
-    let minutes = usize::try_from(minutes).unwrap_or(usize::MAX);
-    match minutes / 60 {
-        0 => count(minutes, "minute"),
-        hours @ 1..48 => count(hours, "hour"),
-        hours => count(hours / 24, "day"),
-    }
+    format_duration(Duration::from_secs(
+        to.as_secs().saturating_sub(from.as_secs()),
+    ))
 }
 
 #[cfg(test)]
@@ -283,7 +280,7 @@ mod tests {
                     not_after: at(90_000),
                 }),
                 TlsFault::Expired,
-                "its certificate expired 11 days ago",
+                "its certificate expired 11 d ago",
             ),
             (
                 Error::InvalidCertificate(NotValidYetContext {

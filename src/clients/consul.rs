@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 use sharing::{AGENT_POLICY, EVENT_POLICY, SESSION_POLICY};
 use ureq::http::{Method, StatusCode};
 
-use crate::clients::http::percent_encode;
+use crate::clients::http::encode_path;
 use crate::config;
 use crate::facts::kv::KvEntry;
 use crate::facts::{Membership, NodeDownReason, Presence};
@@ -287,5 +287,5 @@ fn key_policy(key: &str, access: &str) -> String {
 }
 
 fn kv_path(key: &str) -> String {
-    format!("/v1/kv/{}", percent_encode(key))
+    format!("/v1/kv/{}", encode_path(key))
 }

@@ -7,12 +7,13 @@
 use std::time::Duration;
 
 use serde_json::Value;
-use ureq::http::{Request, Response, Uri};
+use ureq::http::{Request, Response};
 
 use crate::clients::http;
 use crate::clients::resolver::Resolver;
 use crate::config::Secret;
 use crate::error::ClientError;
+use crate::webhook::Url;
 
 /// Services to which petanotify reports a failure with a parameter in the URL, such as
 /// `?status=down&msg=...`. Each entry contains the host, the beginning of the path, this parameter,
@@ -20,12 +21,12 @@ use crate::error::ClientError;
 ///
 /// For all other services, `/fail` is appended to the path, as documented by healthchecks.io and
 /// Better Stack.
-const SERVICES: [(&str, &str, &str, &str); 3] = [
+const SERVICES: [(&str, &str, (&str, &str), &str); 3] = [
     // Uptime Kuma. Its host can have any name, because administrators run it themselves.
-    ("", "/api/push/", "status=down", "msg"),
-    ("cronitor.link", "/p/", "state=fail", "message"),
+    ("", "/api/push/", ("status", "down"), "msg"),
+    ("cronitor.link", "/p/", ("state", "fail"), "message"),
     // `nosnch.in` belongs to the service Dead Man's Snitch.
-    ("nosnch.in", "/", "s=1", "m"),
+    ("nosnch.in", "/", ("s", "1"), "m"),
 ];
 
 /// Sends a heartbeat. If this pass could not do all its work (`is_complete` is
@@ -42,7 +43,7 @@ pub(crate) fn send_heartbeat(
     let address = if is_complete {
         url.reveal().to_owned()
     } else {
-        failure_url(url.reveal())
+        failure_url(Url(url.reveal()))
     };
     let answer = get(resolver, &address, timeout)?;
     let status = answer.status();
@@ -83,7 +84,7 @@ pub(crate) fn probe(
     let (status, page) = (answer.status(), answer.body().trim());
     let message = match (status.as_u16(), page) {
         (_, "OK (not found)" | "not found") => "the service knows no such address".to_owned(),
-        // An old release has no /log, and a busy one may take the next heartbeat.
+        // An old Healthchecks has no /log, and a busy one may take the next heartbeat.
         (404 | 408 | 429, _) => return Ok(()),
         // 400 stands for a malformed address, and 409 for a slug that several checks have.
         (400..500, _) => {
@@ -137,41 +138,23 @@ fn refusal_in_body(page: &str) -> Option<String> {
     page.starts_with("OK (").then(|| page.to_owned())
 }
 
-fn failure_url(url: &str) -> String {
-    let (path, query) = url.split_once('?').unwrap_or((url, ""));
-    let path = path.trim_end_matches('/');
-    let uri = url.parse::<Uri>().unwrap_or_default();
+fn failure_url(url: Url<'_>) -> String {
+    let uri = url.uri();
     let service = SERVICES.iter().find(|(host, folder, ..)| {
         let is_there =
             host.is_empty() || uri.host().is_some_and(|it| it.eq_ignore_ascii_case(host));
         is_there && uri.path().starts_with(folder)
     });
-    let Some((_, _, failure, message)) = service else {
-        return match query {
-            "" => format!("{path}/fail"),
-            query => format!("{path}/fail?{query}"),
-        };
+    let Some(&(_, _, (name, value), message)) = service else {
+        return url.changed("/fail", &[]);
     };
-    let mut parts: Vec<String> = query
-        .split('&')
-        .filter(|part| !part.is_empty())
-        .map(str::to_owned)
-        .collect();
-    let message = format!("{message}=a+pass+was+not+complete");
-    for notified in [*failure, &message] {
-        let name = notified.split('=').next();
-        match parts.iter_mut().find(|part| part.split('=').next() == name) {
-            None => parts.push(notified.to_owned()),
-            // The URL in the settings may already contain a message. Replace the message `OK`,
-            // which Uptime Kuma suggests, because it would contradict the failure. Keep any other
-            // message, because an administrator has chosen it.
-            Some(part) if notified == *failure || part.ends_with("=OK") || part.ends_with('=') => {
-                notified.clone_into(part)
-            }
-            Some(_) => {}
-        }
+    let mut parameters = vec![(name, Some(value))];
+    // An administrator's own message stays. Uptime Kuma suggests `OK`, which would contradict the
+    // failure.
+    if url.parameter(message).is_none_or(|it| it == "OK") {
+        parameters.push((message, Some("a pass was not complete")));
     }
-    format!("{path}?{}", parts.join("&"))
+    url.changed("", &parameters)
 }
 
 /// Returns the URL for a test request. healthchecks.io logs such a request, but does not count it
@@ -180,13 +163,12 @@ fn failure_url(url: &str) -> String {
 /// Returns `None` for other services. Also returns `None` for URLs with `create=1`: healthchecks.io
 /// creates the check for such a URL only at the first heartbeat, so an earlier test would fail.
 fn log_url(url: &str) -> Option<String> {
-    let (address, query) = url.split_once('?').unwrap_or((url, ""));
-    let creates = query.split('&').any(|part| part == "create=1");
-    (is_healthchecks(url) && !creates).then(|| format!("{}/log", address.trim_end_matches('/')))
+    let creates = Url(url).parameter("create").is_some_and(|it| it == "1");
+    (is_healthchecks(url) && !creates).then(|| Url(Url(url).without_query()).changed("/log", &[]))
 }
 
 fn is_healthchecks(url: &str) -> bool {
-    let uri = url.parse::<Uri>().unwrap_or_default();
+    let uri = Url(url).uri();
     // A self-hosted one has /ping/UUID, or /ping/KEY/SLUG with a key of 22 characters. An action, such
     // as /fail, may follow.
     let (_, rest) = uri.path().split_once("/ping/").unwrap_or_default();
@@ -218,7 +200,7 @@ mod tests {
             ),
             (
                 "https://kuma/api/push/key?status=up&msg=OK&ping=",
-                "https://kuma/api/push/key?status=down&msg=a+pass+was+not+complete&ping=",
+                "https://kuma/api/push/key?ping=&status=down&msg=a%20pass%20was%20not%20complete",
             ),
             (
                 "https://cronitor.link/p/key/ceph?env=production&message=node3",
@@ -226,11 +208,11 @@ mod tests {
             ),
             (
                 "https://nosnch.in/c2354d53d2",
-                "https://nosnch.in/c2354d53d2?s=1&m=a+pass+was+not+complete",
+                "https://nosnch.in/c2354d53d2?s=1&m=a%20pass%20was%20not%20complete",
             ),
             ("https://h/p/key?x=1", "https://h/p/key/fail?x=1"),
         ] {
-            assert_eq!(failure_url(url), expected);
+            assert_eq!(failure_url(Url(url)), expected);
         }
     }
 

@@ -37,20 +37,6 @@ impl fmt::Display for NamedProxy {
     }
 }
 
-/// Returns the same proxy, but asks it for a tunnel (CONNECT) also for `http:` URLs.
-pub(crate) fn with_tunnel(proxy: &Proxy) -> Result<Proxy, Error> {
-    let mut same = Proxy::builder(proxy.protocol())
-        .host(proxy.host())
-        .port(proxy.port());
-    if let Some(user) = proxy.username() {
-        same = same.username(user);
-    }
-    if let Some(password) = proxy.password() {
-        same = same.password(password);
-    }
-    same.force_tunnel(true).build()
-}
-
 /// Returns the proxy for a URL, if the environment names one. `https_proxy` applies to `https:`
 /// URLs, `http_proxy` to `http:` URLs, and `all_proxy` to both if the more specific variable is not
 /// set. `no_proxy` lists hosts that need no proxy.

@@ -14,7 +14,12 @@ pub(crate) fn catalog_path(folder: &Path, language: Language) -> PathBuf {
 }
 
 pub(crate) fn read_catalog(file: &Path) -> Result<String> {
-    admin_file::read_text(file).with_context(|| format!("cannot use {}", file.display()))
+    let attempt = || format!("cannot use {}", file.display());
+    let text = admin_file::read_text(file).with_context(attempt)?;
+    if (text.lines()).any(|it| !it.starts_with('#') && admin_file::is_garbled(it)) {
+        return Err(anyhow::anyhow!(admin_file::NOT_UTF_8).context(attempt()));
+    }
+    Ok(text)
 }
 
 /// Returns the texts for mails: those that the administrators have written, or else those of

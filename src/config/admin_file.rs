@@ -10,8 +10,10 @@ use rustix::fs::{OFlags, fcntl_setfl};
 /// The maximum size of a file. A configuration with 10,000 recipients has about this size.
 const MAX_BYTES: u64 = 1024 * 1024;
 
+pub(crate) const NOT_UTF_8: &str = "it has a character in another encoding; save the file as UTF-8";
+
 /// Reads a file or a pipe, such as a shell's `<(…)`.
-pub(crate) fn read(path: &Path) -> io::Result<Vec<u8>> {
+fn read(path: &Path) -> io::Result<Vec<u8>> {
     // Use `NONBLOCK`, so that a pipe without a writer is read as empty. Otherwise, `open` would
     // wait for a writer.
     let flags = i32::try_from(OFlags::NONBLOCK.bits()).map_err(io::Error::other)?;
@@ -25,23 +27,15 @@ pub(crate) fn read(path: &Path) -> io::Result<Vec<u8>> {
     Ok(content)
 }
 
-/// Reads a text file in UTF-8, or in UTF-16 with a byte order mark. Assumes Latin-1 for all other
-/// files.
+/// Reads a text file in UTF-8, or in UTF-16 with a byte order mark. A byte that is neither becomes
+/// U+FFFD, so that one in a comment does no harm. See [`is_garbled`].
 pub(crate) fn read_text(path: &Path) -> io::Result<String> {
-    let bytes = read(path)?;
-    let unit: fn([u8; 2]) -> u16 = match bytes.get(..2) {
-        Some([0xff, 0xfe]) => u16::from_le_bytes,
-        Some([0xfe, 0xff]) => u16::from_be_bytes,
-        _ => {
-            return Ok(match String::from_utf8(bytes) {
-                Ok(text) => text.trim_start_matches('\u{feff}').to_owned(),
-                Err(error) => error.into_bytes().into_iter().map(char::from).collect(),
-            });
-        }
-    };
-    let pairs = bytes[2..].chunks_exact(2);
-    let units: Vec<u16> = pairs.map(|pair| unit([pair[0], pair[1]])).collect();
-    Ok(String::from_utf16_lossy(&units))
+    Ok(encoding_rs::UTF_8.decode(&read(path)?).0.into_owned())
+}
+
+/// Returns whether a part of a text file was saved in another encoding, such as Latin-1.
+pub(crate) fn is_garbled(text: &str) -> bool {
+    text.contains(char::REPLACEMENT_CHARACTER)
 }
 
 #[cfg(test)]
@@ -82,9 +76,11 @@ mod tests {
             .flat_map(u16::to_be_bytes)
             .collect();
         let utf8 = "\u{feff}Köln".as_bytes();
-        for bytes in [&little, &big, utf8, b"K\xf6ln"] {
+        for bytes in [&little, &big, utf8] {
             fs::write(file.path(), bytes).unwrap();
             assert_eq!(read_text(file.path()).unwrap(), "Köln");
         }
+        fs::write(file.path(), b"K\xf6ln").unwrap();
+        assert!(is_garbled(&read_text(file.path()).unwrap()));
     }
 }

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::safe_fs;
+use super::admin_file;
 use crate::text::shell_quote;
 
 pub(crate) const CEPH_CONF: &str = "/etc/ceph/ceph.conf";
@@ -62,11 +62,8 @@ pub(super) enum KeyringFault<'a> {
 }
 
 pub(super) fn users_in_keyring(file: &Path) -> Option<Vec<String>> {
-    const MAX_BYTES: u64 = 64 * 1024;
-    let bytes = safe_fs::read_prefix(Some(file).filter(|it| it.is_file())?, MAX_BYTES).ok()?;
-    let text = String::from_utf8_lossy(&bytes);
+    let text = admin_file::read_text(Some(file).filter(|it| it.is_file())?).ok()?;
     let sections = text
-        .trim_start_matches('\u{feff}')
         .split(['\r', '\n'])
         .filter_map(|it| it.trim().strip_prefix('[')?.split_once(']'));
     Some(
@@ -98,5 +95,8 @@ mod tests {
                 "{text:?}"
             );
         }
+        let units = "\u{feff}[client.watch]\r\n".encode_utf16();
+        std::fs::write(&file, Vec::from_iter(units.flat_map(u16::to_le_bytes))).unwrap();
+        assert_eq!(users_in_keyring(file.path()).unwrap(), ["client.watch"]);
     }
 }

@@ -223,7 +223,6 @@ cluster.name = "lab\n" => cluster.name = "lab"
 cluster.name = """ / the / lab / """ => cluster.name = "the lab"
 notify.remind_every = "1h30" => notify.remind_every = "1h 30m"
 mail.language = "zhCN" => mail.language = "zh"
-checks.osds.host_grace = "1.5h" => checks.osds.host_grace = "off"
 [checks.osds] / // enabled = false => checks.osds.enabled = true
 [checks.osds;] / hold_passes* = 2 => checks.osds.hold_passes = 2
 mail.language = "de_AT" => mail.language = "de"
@@ -540,19 +539,12 @@ fn duplicate_recipient_gets_the_alerts_of_both_entries() {
 }
 
 #[test]
-fn settings_of_earlier_releases_are_one_warning() {
-    let dropped = include_str!("../../tests/fixtures/state/89b39a7/petanotify.toml");
-    let found = settings(&format!("{dropped}\n[ha]\nmode = \"petasan\""));
-    assert_eq!((found.warnings.len(), found.ha.mode), (1, HaMode::Auto));
+fn ceph_may_be_asked_through_librados_alone() {
     let via = settings("ceph.via = \"librados\"");
     assert_eq!(
         (via.ceph.via, via.warnings),
         (crate::config::Via::Librados, Vec::new())
     );
-    let names = "connections session_ttl lock_delay prefix step_down_after downs window calm_after down_after";
-    for name in names.split(' ') {
-        assert!(dropped.contains(name) && found.warnings[0].contains(name));
-    }
 }
 
 #[test]

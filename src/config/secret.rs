@@ -85,7 +85,8 @@ fn find_credential(environment: &Environment, name: &str) -> Option<(PathBuf, Or
         .find(|path| path.exists())?;
     // Ignore blank credentials. The unit file defines them for missing files, because systemd does
     // not start a service that lacks a credential.
-    let is_blank = admin_file::read(&path).is_ok_and(|content| content.trim_ascii().is_empty());
+    let is_blank =
+        admin_file::read_text(&path).is_ok_and(|content| content.trim_ascii().is_empty());
     (!is_blank).then_some((path, origin))
 }
 
@@ -297,6 +298,9 @@ fn read_secret_file(path: &Path, key: &KeyName) -> Result<Secret, String> {
     // Do not show the path in the error message, because people sometimes write the secret itself
     // instead of a path.
     let text = admin_file::read_text(path).map_err(|error| format!("cannot read it: {error}"))?;
+    if admin_file::is_garbled(&text) {
+        return Err(admin_file::NOT_UTF_8.to_owned());
+    }
     let whole = Secret::new(&text);
     if whole.is_pem() && key.ends_with("client_secret_file") {
         return Ok(whole);

@@ -13,6 +13,7 @@ use lettre::message::Mailbox;
 use serde_json::{Value as Json, json};
 use ureq::http::Uri;
 
+use super::admin_file::is_garbled;
 use super::hours::{Hours, ParseError};
 use super::weekly_time::WeeklyTime;
 use super::{duration, zone};
@@ -31,6 +32,14 @@ impl RawValue {
     /// Returns whether this is a text that has nothing but blanks.
     pub(super) fn is_blank(&self) -> bool {
         matches!(self, RawValue::One(text) if text.trim().is_empty())
+    }
+
+    pub(super) fn is_garbled(&self) -> bool {
+        match self {
+            RawValue::One(text) => is_garbled(text),
+            RawValue::Many(texts) => texts.iter().any(|it| is_garbled(it)),
+            RawValue::Nothing => false,
+        }
     }
 
     /// Returns whether this is a blank text, a list without entries, or nothing at all.

@@ -127,24 +127,15 @@ pub(super) fn read_webhook(raw: &mut RawSettings, recipient: &str) -> Option<Web
         key: key.as_ref().map(Secret::reveal),
         template: &template,
     };
-    let (mut service, certainty) = choose_service(format.as_deref(), &target)?;
+    let (service, certainty) = choose_service(format.as_deref(), &target)?;
     let is_url_known = !raw.unread.contains(&*of(key!("recipient.webhook")));
     // What a pager lacks does not depend on its URL.
     let can_judge = is_url_known || service.is_pager;
     if let Some(lack) = (service.lacks)(&target).filter(|_| can_judge) {
         let name = of(key!("recipient.webhook"));
-        if !service.was_slack || format.as_deref() == Some(service.name()) {
-            raw.reject(
-                &name,
-                &format!("{lack}; until then nobody is notified there"),
-            );
-            return None;
-        }
-        let message = format!(
-            "{lack}; until then it gets the format slack (if that is right, set format = \"slack\")"
-        );
-        raw.warn(&name, &message);
-        service = Service::SLACK;
+        let message = format!("{lack}; until then nobody is notified there");
+        raw.reject(&name, &message);
+        return None;
     }
     let is_service_known = is_url_known || service != Service::SLACK;
     if service != CUSTOM {

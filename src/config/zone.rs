@@ -1,18 +1,15 @@
 //! Finds a time zone by name in the machine's database (package tzdata).
 
-use std::fs;
-use std::path::Path;
-
 use jiff::tz::{self, TimeZone};
 use strsim::jaro_winkler;
 
-const DATABASE: &str = "/usr/share/zoneinfo";
+use crate::text::best_match;
 
 /// Names that are less similar than this, from 0 to 1, are not a typing mistake.
 const MIN_SIMILARITY: f64 = 0.8;
 
 pub(super) fn find(name: &str) -> Option<TimeZone> {
-    read(name).or_else(|| TimeZone::get(name).ok())
+    TimeZone::get(name).ok()
 }
 
 /// Returns whether the machine has a database. The zone UTC exists without one.
@@ -46,24 +43,12 @@ pub(super) fn with_offset(offset: &str) -> Option<String> {
 /// Returns the zone with the most similar name. The continent may be missing, as in `Shanghai`.
 pub(super) fn most_similar_zone(name: &str) -> Option<String> {
     let city = |zone: &str| zone.rsplit('/').next().unwrap_or_default().to_lowercase();
-    let rated = tz::db().available().map(|known| {
-        let known = known.to_string();
+    let similarity = |known: &String| {
         let whole = jaro_winkler(&name.to_lowercase(), &known.to_lowercase());
-        (whole.max(jaro_winkler(&city(name), &city(&known))), known)
-    });
-    let (similarity, nearest) = rated.max_by(|(a, _), (b, _)| a.total_cmp(b))?;
-    (similarity >= MIN_SIMILARITY).then_some(nearest)
-}
-
-/// Reads the file of this time zone directly. `TimeZone::get` is slower, because it searches the
-/// whole database.
-fn read(name: &str) -> Option<TimeZone> {
-    let harmless = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '+' | '/');
-    if name.starts_with('/') || !name.chars().all(harmless) {
-        return None;
-    }
-    let rules = fs::read(Path::new(DATABASE).join(name)).ok()?;
-    TimeZone::tzif(name, &rules).ok()
+        whole.max(jaro_winkler(&city(name), &city(known)))
+    };
+    let zones = tz::db().available().map(|it| it.to_string());
+    best_match(zones, similarity, MIN_SIMILARITY)
 }
 
 #[cfg(test)]

@@ -11,23 +11,17 @@ use flate2::write::DeflateEncoder;
 use serde::Deserialize;
 
 use super::election::ConsulAccess;
-use super::release_0_1::LegacyKeys;
 use super::replica::SharedStore;
 use crate::clients::consul::Agent;
 use crate::config::petasan::LEADER_KEY;
 use crate::facts::Presence;
-use crate::facts::kv::KvEntry;
 use crate::logging::Log;
 use crate::state::replica::Leader;
 use crate::state::{self, ParseError, SHARED_VERSION, State};
 
-/// The key in Consul that holds the shared state: JSON, compressed with deflate. Later releases
-/// must keep the fields `version` and `leader`. Older releases read these two fields even if they
-/// can't read the rest.
+/// The key in Consul that holds the shared state: JSON, compressed with deflate. Every format
+/// must keep the fields `version` and `leader`, which a node reads even if it cannot read the rest.
 pub(crate) const STATE_KEY: &str = "petanotify/state";
-
-/// The prefix of all keys that petanotify has in Consul, including those of release 0.1.
-const KEY_PREFIX: &str = "petanotify/";
 
 /// The name of a Consul event. While a node can't write the shared state, it sends this event to
 /// show the other nodes that it is alive.
@@ -157,22 +151,6 @@ impl SharedStore for ConsulStore {
 
     fn send_presence(&self, me: &str) {
         self.or_default(self.agent.fire_event(PRESENCE_EVENT, me, &self.log));
-    }
-
-    fn legacy_keys(&self) -> LegacyKeys {
-        let mut left = self.or_default(self.agent.list_prefix(KEY_PREFIX, &self.log));
-        for entry in &mut left {
-            entry.key = entry.key.trim_start_matches(KEY_PREFIX).to_owned();
-        }
-        LegacyKeys(left)
-    }
-
-    fn write_legacy_sign_of_life(&self, entry: &KvEntry, message: &str) {
-        let key = format!("{KEY_PREFIX}{}", entry.key);
-        let replaced =
-            self.agent
-                .compare_and_set(&key, message.as_bytes(), entry.modify_index, &self.log);
-        self.or_default(replaced);
     }
 
     fn received_presence(&self) -> Vec<(String, String)> {

@@ -150,7 +150,7 @@ impl NodeView<'_> {
 
     /// Decides what to do if a later release has written the shared state. The leader that this
     /// state names sends the mail. Returns `None` if the leader is dead or unknown. The nodes with
-    /// older releases then choose one of themselves.
+    /// other nodes then choose one of themselves.
     fn role_beside_later_release(&self) -> Option<Role> {
         let leader = self.leader.filter(|leader| !leader.yields)?;
         if self.is_gone(leader) {
@@ -526,7 +526,7 @@ mod tests {
         assert_eq!(of_deaf, Role::Leader, "so may be all others");
     }
 
-    /// A node with an older release can't read a shared state that a later release has written. One
+    /// A node can't read a shared state that a later release has written. One
     /// of the older nodes sends the mail, unless the leader that this state names is alive.
     #[test]
     fn node_follows_a_later_release_only_while_that_one_leads() {

@@ -79,9 +79,9 @@ fn apply_remote_changes(
     members: BTreeMap<String, Timestamp>,
 ) {
     own.replay_changes(changes);
-    for (node, text) in members {
-        let known = own.members.entry(node).or_insert(text);
-        *known = (*known).max(text);
+    for (node, seen) in members {
+        let known = own.members.entry(node).or_insert(seen);
+        *known = (*known).max(seen);
     }
 }
 

@@ -9,8 +9,6 @@ use super::election::{
     ConsulAccess, MEMBER_REFRESH, NodeView, Role, has_peers, hears_others, was_away,
 };
 use super::merge::{adopt, merge, shared_part};
-use super::release_0_1::LegacyKeys;
-use crate::facts::kv::KvEntry;
 use crate::monitor::{Topic, age};
 use crate::state::State;
 use crate::state::replica::{Leader, MonitorLoss, Replica};
@@ -27,10 +25,6 @@ const MAX_FAILED_PASSES: u32 = 3;
 /// because it runs only once a minute. So if the leader has done nothing meanwhile, that does not
 /// mean that it is dead.
 const MIN_PASS_GAP: Duration = Duration::from_secs(30);
-
-/// If no node with petanotify 0.1 has written anything for this long, assume that all nodes are
-/// upgraded.
-const UPGRADE_WINDOW: Duration = Duration::from_secs(14 * 24 * 3600);
 
 pub trait SharedStore {
     /// Returns the name of this node in Consul; `None` if Consul does not answer.
@@ -66,15 +60,6 @@ pub trait SharedStore {
     /// Returns the recent Consul events that nodes have sent with [`SharedStore::send_presence`],
     /// oldest first. Each consists of the node's name and the event's id.
     fn received_presence(&self) -> Vec<(String, String)>;
-
-    /// Returns the keys in Consul that nodes with petanotify 0.1 use. The default is for a cluster
-    /// without such nodes.
-    fn legacy_keys(&self) -> LegacyKeys {
-        LegacyKeys::default()
-    }
-
-    /// Replaces a key that nodes with petanotify 0.1 read, to show them that this node is alive.
-    fn write_legacy_sign_of_life(&self, _entry: &KvEntry, _words: &str) {}
 }
 
 /// Reads the shared state and merges it into `state`. Returns what this node can do in Consul.
@@ -133,7 +118,7 @@ pub(crate) fn unshared_alerts(state: &State) -> BTreeSet<(String, Topic)> {
             .filter(|(_, told)| told.has_open_alert() && told.revision > replica.revision)
             .map(move |(to, _)| (to.to_owned(), topic))
     };
-    Topic::ALL.into_iter().flat_map(of_topic).collect()
+    Topic::all().flat_map(of_topic).collect()
 }
 
 /// Like [`elect_with_probe`], for a node that reaches the monitors.
@@ -160,13 +145,6 @@ pub(crate) fn elect_with_probe(
         return Role::Leader;
     }
     let mut access = pull(store, state);
-    if access == ConsulAccess::Quorum
-        && let Some(sender) = follow_legacy_leader(store, state, now)
-    {
-        refresh_membership(state, &me, now);
-        state.replica.claim = None;
-        return Role::Follow(Some(sender));
-    }
     let leader = state.leader.clone().unwrap_or_default();
     let is_mine = leader.node == me;
     let is_led = !is_mine && leader.beat != state.replica.beat;
@@ -258,69 +236,11 @@ fn take_lead(store: &impl SharedStore, state: &mut State, is_yielded: bool) -> b
     state.replica.claim.is_some()
 }
 
-/// Returns the node that sends the mail, if it still runs petanotify 0.1.
-pub(crate) fn legacy_leader(
-    store: &impl SharedStore,
-    state: &State,
-    now: Timestamp,
-) -> Option<String> {
-    state.replica.upgraded?;
-    let sender = store
-        .legacy_keys()
-        .leader(&state.members, store.petasan_leader().as_deref(), now);
-    sender.filter(|sender| *sender != state.replica.me)
-}
-
-/// Merges the state that nodes with petanotify 0.1 share. If one of these nodes sends the mail,
-/// returns its name.
-fn follow_legacy_leader(
-    store: &impl SharedStore,
-    state: &mut State,
-    now: Timestamp,
-) -> Option<String> {
-    // `upgraded` is `None` if no node runs petanotify 0.1 any more. Then there is nothing to do.
-    // But it is also `None` before this node has reached Consul for the first time. In this
-    // case, look for such nodes.
-    if state.replica.last_quorum.is_some() {
-        state.replica.upgraded?;
-    }
-    let left = store.legacy_keys();
-    // `last` is the time at which a node with petanotify 0.1 last wrote to Consul. If Consul has
-    // not answered, `left` is empty, so keep the time that the last pass found.
-    let last = left.last_written(&state.members).or(state.replica.upgraded);
-    state.replica.upgraded = last.filter(|last| age(*last, now) <= UPGRADE_WINDOW);
-    state.replica.upgraded?;
-    if let Some(mut memory) = left.to_state(state.cluster.last_evaluated) {
-        // Administrators may have made changes on upgraded nodes, such as new silences. The state
-        // of nodes with petanotify 0.1 lacks these changes, so add them.
-        memory.replay_changes(&state.changes);
-        memory.members.clone_from(&state.members);
-        memory.leader.clone_from(&state.leader);
-        // If no upgraded node has led yet, there is nothing to merge with, so adopt the state of
-        // the old nodes.
-        if state.leader.is_some() || state.replica.is_ahead {
-            merge(state, memory)
-        } else {
-            adopt(state, memory)
-        }
-        state.replica.is_ahead = true;
-    }
-    let me = state.replica.me.as_str();
-    let petasan_leader = store.petasan_leader();
-    if petasan_leader.as_deref() == Some(me)
-        && let Some(sign) = left.outdated_sign_of_life(me, now)
-    {
-        store.write_legacy_sign_of_life(sign, &format!("{me} {now}"));
-    }
-    let sender = left.leader(&state.members, petasan_leader.as_deref(), now);
-    sender.filter(|sender| sender != me)
-}
-
 /// Records in the shared state that this node runs petanotify. Renews an existing record only once
 /// an hour.
 fn refresh_membership(state: &mut State, me: &str, now: Timestamp) {
-    let text = state.members.get(me);
-    if text.is_none_or(|text| age(*text, now) >= MEMBER_REFRESH) {
+    let renewed = state.members.get(me);
+    if renewed.is_none_or(|renewed| age(*renewed, now) >= MEMBER_REFRESH) {
         state.members.insert(me.to_owned(), now);
         state.replica.is_ahead = true;
     }

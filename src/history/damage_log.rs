@@ -13,6 +13,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use self::roster::Roster;
+use super::retry::Retry;
 use crate::facts::{Counter, Counts, Disks, total_damage};
 use crate::monitor::foresight::risks::{Danger, Risk, Trigger};
 use crate::monitor::timing::HOURLY_RETRY;
@@ -34,7 +35,7 @@ pub(crate) struct DamageLog {
     #[serde(skip_serializing_if = "is_default")]
     disks: BTreeMap<String, DamagedDisk>,
     #[serde(skip_serializing_if = "is_default")]
-    failed_mail: Option<Timestamp>,
+    failed_mail: Retry,
 }
 
 /// Counts that are 0 are left out.
@@ -235,10 +236,9 @@ impl DamageLog {
         growths.collect()
     }
 
-    /// `failed_mail` may be from a node whose clock is ahead.
     pub(crate) fn is_mail_due(&self, now: Timestamp) -> bool {
-        let has_paused = |it: Timestamp| now.duration_since(it).unsigned_abs() >= HOURLY_RETRY;
-        self.present().any(|(_, it)| it.news.is_some()) && self.failed_mail.is_none_or(has_paused)
+        self.present().any(|(_, it)| it.news.is_some())
+            && self.failed_mail.is_due(HOURLY_RETRY, now)
     }
 
     /// `everybody` has the keys of all recipients who get such mails.
@@ -254,11 +254,11 @@ impl DamageLog {
     }
 
     pub(crate) fn record_failed_mail(&mut self, now: Timestamp) {
-        self.failed_mail = Some(now);
+        self.failed_mail = Retry::after_failure(now);
     }
 
     pub(super) fn times_mut(&mut self) -> impl Iterator<Item = &mut Timestamp> {
-        self.failed_mail.iter_mut()
+        self.failed_mail.times_mut()
     }
 
     /// Adds what another copy knows. The readings come from one copy alone, because a disk that is

@@ -6,6 +6,7 @@ use std::time::Duration;
 use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 
+use super::retry::Retry;
 use crate::monitor::age;
 
 const WEEK: SignedDuration = SignedDuration::from_hours(7 * 24);
@@ -38,7 +39,7 @@ pub(crate) struct ReportLog {
 struct PendingReport {
     previous: Timestamp,
     reached: BTreeSet<String>,
-    last_failure: Option<Timestamp>,
+    last_failure: Retry,
 }
 
 impl ReportLog {
@@ -64,16 +65,15 @@ impl ReportLog {
             pending: previous.map(|previous| PendingReport {
                 previous,
                 reached: BTreeSet::new(),
-                last_failure: None,
+                last_failure: Retry::default(),
             }),
         };
     }
 
     /// Returns whether somebody still lacks the latest report, and it is time for an attempt.
     pub(crate) fn is_due(&self, now: Timestamp) -> bool {
-        let is_rested = |failed: Timestamp| age(failed, now) >= RETRY_PAUSE;
         let pending = self.pending.as_ref();
-        pending.is_some_and(|it| it.last_failure.is_none_or(is_rested))
+        pending.is_some_and(|it| it.last_failure.is_due(RETRY_PAUSE, now))
     }
 
     pub(crate) fn has_reached(&self, to: &str) -> bool {
@@ -89,7 +89,7 @@ impl ReportLog {
 
     pub(crate) fn record_failure(&mut self, now: Timestamp) {
         if let Some(pending) = &mut self.pending {
-            pending.last_failure = Some(now);
+            pending.last_failure = Retry::after_failure(now);
         }
     }
 
@@ -123,7 +123,7 @@ impl ReportLog {
 
     pub(super) fn times_mut(&mut self) -> impl Iterator<Item = &mut Timestamp> {
         let pending = self.pending.iter_mut();
-        let times = pending.flat_map(|it| it.last_failure.iter_mut().chain([&mut it.previous]));
+        let times = pending.flat_map(|it| it.last_failure.times_mut().chain([&mut it.previous]));
         times.chain(&mut self.begun)
     }
 }

@@ -217,7 +217,7 @@ impl<'a> WeeklyReport<'a> {
     }
 
     fn active(&self, is_wanted: impl Fn(&Problem) -> bool) -> Vec<Vec<ProblemRef<'_>>> {
-        let topics = Topic::ALL.into_iter().rev();
+        let topics = Topic::all().rev();
         let states = topics.filter_map(|topic| self.source.cluster.topic(topic));
         let wanted = states
             .map(TopicState::active)

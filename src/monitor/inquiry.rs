@@ -28,7 +28,7 @@ use crate::config::Checks;
 use crate::facts::{Health, HealthCheck, OsdId, OsdTree};
 use crate::monitor::memory::unplaced;
 use crate::monitor::timing::{LOOK_INTERVAL, REPORT_WAIT, REST};
-use crate::text::fnv1a;
+use crate::text::short_hash;
 
 /// A pass asks for the disks of at most this many OSDs. Without librados, each takes a process.
 const METADATA_PER_PASS: usize = 4;
@@ -240,8 +240,7 @@ fn hash_figures(health: &Health) -> u64 {
 }
 
 fn hash_json(facts: &serde_json::Value) -> u64 {
-    // JSON numbers are exact only up to 53 bits.
-    fnv1a(facts.to_string().as_bytes()) >> 16
+    short_hash(facts.to_string().as_bytes())
 }
 
 /// An OSD that is down, and what earlier passes have found out about it.
@@ -327,10 +326,6 @@ impl<'a> FirstAnswers<'a> {
         let quorum = (self.health)
             .filter(|it| it.checks.contains_key(codes::MON_DOWN))
             .map(|it| &it.quorum);
-        // Without growing pools or missing monitors, the number is that of earlier releases.
-        if growing_pools.is_empty() && quorum.is_none() {
-            return hash_json(&facts);
-        }
         hash_json(&serde_json::json!([facts, growing_pools, quorum]))
     }
 

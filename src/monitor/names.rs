@@ -15,6 +15,7 @@ use super::problems::entity::Entity;
 use super::standby::{Primary, is_on_node};
 use crate::config::{CheckName, Hosts, PoolRules, Settings};
 use crate::facts::SpaceUsage;
+use crate::text::best_match;
 use crate::text::{is_same_machine, sanitize_name, strip_device_class};
 
 /// A code that differs by more letters from all known ones may be one of a later Ceph.
@@ -138,8 +139,8 @@ impl Cluster {
 /// Returns the health code of which `code` is a likely typo.
 pub(crate) fn intended_code(code: &str) -> Option<&'static str> {
     let known = codes::named().chain([SMART, GATEWAYS, REPLICATION]);
-    let (slips, nearest) = known.map(|it| (damerau_levenshtein(code, it), it)).min()?;
-    (1..=MAX_SLIPS).contains(&slips).then_some(nearest)
+    let similarity = |it: &&str| -(damerau_levenshtein(code, it) as f64);
+    best_match(known, similarity, -(MAX_SLIPS as f64)).filter(|it| *it != code)
 }
 
 #[cfg(test)]

@@ -74,17 +74,7 @@ impl OpenAlerts {
                 .unwrap_or_else(|| incident.id_of(check)),
             kind,
         };
-        // A node with release 1.2 drops the recorded ids. So an alert that seems to have the id of
-        // the whole incident may have the id of its check.
-        let clear = |check: Category| {
-            let recorded = event(check, MailKind::Cleared);
-            let other = (recorded.incident == incident.id).then(|| CheckEvent {
-                incident: incident.id_of(check),
-                ..recorded.clone()
-            });
-            let other = other.filter(|other| *other != recorded);
-            [recorded].into_iter().chain(other)
-        };
+        let clear = |check: Category| event(check, MailKind::Cleared);
         let inherited = self.inherited_checks.iter().map(|(check, id)| CheckEvent {
             check: *check,
             incident: id.clone(),
@@ -95,9 +85,7 @@ impl OpenAlerts {
             if checks.is_empty() {
                 checks.push(mail.category);
             }
-            return inherited
-                .chain(checks.into_iter().flat_map(clear))
-                .collect();
+            return inherited.chain(checks.into_iter().map(clear)).collect();
         }
         let mut checks = diff.checks_with_new_causes();
         if checks.is_empty() {
@@ -110,7 +98,7 @@ impl OpenAlerts {
         let ended = self
             .ended_checks(diff)
             .filter(|check| !checks.contains(check));
-        opened.chain(ended.flat_map(clear)).collect()
+        opened.chain(ended.map(clear)).collect()
     }
 
     /// Returns the open checks without a lasting problem. Checks that share an id end together.

@@ -1,43 +1,17 @@
 //! Measures how large an outage is, so that a failure that grows is reported at once.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::HashSet;
 
 use serde::{Deserialize, Serialize};
 
 use super::deadlines::SendReason;
-use crate::facts::GatewayKind;
-use crate::monitor::harm::{HarmKind, HarmKinds};
 use crate::monitor::memory::topology::Topology;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::problem::Problem;
-use crate::stored::{deserialize_or_default, is_default};
+use crate::stored::is_default;
 
 /// If more machines than this have an OSD down, one more changes nothing for the reader.
 const FEW_MACHINES: usize = 5;
-
-/// A way in which clients use the cluster. Releases 1.3 and 1.4 compare mails by these.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-enum ClientService {
-    Pools,
-    FileSystem,
-    WholeFileSystem,
-    Iscsi,
-    Gateways(GatewayKind),
-}
-
-impl ClientService {
-    fn lost_by(harm: HarmKind) -> Option<ClientService> {
-        match harm {
-            HarmKind::Pools | HarmKind::Paused | HarmKind::NoMonitor => Some(ClientService::Pools),
-            HarmKind::FileSystemDegraded => Some(ClientService::FileSystem),
-            HarmKind::FileSystemOffline => Some(ClientService::WholeFileSystem),
-            HarmKind::Iscsi => Some(ClientService::Iscsi),
-            HarmKind::Gateways { kind, .. } => Some(ClientService::Gateways(kind)),
-            _ => None,
-        }
-    }
-}
 
 /// What is down at the same time. It counts machines instead of naming them, because a failure that
 /// moves from one machine to the next, as in a rolling restart, does not grow.
@@ -53,12 +27,6 @@ pub struct OutageExtent {
     /// Machines that Consul has lost.
     #[serde(skip_serializing_if = "is_default")]
     nodes: usize,
-    /// The services that clients cannot reach. Only earlier releases read them.
-    #[serde(
-        skip_serializing_if = "is_default",
-        deserialize_with = "deserialize_or_default"
-    )]
-    services: BTreeSet<ClientService>,
 }
 
 impl OutageExtent {
@@ -84,14 +52,7 @@ impl OutageExtent {
             machines: machines.len(),
             whole_machines: whole.len(),
             nodes,
-            services: BTreeSet::new(),
         }
-    }
-
-    pub(super) fn with_harms(mut self, harms: &HarmKinds) -> Self {
-        self.services
-            .extend(harms.iter().filter_map(|it| ClientService::lost_by(*it)));
-        self
     }
 
     pub(crate) fn without_nodes(mut self, number: usize) -> Self {
@@ -105,7 +66,6 @@ impl OutageExtent {
             machines: self.machines.max(other.machines),
             whole_machines: self.whole_machines.max(other.whole_machines),
             nodes: self.nodes.max(other.nodes),
-            services: &self.services | &other.services,
         }
     }
 

@@ -74,7 +74,7 @@ pub(super) fn end_old_cluster(context: &Context, state: &mut State, fsid: &str) 
     state.cluster.forget_ceph(context.now);
     state.history.risks.begin_anew();
     let event = Event::new(state.cluster.revision, context.now, EventKind::Reinstalled);
-    for topic in Topic::ALL {
+    for topic in Topic::all() {
         state.history.record(topic, &event);
     }
 }

@@ -85,7 +85,7 @@ impl Verdict {
         let cluster = &state.cluster;
         let urgency = cluster.assessment().urgency();
         let mut warnings = Vec::new();
-        for topic in Topic::ALL.into_iter().rev() {
+        for topic in Topic::all().rev() {
             let reported = problems(cluster, topic, |it| it.is_active() && !is_withheld(it));
             if !reported.is_empty() {
                 warnings.push(summarize_problems(catalog, cluster, &reported));
@@ -226,7 +226,7 @@ fn is_held_back(cluster: &Cluster, (entity, problem): &ProblemRef<'_>) -> bool {
 
 fn describe_held_back(catalog: &Catalog, cluster: &Cluster) -> Vec<String> {
     let mut found = Vec::new();
-    for topic in Topic::ALL.into_iter().rev() {
+    for topic in Topic::all().rev() {
         let mut held_back = problems(cluster, topic, is_withheld);
         held_back.retain(|it| is_held_back(cluster, it));
         if !held_back.is_empty() {
@@ -261,7 +261,7 @@ fn problems(
 /// Returns what is wrong or was just now, but does not change the level.
 fn remarks(catalog: &Catalog, cluster: &Cluster) -> Vec<String> {
     let mut found = Vec::new();
-    for topic in Topic::ALL.into_iter().rev() {
+    for topic in Topic::all().rev() {
         let mut withheld = problems(cluster, topic, is_withheld);
         withheld.retain(|it| !it.0.is_check() && !is_held_back(cluster, it));
         let mut by_mark: BTreeMap<ProblemLabel, Vec<ProblemRef<'_>>> = BTreeMap::new();

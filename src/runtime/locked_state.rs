@@ -200,11 +200,6 @@ impl<'a> LockedState<'a> {
         let mut state = self.state;
         if let Some(others) = &self.peers {
             replica::commit(others, &mut state);
-            if let Some(leader) = replica::legacy_leader(others, &state, context.now) {
-                context.log.notice(format_args!(
-                    "{leader} still runs petanotify 0.1 and mails for all nodes: it learns nothing of this until it is upgraded"
-                ));
-            }
         }
         // Record on disk that the other nodes have the change. If that fails, the next pass shares
         // the change again, which does no harm.

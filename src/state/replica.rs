@@ -72,10 +72,6 @@ pub struct Replica {
     /// the state. The value contains the id of the node's last event, and the number of passes
     /// since that event arrived.
     pub heard: BTreeMap<String, (String, u32)>,
-    /// When a node with petanotify 0.1 last wrote to Consul. `None` if all nodes have been
-    /// upgraded.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub upgraded: Option<Timestamp>,
     pub is_refused: bool,
     /// Set if another node took over or reported something during this pass. This node then sends
     /// no more mail.

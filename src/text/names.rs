@@ -18,36 +18,18 @@ pub(crate) fn list_first(names: impl ExactSizeIterator<Item = String>, most: usi
 
 /// Compares names in the order that people expect: `node2` comes before `node10`.
 pub(crate) fn natural_cmp(one: &str, other: &str) -> Ordering {
-    let mut left = one.as_bytes();
-    let mut right = other.as_bytes();
-    loop {
-        match (left, right) {
-            ([a, ..], [b, ..]) if a.is_ascii_digit() && b.is_ascii_digit() => {
-                let ((number, rest), (other_number, other_rest)) =
-                    (split_leading_digits(left), split_leading_digits(right));
-                // Compare the lengths first: of two numbers without leading zeros, the longer one
-                // is higher.
-                let order = (number.len(), number).cmp(&(other_number.len(), other_number));
-                if order.is_ne() {
-                    return order;
-                }
-                (left, right) = (rest, other_rest);
-            }
-            ([a, rest @ ..], [b, other_rest @ ..]) if a == b => {
-                (left, right) = (rest, other_rest);
-            }
-            _ => return left.cmp(right).then_with(|| one.cmp(other)),
-        }
-    }
+    alphanumeric_sort::compare_str(one, other).then_with(|| one.cmp(other))
 }
 
-/// Splits a text that begins with a number. Returns the digits without leading zeros, and the rest
-/// of the text.
-fn split_leading_digits(text: &[u8]) -> (&[u8], &[u8]) {
-    let end = text.iter().position(|byte| !byte.is_ascii_digit());
-    let (digits, rest) = text.split_at(end.unwrap_or(text.len()));
-    let begin = digits.iter().position(|digit| *digit != b'0');
-    (&digits[begin.unwrap_or(digits.len())..], rest)
+/// Returns the last candidate with the highest `similarity`, unless that is below `least`.
+pub(crate) fn best_match<T>(
+    candidates: impl IntoIterator<Item = T>,
+    similarity: impl Fn(&T) -> f64,
+    least: f64,
+) -> Option<T> {
+    let rated = candidates.into_iter().map(|it| (similarity(&it), it));
+    let (rating, best) = rated.max_by(|(a, _), (b, _)| a.total_cmp(b))?;
+    (rating >= least).then_some(best)
 }
 
 /// Such a name is not compared with others, because that takes long.
@@ -68,9 +50,8 @@ pub(crate) fn most_similar<'a>(
         return None;
     }
     let wanted = plain(name);
-    let likeness = |one: &str| normalized_damerau_levenshtein(&wanted, &plain(one));
-    let rated = known.into_iter().map(|one| (likeness(one), one));
-    let (_, nearest) = rated.max_by(|(a, _), (b, _)| a.total_cmp(b))?;
+    let likeness = |one: &&str| normalized_damerau_levenshtein(&wanted, &plain(one));
+    let nearest = best_match(known, likeness, 0.0)?;
     (plain(nearest) != wanted).then_some(nearest)
 }
 
@@ -81,12 +62,33 @@ mod tests {
     #[test]
     fn names_are_in_the_order_in_which_people_count() {
         let sorted = [
-            "", "07", "7", "10", "a", "a1b2", "a1b10", "a2", "a10b9", "node", "node-1", "node01",
-            "node1", "node1x", "node2", "node10", "node10.a", "node0100", "nodes", "osd.9",
+            "", "7", "07", "10", "a", "a1b2", "a1b10", "a2", "a10b9", "node", "node-1", "node1",
+            "node1x", "node01", "node2", "node10", "node10.a", "node0100", "nodes", "osd.9",
             "osd.10",
         ];
         for (place, one) in sorted.iter().enumerate() {
             for (other_place, other) in sorted.iter().enumerate() {
+                assert_eq!(
+                    natural_cmp(one, other),
+                    place.cmp(&other_place),
+                    "{one} {other}"
+                );
+            }
+        }
+    }
+
+    /// Names are the keys of sorted maps, which lose entries under any other order.
+    #[test]
+    fn order_is_total_also_outside_ascii() {
+        let parts = ["", "0", "1", "a", "-", "é", "节"];
+        let pairs = parts.iter().flat_map(|a| parts.map(|b| format!("{a}{b}")));
+        let mut names: Vec<String> = pairs
+            .flat_map(|a| parts.map(|b| format!("{a}{b}")))
+            .collect();
+        names.sort_by(|a, b| natural_cmp(a, b));
+        names.dedup();
+        for (place, one) in names.iter().enumerate() {
+            for (other_place, other) in names.iter().enumerate() {
                 assert_eq!(
                     natural_cmp(one, other),
                     place.cmp(&other_place),

@@ -54,12 +54,9 @@ pub(crate) fn quote(text: &str) -> String {
 }
 
 pub(crate) fn shell_quote(word: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./:=@%+,".contains(c);
-    if !word.is_empty() && word.chars().all(is_plain) {
-        word.to_owned()
-    } else {
-        format!("'{}'", word.replace('\'', r"'\''"))
-    }
+    // Only a NUL could make it fail.
+    let quoted = shlex::Quoter::new().allow_nul(true).quote(word);
+    quoted.unwrap_or_default().into_owned()
 }
 
 /// The maximum length of a name in a message. Host names have at most 64 characters on Linux
@@ -126,7 +123,7 @@ mod tests {
         for (word, quoted) in [
             ("/etc/ceph/a.keyring", "/etc/ceph/a.keyring"),
             ("a b", "'a b'"),
-            ("it's", r"'it'\''s'"),
+            ("it's", "\"it's\""),
             ("", "''"),
             ("$(x)", "'$(x)'"),
         ] {

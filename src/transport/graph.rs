@@ -22,6 +22,7 @@ use crate::clients::resolver::Resolver;
 use crate::config::{Credential, Login, Relay, Secret, Security};
 use crate::error::ClientError;
 use crate::notify::outcome::DeliveryOutcome;
+use crate::webhook::encode;
 
 /// Exchange Online's limit for one mailbox. Passes are a minute apart.
 const MAILS_PER_MINUTE: u32 = 30;
@@ -150,7 +151,7 @@ impl<'a> Graph<'a> {
             return Err(self.error(ClientError::new(message, advice)));
         }
         let (mailbox, token) = self.log_in(until)?;
-        let mailbox = http::percent_encode(mailbox).replace('/', "%2F");
+        let mailbox = encode(mailbox);
         let request = self
             .request(&format!("/v1.0/users/{mailbox}/sendMail"))?
             .method("POST")

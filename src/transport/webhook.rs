@@ -16,7 +16,7 @@ use crate::error::ClientError;
 use crate::notify::outcome::DeliveryOutcome;
 use crate::notify::queue::MailKind;
 use crate::transport::{Message, Transport};
-use crate::webhook::{self, Acceptance, Alert, Answer, Certainty, Service};
+use crate::webhook::{self, Acceptance, Alert, Answer};
 
 /// The time limit for the first attempt to post a message. Each later attempt may take this much
 /// longer than the one before. The limit is short, because other messages wait meanwhile, and
@@ -28,9 +28,6 @@ const MAX_CONFIRMATION_BYTES: usize = 120;
 
 /// After this many passes, a message no longer waits for a cancellation that fails.
 const CANCELLATION_RETRIES: u32 = 2;
-
-/// With these, a receiver says that it does not understand a request, rather than its sender.
-const NOT_UNDERSTOOD: [u16; 5] = [400, 404, 405, 415, 422];
 
 pub(crate) struct WebhookTransport<'a> {
     webhook: &'a Webhook,
@@ -77,7 +74,6 @@ impl<'a> WebhookTransport<'a> {
         };
         let outcome = self.classify_response(&response);
         self.post_with_remedy(&response, request, alert, until)
-            .or_else(|| self.post_as_slack(&response, alert, until))
             .unwrap_or(outcome)
     }
 
@@ -112,30 +108,6 @@ impl<'a> WebhookTransport<'a> {
             }
         }
         Some(outcome)
-    }
-
-    /// Tries the format of Slack if the receiver does not understand that of the service which it
-    /// resembles. Returns `None` unless the message may have arrived that way.
-    fn post_as_slack(
-        &self,
-        refusal: &Response<String>,
-        alert: &Alert<'_>,
-        until: Instant,
-    ) -> Option<DeliveryOutcome> {
-        let webhook = self.webhook;
-        let may_be_slack = webhook.certainty == Certainty::Guessed && webhook.service.was_slack;
-        if !may_be_slack || !NOT_UNDERSTOOD.contains(&refusal.status().as_u16()) {
-            return None;
-        }
-        let request = Service::SLACK.requests(alert, &webhook.target()).pop()?;
-        match self.post_once(&request, until) {
-            DeliveryOutcome::Sent(answer) => Some(DeliveryOutcome::Sent(format!(
-                "{answer}; it refused the format {}: set format = \"slack\"",
-                webhook.service.name()
-            ))),
-            unconfirmed @ DeliveryOutcome::Unconfirmed(_) => Some(unconfirmed),
-            _ => None,
-        }
     }
 
     fn classify_error(&self, HttpError { fault, error }: HttpError) -> DeliveryOutcome {

@@ -50,7 +50,7 @@ impl<'a> Brief<'a> {
                 .last_ack()
                 .filter(|_| is_open)
         };
-        let mut topics = Topic::ALL;
+        let mut topics: Vec<Topic> = Topic::all().collect();
         topics.sort_by_key(|topic| {
             Reverse((
                 takeover(*topic).is_some(),

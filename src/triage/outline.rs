@@ -141,7 +141,7 @@ impl<'a> Outline<'a> {
         let cluster = self.cluster;
         let is_urgent =
             |topic: &Topic| *topic != self.reader.topic && cluster.assessment().wakes_for(*topic);
-        let other = cluster.topic(Topic::ALL.into_iter().find(is_urgent)?)?;
+        let other = cluster.topic(Topic::all().find(is_urgent)?)?;
         let problems: Vec<_> = other.active().collect();
         Some(Outline::of_problems(cluster, &problems))
     }

@@ -38,16 +38,7 @@ pub(super) const MATTERMOST: Service = Service {
     names: "mattermost rocket.chat rocketchat",
     recognizes: |url| url.has("/hooks/"),
     hosts: &["cloud.mattermost.com", "rocket.chat"],
-    requests: |alert, target| {
-        let text = markdown(
-            alert,
-            &mentions::line(alert, target, mentions::mattermost),
-            "**",
-            4000,
-            str::to_owned,
-        );
-        vec![Request::json(target.url, &json!({"text": text}))]
-    },
+    requests: |alert, target| post_markdown(alert, target, mentions::mattermost, "**"),
     read: unless_web_page,
     can_mention: true,
     ..BASIC
@@ -58,16 +49,7 @@ pub(super) const GOOGLE_CHAT: Service = Service {
     names: "googlechat google",
     recognizes: |url| url.has("/v1/spaces/"),
     hosts: &["chat.googleapis.com"],
-    requests: |alert, target| {
-        let text = markdown(
-            alert,
-            &mentions::line(alert, target, mentions::google_chat),
-            "*",
-            4000,
-            str::to_owned,
-        );
-        vec![Request::json(target.url, &json!({"text": text}))]
-    },
+    requests: |alert, target| post_markdown(alert, target, mentions::google_chat, "*"),
     read: unless_web_page,
     can_mention: true,
     ..BASIC
@@ -112,6 +94,17 @@ pub(super) const DISCORD: Service = Service {
     can_mention: true,
     ..BASIC
 };
+
+fn post_markdown(
+    alert: &Alert<'_>,
+    target: &Target<'_>,
+    mention: fn(mentions::Mention<'_>) -> String,
+    bold: &str,
+) -> Vec<Request> {
+    let called = mentions::line(alert, target, mention);
+    let text = markdown(alert, &called, bold, 4000, str::to_owned);
+    vec![Request::json(target.url, &json!({"text": text}))]
+}
 
 fn markdown(
     alert: &Alert<'_>,
@@ -207,7 +200,6 @@ pub(super) const TELEGRAM: Service = Service {
                     .any(|it| url.ends_with(it)))
     },
     hosts: &["api.telegram.org"],
-    was_slack: true,
     lacks: |target| {
         let lack = "Telegram needs a URL that ends with /sendMessage?chat_id=CHAT";
         let url = target.url;
@@ -258,7 +250,6 @@ pub(super) const MATRIX: Service = Service {
     mention_lacks: mentions::lacks_in_matrix,
     recognizes: |url| url.has("/_matrix/client/"),
     hosts: &["matrix.org"],
-    was_slack: true,
     takes_key: true,
     is_key_the_secret: true,
     lacks: |target| {

@@ -63,7 +63,6 @@ pub(super) const GOTIFY: Service = Service {
     recognizes: |url| {
         url.ends_with("/message") && (url.parameter("token").is_some() || url.has("gotify"))
     },
-    was_slack: true,
     takes_key: true,
     is_key_the_secret: true,
     requests: gotify_message,
@@ -101,7 +100,6 @@ pub(super) const PUSHOVER: Service = Service {
     is_personal: true,
     recognizes: |url| url.ends_with("/1/messages.json"),
     hosts: &["api.pushover.net"],
-    was_slack: true,
     takes_key: true,
     lacks: |target| {
         if target.url.parameter("user").is_none() {

@@ -16,7 +16,6 @@ pub(super) const WECOM: Service = Service {
     names: "wecom wechatwork weixin",
     recognizes: |url| url.has("/cgi-bin/webhook/send"),
     hosts: &["qyapi.weixin.qq.com"],
-    was_slack: true,
     takes_key: true,
     requests: |alert, target| {
         let url = match target.key {
@@ -46,7 +45,6 @@ pub(super) const DINGTALK: Service = Service {
     names: "dingtalk dingding",
     recognizes: |url| url.has("/robot/send"),
     hosts: &["dingtalk.com", "dingtalk.io"],
-    was_slack: true,
     takes_key: true,
     requests: dingtalk_message,
     read: |answer| match answer.json["errcode"].as_i64() {
@@ -87,7 +85,6 @@ pub(super) const FEISHU: Service = Service {
     names: "feishu lark",
     recognizes: |url| url.has("/open-apis/bot/"),
     hosts: &["feishu.cn", "larksuite.com", "larkoffice.com"],
-    was_slack: true,
     takes_key: true,
     requests: feishu_message,
     read: |answer| {

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+use ureq::http::Uri;
 
 /// Everything but the unreserved characters of RFC 3986, section 2.3.
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
@@ -21,33 +22,33 @@ pub(crate) fn encode(value: &str) -> String {
 pub(crate) struct Url<'a>(pub &'a str);
 
 impl<'a> Url<'a> {
-    pub(super) fn without_query(self) -> &'a str {
+    pub(crate) fn without_query(self) -> &'a str {
         self.0.split('?').next().unwrap_or_default()
     }
 
+    /// Returns each parameter by its name, and as it is written. `form_urlencoded` would read the
+    /// `+` in a token as a blank.
     fn query(self) -> impl Iterator<Item = (&'a str, &'a str)> {
         let (_, query) = self.0.split_once('?').unwrap_or_default();
-        query.split('&').filter_map(|pair| pair.split_once('='))
+        let written = query.split('&').filter(|it| !it.is_empty());
+        written.map(|it| (it.split('=').next().unwrap_or(it), it))
     }
 
-    fn host_and_path(self) -> (&'a str, &'a str) {
-        let (_, rest) = self.without_query().split_once("://").unwrap_or_default();
-        let (authority, _) = rest.split_once('/').unwrap_or((rest, ""));
-        let host = authority.rsplit('@').next().unwrap_or_default();
-        let name = host.rsplit_once(':').map_or(host, |(name, _)| name);
-        (name, &rest[authority.len()..])
+    pub(crate) fn uri(self) -> Uri {
+        self.without_query().parse().unwrap_or_default()
     }
 
     /// Returns whether the host and the path contain `mark`. The host begins with a dot.
     pub(super) fn has(self, mark: &str) -> bool {
-        let (host, path) = self.host_and_path();
-        format!(".{host}{path}").contains(mark)
+        let uri = self.uri();
+        format!(".{}{}", uri.host().unwrap_or_default(), uri.path()).contains(mark)
     }
 
     /// Returns whether the host is `domain` or below it. `ntfy.*` stands for that name in any
     /// domain.
     pub(super) fn is_at(self, domain: &str) -> bool {
-        let (host, _) = self.host_and_path();
+        let uri = self.uri();
+        let host = uri.host().unwrap_or_default();
         let host = format!(".{}", host.trim_end_matches('.').to_lowercase());
         match domain.strip_suffix('*') {
             Some(name) => host.contains(&format!(".{name}")),
@@ -61,21 +62,23 @@ impl<'a> Url<'a> {
     }
 
     /// Returns the decoded value of a parameter, unless it is empty.
-    pub(super) fn parameter(self, name: &str) -> Option<String> {
-        let (_, value) = self.query().find(|it| it.0 == name && !it.1.is_empty())?;
+    pub(crate) fn parameter(self, name: &str) -> Option<String> {
+        let named = self.query().filter(|(it, _)| *it == name);
+        let mut values = named.filter_map(|(_, it)| Some(it.split_once('=')?.1));
+        let value = values.find(|it| !it.is_empty())?;
         Some(percent_decode_str(value).decode_utf8_lossy().into_owned())
     }
 
     /// Returns the URL with `suffix` behind its path. Parameters are replaced, or removed by
     /// `None`.
-    pub(super) fn changed(self, suffix: &str, parameters: &[(&str, Option<&str>)]) -> String {
+    pub(crate) fn changed(self, suffix: &str, parameters: &[(&str, Option<&str>)]) -> String {
         let is_kept = |name: &str| parameters.iter().all(|(other, _)| *other != name);
         let kept = self.query().filter(|(name, _)| is_kept(name));
         let added = parameters
             .iter()
             .filter_map(|(name, value)| Some(format!("{name}={}", encode((*value)?))));
         let query: Vec<String> = kept
-            .map(|(name, value)| format!("{name}={value}"))
+            .map(|(_, written)| written.to_owned())
             .chain(added)
             .collect();
         let path = self.without_query().trim_end_matches('/');

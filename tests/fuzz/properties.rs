@@ -97,7 +97,7 @@ pub fn notify() -> Notify {
 /// nothing.
 pub fn pass(mut state: State, observed: Observations, now: Timestamp) -> State {
     PlayedPass::new(&checks(), &notify(), &[recipient()], now).evaluate(&mut state, observed);
-    for part in Category::ALL {
+    for part in Category::all() {
         assert_one_line(&summarize_check(&WORDS, &state.cluster, part));
     }
     state.last_pass = Some(LastPass {

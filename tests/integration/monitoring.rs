@@ -522,9 +522,9 @@ fn uptime_kuma_gets_failures_in_its_own_format() {
     for (query, failed) in [
         (
             "?status=up&msg=OK&ping=",
-            "status=down&msg=a+pass+was+not+complete&ping=",
+            "ping=&status=down&msg=a%20pass%20was%20not%20complete",
         ),
-        ("", "status=down&msg=a+pass+was+not+complete"),
+        ("", "status=down&msg=a%20pass%20was%20not%20complete"),
         ("?msg=node3&status=up", "msg=node3&status=down"),
     ] {
         cluster.set("heartbeat.url", &format!("\"{push}{query}\""));

@@ -3,7 +3,6 @@
 //! Each function reads only the fields that it needs. For example, [`parse_health`] still works if
 //! the field with the used space is invalid.
 
-use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -57,10 +56,7 @@ fn parse_within<T: DeserializeOwned>(printed: &[u8], memory: usize) -> anyhow::R
     static TURN: Mutex<()> = Mutex::new(());
     let _turn =
         (printed.len() > LONG_BYTES).then(|| TURN.lock().unwrap_or_else(PoisonError::into_inner));
-    // The output may have several megabytes. Try `from_utf8` first, because it is faster than
-    // `from_utf8_lossy`.
-    let printed =
-        str::from_utf8(printed).map_or_else(|_| String::from_utf8_lossy(printed), Cow::Borrowed);
+    let printed = String::from_utf8_lossy(printed);
     // Do not accept every `[` as the start of JSON, because an error message may start with "[errno
     // 13]". The modules of the manager indent their lists.
     let begins = |text: &str| match text.strip_prefix('[') {

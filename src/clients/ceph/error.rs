@@ -291,7 +291,7 @@ pub(super) fn advice_for_stderr(
 }
 
 fn lacks_last_newline(keyring: &Path) -> bool {
-    config::admin_file::read(keyring).is_ok_and(|it| it.last().is_some_and(|end| *end != b'\n'))
+    config::admin_file::read_text(keyring).is_ok_and(|it| !it.is_empty() && !it.ends_with('\n'))
 }
 
 /// The command is step 1 of the guide.

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use ureq::http::{Method, StatusCode};
 
 use super::request::Respondent::{self, AnyServer, Leader};
-use super::{Agent, key_policy, kv_path, parse_entries, percent_encode};
+use super::{Agent, encode_path, key_policy, kv_path, parse_entries};
 use crate::facts::kv::{KvEntry, from_base64};
 use crate::logging::Log;
 
@@ -87,7 +87,7 @@ impl Agent {
         let Some(session) = entry.and_then(|entry| entry.session) else {
             return Ok(None);
         };
-        let path = format!("/v1/session/info/{}", percent_encode(&session));
+        let path = format!("/v1/session/info/{}", encode_path(&session));
         let answer = self.0.get(Leader, &path, log)?;
         let sessions: Vec<Value> = answer.require_success(SESSION_POLICY)?.list()?;
         Ok(sessions.first().map(|found| text(&found["Node"])))

@@ -35,10 +35,10 @@ pub(super) fn tls_config(settings: &config::Consul) -> anyhow::Result<TlsConfig>
 fn client_certificate(certificate: &Path, key: &Path) -> anyhow::Result<ClientCert> {
     let chain = certificates::read_pem_certificates(certificate, "consul.client_certificate_file")?;
     let key_file = format!("consul.client_key_file {}", key.display());
-    let pem = admin_file::read(key).with_context(|| format!("cannot read {key_file}"))?;
+    let pem = admin_file::read_text(key).with_context(|| format!("cannot read {key_file}"))?;
     let (Ok(private), Ok(der)) = (
-        PrivateKey::from_pem(&pem),
-        PrivateKeyDer::from_pem_slice(&pem),
+        PrivateKey::from_pem(pem.as_bytes()),
+        PrivateKeyDer::from_pem_slice(pem.as_bytes()),
     ) else {
         bail!("{key_file} contains no private key in PEM");
     };

@@ -186,8 +186,7 @@ fn read_tokens(text: &str) -> Result<Vec<Token>, ParseError> {
             }
         });
     }
-    // Without days, earlier releases have taken `10-7pm` as 10:00-19:00.
-    if is_half_unclear && tokens.iter().any(Token::is_day) {
+    if is_half_unclear {
         return Err(ParseError::UnclearHalfOfDay);
     }
     Ok(tokens)

@@ -9,7 +9,7 @@ use jiff::Timestamp;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use crate::text::fnv1a;
+use crate::text::short_hash;
 
 const WARNING: &str = "warning";
 const CRITICAL: &str = "critical";
@@ -117,7 +117,7 @@ fn items(list: &Value) -> impl Iterator<Item = &Value> {
 }
 
 fn hash(text: &str) -> String {
-    format!("{:012x}", fnv1a(text.as_bytes()) >> 16)
+    format!("{:012x}", short_hash(text.as_bytes()))
 }
 
 fn name(entity: &Value) -> String {

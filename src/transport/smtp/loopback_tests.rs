@@ -464,12 +464,12 @@ fn certificates() {
             &elsewhere,
             "TransportDown its certificate is for mail.example.org, not for localhost; set smtp.host to a name in",
         ),
-        ("expired", &old, &old, "TransportDown  days ago; renew it"),
+        ("expired", &old, &old, "TransportDown  ago; renew it"),
         (
             "expired, an authority's own",
             &old_appliance,
             &old_appliance,
-            "TransportDown  days ago; renew it",
+            "TransportDown  ago; renew it",
         ),
         (
             "early",

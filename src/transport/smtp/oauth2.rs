@@ -14,7 +14,7 @@ use ureq::http::{Request, StatusCode};
 
 use super::failure::{SmtpError, SmtpFault};
 use super::stage::Stage;
-use crate::clients::http::{self, percent_encode};
+use crate::clients::http;
 use crate::clients::resolver::Resolver;
 use crate::config::{OAuth2, Secret};
 use crate::text::one_line;
@@ -70,11 +70,9 @@ pub(super) fn fetch_token(
         None => {}
     }
     form.extend(source.scope.as_deref().map(|scope| ("scope", scope)));
-    let form = form
-        .iter()
-        .map(|(name, value)| format!("{name}={}", percent_encode(value)))
-        .collect::<Vec<_>>()
-        .join("&");
+    let form = form_urlencoded::Serializer::new(String::new())
+        .extend_pairs(form)
+        .finish();
     let request =
         Request::post(&source.token_url).header(CONTENT_TYPE, "application/x-www-form-urlencoded");
     match http::send_request(resolver, request, &form, time) {

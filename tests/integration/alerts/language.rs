@@ -92,11 +92,14 @@ fn custom_wording_is_used_and_its_mistakes_are_reported() {
     }
 
     cluster.relay.take_mails();
-    // Latin-1.
-    fs::write(&file, b"test-title = Gr\xfc\xdfe\n").unwrap();
+    // Latin-1 does no harm in a comment.
+    fs::write(&file, b"# Gr\xfc\xdfe\ntest-title = Hallo\n").unwrap();
     cluster.run(&["test-mail"]).exits(0);
     let subject = cluster.relay.take_mails()[0].subject();
-    assert!(subject.ends_with("] Grüße"), "{subject}");
+    assert!(subject.ends_with("] Hallo"), "{subject}");
+    fs::write(&file, b"test-title = Gr\xfc\xdfe\n").unwrap();
+    let run = cluster.run(&["test-mail"]);
+    run.exits(0).logs(&["en.ftl", "save the file as UTF-8"]);
 }
 
 #[test]

@@ -272,12 +272,6 @@ fn marks_are_ticks_and_crosses_where_the_terminal_has_them() {
     ] {
         assert!(ticks.contains(line), "{ticks}");
     }
-    cluster.env("LC_ALL", "C");
-    let plain = cluster
-        .run(&["--color", "always", "config", "check"])
-        .stdout;
-    let line = "\x1b[31mfailed   \x1b[0mconsul    agent";
-    assert!(plain.contains(line) && plain.is_ascii(), "{plain}");
 }
 
 #[test]

@@ -62,9 +62,6 @@ fn status_fits_the_terminal_in_colour() {
             assert!(line.chars().count() <= usize::from(columns), "{line}");
         }
     }
-    cluster.env("LANG", "C");
-    let (ascii, _) = shown(&cluster, (80, 24), &["status"]);
-    assert!(ascii.is_ascii() && ascii.contains("\u{1b}[31m"), "{ascii}");
     cluster.env("NO_COLOR", "1");
     // Both contain ages in seconds, so they may differ.
     let is_same = (0..10).any(|_| {

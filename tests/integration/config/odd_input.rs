@@ -58,3 +58,19 @@ fn tree_of_absurd_depth_is_refused() {
     let error = parse(100_000).unwrap_err().to_string();
     assert_eq!(error, "the CRUSH tree is more than 64 levels deep");
 }
+
+#[test]
+fn latin_1_is_named_unless_it_is_in_a_comment_and_stops_no_alert() {
+    for (line, status) in [
+        (&b"# K\xf6ln\n"[..], 0),
+        (b"mail.link = 'https://K\xf6ln/'\n", 78),
+    ] {
+        let cluster = Cluster::new();
+        cluster.ceph.situation("18.2.7", "one-osd-down");
+        let rest = std::fs::read(cluster.config_file()).unwrap();
+        cluster.write_config([line, &rest].concat());
+        let run = cluster.check();
+        let is_named = run.exits(status).stderr.contains("save the file as UTF-8");
+        assert_eq!((is_named, cluster.relay.mails().len()), (status == 78, 1));
+    }
+}

@@ -548,7 +548,7 @@ fn plain_http_goes_through_a_proxy_without_a_tunnel() {
         .logs(&["(http_proxy): ", "403", "ERR_ACCESS_DENIED"]);
 }
 
-/// Paths of an own receiver, to which release 1.2 delivered.
+/// Paths of an own receiver that resemble those of a service.
 const LOOKALIKES: [&str; 6] = [
     "/api/message?token=abc",
     "/hooks/alert",
@@ -582,19 +582,7 @@ fn receiver_that_resembles_a_service_gets_each_alert_once() {
 }
 
 #[test]
-fn receiver_that_refuses_the_guessed_format_gets_that_of_slack() {
-    let server = Server::start((400, "text is no string"));
-    server.except(|request| text_at(request, "/text").map(|_| (200, "ok")));
-    let cluster = cluster_with(&format!("http://{}/robot/send", server.address), "");
-    cluster
-        .check()
-        .exits(0)
-        .logs(&["it refused the format dingtalk: set format = \"slack\""]);
-    assert_eq!(server.take().len(), 2);
-}
-
-#[test]
-fn webhook_that_release_1_3_named_by_its_path_gets_no_second_alert() {
+fn webhook_whose_format_is_set_to_slack_gets_no_second_alert() {
     let server = Server::start((200, r#"{"id":1}"#));
     let url = format!("http://{}/message?token=abc", server.address);
     let cluster = cluster_with(&url, "");

@@ -448,26 +448,6 @@ fn json_clears_a_check_while_another_lasts() {
     );
 }
 
-#[test]
-fn json_clears_both_possible_ids_after_a_pass_of_release_1_2() {
-    let service = Service::start("json");
-    let cluster = lab_with(&service);
-    cluster.ceph.osds(osds(&[4]));
-    cluster.pass(0);
-    let raised = service.take()[0].json()["incident"].clone();
-    cluster.change_state(|value| _ = value.as_object_mut().map(|it| it.remove("open_alerts")));
-    make_healthy(&cluster);
-    cluster.run_minutes(5);
-    let documents = service.take();
-    let cleared: Vec<Value> = documents
-        .iter()
-        .map(|it| it.json()["incident"].clone())
-        .collect();
-    let id = cleared[1].as_str().unwrap();
-    assert_eq!(cleared[0], id.replace("osds", "outage"));
-    assert_eq!(id, raised);
-}
-
 /// The two incidents in `tests/fixtures/state/8b840a0-paged`.
 const INCIDENTS_OF_1_1: [&str; 2] = ["nodes-20260921T141720Z", "osds-20260921T141420Z"];
 

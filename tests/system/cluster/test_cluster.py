@@ -1132,7 +1132,7 @@ class ConfigCheckScenarios(Scenario):
         found = self.found(failed=["mail server"])
         self.expect(
             found["mail server"],
-            r"certificate expired \d+ days ago",
+            r"certificate expired \d+ d (\d+ h )?ago",
             "Renew it (or is this node's clock wrong?)",
         )
         smtp["port"] = self.mail.self_signed_port

@@ -15,9 +15,6 @@ use crate::wording::commands::split_final_command;
 /// A longer command would not fit on the line of its advice.
 const MAX_INLINE_COMMAND: usize = 60;
 
-/// Names that JSON keeps for scripts, and what people read instead.
-const SHOWN_NAMES: [(&str, &str); 1] = [("last pass", "last run")];
-
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Grade {
@@ -112,8 +109,7 @@ impl Diagnostic {
         };
         let mark = paint(style, if style.unicode { sign } else { word });
         let section = &self.section;
-        let renamed = SHOWN_NAMES.iter().find(|(it, _)| *it == self.name);
-        let name = renamed.map_or(&*self.name, |(_, it)| it);
+        let name = &self.name;
         let detail = &self.detail;
         let plain = if style.unicode { sign } else { word };
         let lines = style.wrap_beside(&format!("{plain}{section:<10}{name:<10} "), detail);

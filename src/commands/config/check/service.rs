@@ -22,7 +22,7 @@ use crate::triage::shell::Command;
 use crate::wording::service::{describe_rescue, describe_start_failure};
 
 const RIGHTS: Subject = Subject("service", "rights");
-const PASS: Subject = Subject("service", "last pass");
+const PASS: Subject = Subject("service", "last run");
 const RESCUE: Subject = Subject("service", "rescue");
 const TIMER: Subject = Subject("timer", "timer");
 const CRON: Subject = Subject("timer", "cron");
