@@ -212,7 +212,7 @@ mod tests {
     use crate::state::admin_changes::AdminAction;
     use crate::state::parse;
 
-    const OF_1_0: &[u8] = include_bytes!("../../tests/fixtures/state/65bb65c/state.json");
+    const OF_1_0: &[u8] = include_bytes!("../../tests/fixtures/state/1.0/lab/state.json");
 
     /// Returns a state of petanotify 1.0. It contains a silence and an acknowledged incident.
     fn theirs() -> State {

@@ -97,7 +97,7 @@ fn minutes_before_a_pause_of_the_harm_count_once() {
 /// A history that cannot be read is dropped without an error.
 #[test]
 fn history_of_release_1_3_is_read_and_written_as_it_was() {
-    let recorded = include_str!("../../tests/fixtures/state/107f675/state.json");
+    let recorded = include_str!("../../tests/fixtures/state/1.3/lab/state.json");
     let state: serde_json::Value = serde_json::from_str(recorded).unwrap();
     let history: History = serde_json::from_value(state["history"].clone()).unwrap();
     assert!(!history.entries.is_empty());

@@ -536,7 +536,7 @@ mod tests {
     /// must disappear from the queue, so that it is not sent twice.
     #[test]
     fn mail_sent_by_0_1_counts_as_sent_in_either_file() {
-        let recorded = include_bytes!("../../tests/fixtures/state/89b39a7/state.json");
+        let recorded = include_bytes!("../../tests/fixtures/state/0.1/lab/state.json");
         let sent = "petanotify sent 2\n45102a162689 01234567";
         for serves in ["state.json", "state.json.bak"] {
             for list in ["state.json", "second"] {

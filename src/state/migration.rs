@@ -83,8 +83,8 @@ mod tests {
     use crate::monitor::{Category, Topic};
     use crate::notify::queue::MailKind;
 
-    const OF_0_1: &[u8] = include_bytes!("../../tests/fixtures/state/89b39a7/state.json");
-    const OF_1_0: &[u8] = include_bytes!("../../tests/fixtures/state/65bb65c/state.json");
+    const OF_0_1: &[u8] = include_bytes!("../../tests/fixtures/state/0.1/lab/state.json");
+    const OF_1_0: &[u8] = include_bytes!("../../tests/fixtures/state/1.0/lab/state.json");
 
     fn of(document: &[u8]) -> State {
         parse(document).unwrap()

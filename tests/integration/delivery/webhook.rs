@@ -448,7 +448,7 @@ fn json_clears_a_check_while_another_lasts() {
     );
 }
 
-/// The two incidents in `tests/fixtures/state/8b840a0-paged`.
+/// The two incidents in `tests/fixtures/state/1.1/paged`.
 const INCIDENTS_OF_1_1: [&str; 2] = ["nodes-20260921T141720Z", "osds-20260921T141420Z"];
 
 /// Returns a cluster after its first pass with a state in which release 1.1 has alerted the
@@ -459,7 +459,7 @@ fn upgraded_with(service: &Service) -> Cluster {
     let name = &mails[mails.find(&format!("{}-", service.format)).unwrap()..];
     let (name, _) = name.split_once('@').unwrap();
     service.take();
-    install_recorded_state(&cluster, "8b840a0-paged");
+    install_recorded_state(&cluster, "1.1/paged");
     let state = fs::read_to_string(cluster.state_file()).unwrap();
     fs::write(cluster.state_file(), state.replace("HOOK", name)).unwrap();
     cluster.consul.nodes(5, &[5]);

@@ -47,7 +47,7 @@ fn calm(cluster: &Cluster) -> Vec<String> {
 #[test]
 fn state_survives_an_upgrade() {
     for release in [
-        "89b39a7", "65bb65c", "8b840a0", "651488f", "107f675", "86ef457", "c85e152", "9e7d8eb",
+        "0.1/lab", "1.0/lab", "8b840a0", "651488f", "107f675", "86ef457", "c85e152", "9e7d8eb",
         "b7f278a", "e814143", "fd685e8", "c6a5dbd", "12e3d5d", "4136e79", "ea9c0d5",
     ] {
         println!("{release}");
@@ -179,7 +179,7 @@ fn mail_sent_but_not_saved_by_the_old_release_is_not_repeated() {
     cluster.set("checks.nodes.enabled", "false");
     cluster.ceph.capacity(status(61.0, None));
     cluster.ceph.osds(osds(&[4, 12]));
-    install_recorded_state(&cluster, "89b39a7");
+    install_recorded_state(&cluster, "0.1/lab");
     let waits = cluster.queue()[0]["id"].as_str().unwrap().to_owned();
     let list = cluster.state_folder().join("state.json.sent");
     let sent = fs::read_to_string(&list).unwrap();
@@ -304,7 +304,7 @@ fn problems_stored_by_0_1_are_reported_once() {
         cluster.set("checks.health.enabled", "true");
         story(&mut cluster, &|_| {});
         cluster.relay.heal();
-        install_recorded_state(&cluster, &format!("89b39a7-{name}"));
+        install_recorded_state(&cluster, &format!("0.1/{name}"));
         assert_eq!(told(&pass(&cluster)), first, "{name}");
         assert_eq!(told(&pass(&cluster)), [""; 0], "{name}");
         make_healthy(&cluster);
@@ -321,7 +321,7 @@ fn problems_stored_by_0_1_are_reported_once() {
 /// document in Consul so.
 #[test]
 fn state_of_1_12_is_known_under_the_label_of_version_1() {
-    let file = fs::read_to_string(recorded("ea9c0d5").join("state.json")).unwrap();
+    let file = fs::read_to_string(recorded("1.12/lab").join("state.json")).unwrap();
     let labelled = file.replacen("\"version\":6", "\"version\":1", 1);
     assert_ne!(file, labelled);
     let [one, other] = [file, labelled].map(|it| petanotify::state::parse(it.as_bytes()).unwrap());
