@@ -28,8 +28,8 @@ pub(crate) fn from_parts(user: &str, domain: &str) -> Option<Address> {
     Some(Address::new_dangerous(user, domain))
 }
 
-/// An address in JSON that petanotify has written. It is not checked again, because the release
-/// that wrote it may have accepted more than this one.
+/// An address in JSON that petanotify has written. It is not checked again, so that a
+/// stricter check can never make a state unreadable.
 pub(crate) struct StoredAddress(pub(crate) Address);
 
 impl StoredAddress {

@@ -1,3 +1,5 @@
+//! The error of a call to another program or server.
+
 use std::error::Error;
 use std::fmt;
 use std::time::Duration;
@@ -9,7 +11,6 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct ClientError {
-    #[serde(rename = "words")]
     pub message: String,
     /// What administrators can do about the error. `None` if the cause is not clear enough.
     pub advice: Option<String>,

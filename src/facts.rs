@@ -25,6 +25,7 @@ pub use self::gateway::{Gateway, GatewayKind, GatewayZone};
 pub use self::service::{ServiceStart, StartFailure};
 pub use self::survey::{Closure, Part, Rank, Space, Survey, SurveyGap};
 
+use crate::stored::is_default;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
@@ -277,6 +278,7 @@ pub struct HealthCheck {
 )]
 #[serde(rename_all = "lowercase")]
 pub enum HealthSeverity {
+    /// The setting `checks.health.level` spells it "warn".
     #[serde(alias = "warn")]
     Warning,
     Error,
@@ -378,19 +380,17 @@ pub struct Domain {
     pub name: String,
 }
 
+#[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default)]
 pub struct DownOsd {
     /// The host above this OSD in the CRUSH tree. `None` if there is no host above it, or if the
     /// OSD is not in the tree.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub host: Option<String>,
     /// Ceph's word for the state: `down`, `destroyed`, or one that a later release adds.
     pub status: String,
     /// Set if the OSD is marked `out`, so that Ceph stores no data on it (`reweight` is 0).
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub out: bool,
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub stray: bool,
 }
 
@@ -532,7 +532,6 @@ pub enum NodeDownReason {
     Left,
     /// PetaSAN lists the node, but Consul does not know it: it never joined, or Consul removed it
     /// 72 h after it failed.
-    #[serde(alias = "renamed")]
     Missing,
 }
 

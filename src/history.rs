@@ -1,7 +1,7 @@
 //! What has happened in the last 90 days: each incident with its timeline, and how many checks ran.
 //!
-//! The history is part of the state that nodes share. Releases up to 1.2 drop it when they write
-//! that state, so copies are joined and never replaced.
+//! The history is part of the state that nodes share. A broken state or a lost quorum may leave
+//! a copy without some of it, so copies are joined and never replaced.
 
 pub(crate) mod damage_log;
 pub(crate) mod entry;
@@ -34,7 +34,7 @@ use crate::monitor::problems::silence::Silence;
 use crate::monitor::{Topic, age};
 use crate::notify::diff::ProblemRef;
 use crate::notify::queue::QueuedMail;
-use crate::stored::{deserialize_or_default, is_default};
+use crate::stored::is_default;
 
 pub(crate) const RETENTION: Duration = Duration::from_secs(90 * 24 * 3600);
 
@@ -55,6 +55,7 @@ const MAX_UNCONFIRMED_HARM: Duration = Duration::from_secs(30 * 60);
 /// Names the causes of these problems in one line.
 pub(crate) type Describe<'a> = &'a dyn Fn(&[ProblemRef<'_>]) -> String;
 
+#[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct History {
@@ -64,39 +65,16 @@ pub struct History {
     /// From this time on, no incident that a check has found is missing.
     pub(crate) since: Option<Timestamp>,
     /// Oldest first.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) entries: Vec<Entry>,
     pub(crate) tally: Tally,
-    #[serde(skip_serializing_if = "is_default")]
     pub(crate) report: ReportLog,
-    #[serde(
-        skip_serializing_if = "is_default",
-        deserialize_with = "deserialize_or_default"
-    )]
     pub(crate) risks: RiskLog,
-    #[serde(
-        skip_serializing_if = "is_default",
-        deserialize_with = "deserialize_or_default"
-    )]
     pub(crate) plans: Plans,
-    #[serde(
-        skip_serializing_if = "is_default",
-        deserialize_with = "deserialize_or_default"
-    )]
     pub(crate) damage: DamageLog,
-    #[serde(
-        skip_serializing_if = "is_default",
-        deserialize_with = "deserialize_or_default"
-    )]
     pub(crate) mistakes: MistakeLog,
 }
 
 impl History {
-    /// Returns whether the last pass is missing, because a release without a history has made it.
-    pub(crate) fn is_behind(&self, cluster: &Cluster) -> bool {
-        self.revision < cluster.revision && self.observed < cluster.last_evaluated
-    }
-
     /// Records the pass that has last evaluated `cluster`.
     pub(crate) fn observe(&mut self, cluster: &Cluster, describe: Describe<'_>) {
         let Some(now) = cluster.last_evaluated else {
@@ -146,7 +124,10 @@ impl History {
             let place = find(&|it| seen.continues(it))
                 .or_else(|| find(&|it| it.is_silenced && !is_any_silenced && seen.outlasts(it)));
             let place = place.unwrap_or_else(|| {
-                self.entries.push(Entry::open(seen, cluster.revision, now));
+                let mut entry = Entry::open(seen, cluster.revision, now);
+                entry.lacks_mails =
+                    self.observed.is_none() && seen.incident.is_some_and(|it| it.began < now);
+                self.entries.push(entry);
                 self.entries.len() - 1
             });
             let entry = &mut self.entries[place];
@@ -169,13 +150,6 @@ impl History {
             }
         }
         unrecorded
-    }
-
-    /// Marks the open incidents as lacking mails, because the release that sends them records none.
-    pub(crate) fn mark_mails_unknown(&mut self) {
-        for entry in self.open_entries() {
-            entry.lacks_mails |= !entry.is_silenced;
-        }
     }
 
     /// Records what became of a mail. `subject` is `None` for a mail that was not written.

@@ -310,8 +310,8 @@ pub(crate) mod tests {
 
     #[test]
     fn removed_message_is_no_mistake_but_a_misspelt_one_is() {
-        let written = "osds-all-unresponsive = None\nnodes-dwon-title = Gone\n";
-        assert_eq!(find_removed(written), ["osds-all-unresponsive"]);
+        let written = "step-retire-gateways = None\nnodes-dwon-title = Gone\n";
+        assert_eq!(find_removed(written), ["step-retire-gateways"]);
         assert_eq!(
             replacing(written).1,
             ["there is no message nodes-dwon-title"]

@@ -110,8 +110,7 @@
 //!      [`Effect`](monitor::effect::Effect). The compiler then reports the rules that must decide
 //!      about it. For an entity, these are in `entity.rs`, its own check, `checks/hold.rs`,
 //!      `checks/silenced.rs`, `triage/groups.rs` and `triage/affected.rs`, and for one of capacity
-//!      in `cluster.rs`. Add it to `any_of!` and `Entity::from_key`, too. For an effect, they are
-//!      in `effect.rs`.
+//!      in `cluster.rs`. Add it to `any_of!`, too. For an effect, they are in `effect.rs`.
 //!   3. Find: produce its problem in [`monitor::checks`].
 //!   4. Say: it is treated like the others of its [`Kind`](triage::groups::Kind). For a new kind,
 //!      the compiler asks for its cause and steps in [`triage`], and for its title and line in
@@ -124,12 +123,9 @@
 //!      - Silences and maintenance mode hold it back, until it harms clients.
 //!      - `status` shows it, also while it is held back or another fault explains it.
 //!      - The heartbeat stops if its mail cannot leave.
-//!      - The last release, on the same state, neither repeats it nor calls it solved.
 //! * **A kind of gateway**: Add a [`GatewayKind`](facts::GatewayKind) with its name in Ceph's service
 //!   map. A test then asks for its texts in `gateways` and `clients-no-gateway`. Add its commands in
-//!   `triage/steps/daemons.rs`. An earlier release forgets all of `Cluster::gateways` if that has a
-//!   kind that it does not know, so store the new one in a field of its own, as
-//!   [`monitor::memory::called`] does.
+//!   `triage/steps/daemons.rs`.
 //! * **A step**: Add an [`Action`](triage::action::Action), the rule that chooses it in
 //!   `triage/steps/`, its arm in [`wording::steps`], and its text in each catalog. A new command is a
 //!   [`Command`](triage::shell::Command); `UPDATE_GOLDEN=1 cargo test --lib triage` lists it.
@@ -144,6 +140,8 @@
 //!   [`Danger`](monitor::foresight::risks::Danger). Word it in [`wording::risks`].
 //! * **A text in mails**: Add it to the file of each language in `src/i18n/`. To update the mails
 //!   that the tests compare with, run `UPDATE_GOLDEN=1 cargo test --lib mail`.
+//! * **A stored field or variant**: It changes the stored form, so raise the version and add a step,
+//!   see `state/migration.rs`.
 //! * **A setting**: Add it to [`config::keys`]. Then update the manual with
 //!   `PETANOTIFY_WRITE_MANUAL=1 cargo test --test integration the_manual_describes`.
 //! * **A service that takes webhooks**: Describe it as a [`Service`](webhook::Service), and add a

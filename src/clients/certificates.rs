@@ -280,7 +280,7 @@ mod tests {
                     not_after: at(90_000),
                 }),
                 TlsFault::Expired,
-                "its certificate expired 11 d ago",
+                "its certificate expired 11 d 23 h ago",
             ),
             (
                 Error::InvalidCertificate(NotValidYetContext {
@@ -288,7 +288,7 @@ mod tests {
                     not_before: at(97_300),
                 }),
                 TlsFault::NotYetValid,
-                "its certificate is not valid yet, only in 2 hours",
+                "its certificate is not valid yet, only in 2 h 1 min",
             ),
             (
                 Error::AlertReceived(AlertDescription::CertificateRequired),

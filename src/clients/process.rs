@@ -266,10 +266,10 @@ fn watch(child: &mut Child, input: Option<Vec<u8>>) -> io::Result<Receiver<Event
     let (tell, events) = mpsc::sync_channel(4);
     let start = |work: Box<dyn FnOnce() + Send>| thread::Builder::new().spawn(work).map(drop);
     let program = Pid::from_child(child);
-    let notified = tell.clone();
+    let sender = tell.clone();
     start(Box::new(move || {
         let success = exit_status(program).is_some_and(|status| status.success());
-        let _ = notified.send(Event::Ended { success });
+        let _ = sender.send(Event::Ended { success });
     }))?;
     if let Some(stdout) = child.stdout.take() {
         let tell = tell.clone();

@@ -19,6 +19,7 @@ use crate::pass::import::CacheUse;
 use crate::pass::log_lines::{log_findings, mail_subject};
 use crate::pass::observe::{Mode, ask_ceph, observe};
 use crate::pass::{self, Summary};
+use crate::report::json;
 use crate::report::waits;
 use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
@@ -196,7 +197,7 @@ fn to_json(context: &Context, summary: &Summary<'_>) -> Value {
         "started": context.now,
         "duration_ms": duration_ms,
         "checks": checks.collect::<Value>(),
-        "impact": cluster.assessment().impact(),
+        "impact": cluster.assessment().impact().map(json::impact),
         "alerts": alerts,
         // `dropped` is always 0, because petanotify never gives up on a mail. Keep the field,
         // because programs may read it.

@@ -24,10 +24,10 @@ _petanotify_with_hosts() {
 
 pub(crate) fn completions(console: &Console, shell: Shell) -> Result<Completion, CommandError> {
     // `ack` also takes the ids of incidents, so these are only suggestions.
-    let incidents: Vec<_> = Category::all().map(Category::as_str).collect();
+    let incidents: Vec<&str> = Category::all().map(Category::as_str).collect();
     let mut command = Cli::command().mut_subcommand("ack", |ack| {
         ack.mut_arg("incidents", |it| {
-            it.value_parser(PossibleValuesParser::new(incidents))
+            it.value_parser(PossibleValuesParser::new(incidents.clone()))
         })
     });
     let mut generated = |for_shell| {

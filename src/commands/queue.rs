@@ -53,7 +53,7 @@ fn mail_to_json(context: &Context, state: &State, mail: &QueuedMail) -> Value {
         "check": mail.category,
         "kind": mail.kind,
         "raised": mail.since,
-        "to": mail.to,
+        "to": mail.to.as_ref().map(ToString::to_string),
         "name": mail.address().map(|it| context.settings.label(it.as_ref())),
         "subject": mail_subject(context, state, mail),
         "attempts": mail.attempts,
@@ -237,7 +237,7 @@ pub(crate) fn flush(context: &Context, format: OutputFormat) -> Result<Completio
         lines += &format_line(context, label, mail, subject);
         messages.push(json!({
             "id": mail.id.to_string(),
-            "to": mail.to,
+            "to": mail.to.as_ref().map(ToString::to_string),
             "subject": subject,
             "outcome": outcome,
             "attempts": left.map_or(mail.attempts.saturating_add(1), |left| left.attempts),

@@ -96,7 +96,7 @@ mod tests {
             );
         }
         let units = "\u{feff}[client.watch]\r\n".encode_utf16();
-        std::fs::write(&file, Vec::from_iter(units.flat_map(u16::to_le_bytes))).unwrap();
+        std::fs::write(&file, units.flat_map(u16::to_le_bytes).collect::<Vec<_>>()).unwrap();
         assert_eq!(users_in_keyring(file.path()).unwrap(), ["client.watch"]);
     }
 }

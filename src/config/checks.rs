@@ -1,3 +1,5 @@
+//! The settings of the checks: their names, severities and thresholds.
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;

@@ -6,17 +6,11 @@ use lettre::Address;
 use serde::{Deserialize, Serialize};
 
 use super::webhook::WebhookId;
-use crate::address::StoredAddress;
 
-/// Where a message goes.
-///
-/// The state stores both kinds as an address, as released versions do. A mailbox whose address has
-/// the form of a [`WebhookId`] is therefore read back as a webhook, and only the configuration can
-/// correct that.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(from = "StoredAddress", into = "StoredAddress")]
+#[serde(rename_all = "snake_case")]
 pub enum Destination {
-    Mail(Address),
+    Mail(#[serde(with = "crate::address::stored")] Address),
     Webhook(WebhookId),
 }
 
@@ -35,24 +29,6 @@ impl Destination {
 
     pub(crate) fn is_webhook(&self) -> bool {
         matches!(self, Destination::Webhook(_))
-    }
-}
-
-impl From<Address> for Destination {
-    fn from(address: Address) -> Self {
-        WebhookId::from_stored(&address).map_or(Destination::Mail(address), Destination::Webhook)
-    }
-}
-
-impl From<StoredAddress> for Destination {
-    fn from(stored: StoredAddress) -> Self {
-        Destination::from(stored.0)
-    }
-}
-
-impl From<Destination> for StoredAddress {
-    fn from(destination: Destination) -> Self {
-        StoredAddress(destination.address().clone())
     }
 }
 

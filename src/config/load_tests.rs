@@ -5,7 +5,6 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::Destination;
 use super::environment::Environment;
 use super::transports::mail_transports;
 use super::{
@@ -223,8 +222,6 @@ cluster.name = "lab\n" => cluster.name = "lab"
 cluster.name = """ / the / lab / """ => cluster.name = "the lab"
 notify.remind_every = "1h30" => notify.remind_every = "1h 30m"
 mail.language = "zhCN" => mail.language = "zh"
-[checks.osds] / // enabled = false => checks.osds.enabled = true
-[checks.osds;] / hold_passes* = 2 => checks.osds.hold_passes = 2
 mail.language = "de_AT" => mail.language = "de"
 mail.language = "zh-Hans" => mail.language = "zh"
 mail.language = "en_AU.UTF-8" => mail.language = "en"
@@ -236,6 +233,11 @@ checks.osds.hosts = { ceph-a = node1 } => checks.osds.hosts."ceph-a" = "node1"
 "#;
 
 const MISTAKES: &str = r#"
+[checks.osds] / ;enabled = false => line 2, checks.osds.;enabled: unknown key, ignored; did you mean checks.osds.enabled?
+[[recipient]] / webhook = "https://h/1/messages.json" => line 2, recipient[0].webhook: Pushover needs a URL that ends with ?user=USER_KEY; until then nobody is notified there
+checks.osds.host_grace = "1.5h" => line 1, checks.osds.host_grace: "1.5h" cannot be used; write a duration such as "5m", up to 1h, or "off"
+checks.osds.return_grace = 600 => line 1, checks.osds.return_grace: "600" may mean seconds, minutes or hours; write a duration such as "5m", up to 1d, or "off"
+ceph.via = "rados" => line 1, ceph.via: "rados" cannot be used; write one of "cli", "librados", "auto"
 checks.capacity.pools = { vms = 75, rbd } => line 1: this is no setting and left out; write NAME = "VALUE", or # in front of a comment
 [[recipient]] / address = "None" => line 1, recipient[0]: left out, because it has no address
 mail.url = "https://a" => line 1, mail.url: unknown key, ignored; did you mean mail.link?
@@ -313,15 +315,7 @@ smtp.host = "mail:0" => line 1, smtp.host: no server has the port 0; write one f
 consul.address = "consul:99999" => line 1, consul.address: "consul:99999" has a query or an invalid port; write an address such as "http://127.0.0.1:8500"
 consul.address = "consul:8500/?dc=1" => line 1, consul.address: "consul:8500/?dc=1" has a query or an invalid port; write an address such as "http://127.0.0.1:8500"
 ceph.name = "-n.x" => line 1, ceph.name: Ceph takes "-n.x" for an option; write a Ceph user such as "client.petanotify"
-checks.osds.host_grace = "1.5h" => line 1, checks.osds.host_grace: ignored: "1.5h" cannot be used; write a duration such as "5m", up to 1h, or "off"
-checks.osds.return_grace = 600 => line 1, checks.osds.return_grace: ignored: "600" may mean seconds, minutes or hours; write a duration such as "5m", up to 1d, or "off"
-ceph.via = "rados" => line 1, ceph.via: ignored: "rados" cannot be used; write one of "cli", "librados", "auto"
-ceph.via = "cli" / ceph.via = "auto" => line 2, ceph.via: ignored: this key is there twice; the first one counts
 [ceph] / mail.language = "" => line 2, ceph.mail: unknown section, ignored
-[cluster} / name = "lab" => line 1, cluster}: taken for cluster
-[checks.osds] / ;enabled = false => line 2, ;enabled: taken for a comment; write # in front of a comment
-[[recipient]] / *address = "a@b.c" => line 2, *address: taken for address
-[[recipient]] / webhook = "https://h/1/messages.json" => line 2, recipient[0].webhook: Pushover needs a URL that ends with ?user=USER_KEY; until then it gets the format slack (if that is right, set format = "slack")
 [[recipient]] / webhook = "https://h/a?b={{c}}" => line 2, recipient[0].webhook: placeholders in the URL have no effect with the format slack; set format = "custom"
 [checks.capacity] / warn_percent= => line 2, checks.capacity.warn_percent: the value is missing, so the line is ignored and the default counts
 [checks.osds] / enabled = # later / hold = "1m" => line 2, checks.osds.enabled: the value is missing, so the line is ignored and the default counts
@@ -984,10 +978,7 @@ fn webhook_is_a_recipient_with_an_address_that_shows_no_secret() {
         panic!("{:?}", settings.recipients);
     };
     assert_eq!(chat.address.to_string(), "slack-76a5dadf@hooks.slack.com");
-    for recipient in [chat, ops] {
-        let stored = Destination::from(recipient.address.clone());
-        assert_eq!(stored, recipient.destination());
-    }
+    assert!(chat.destination().is_webhook() && !ops.destination().is_webhook());
     assert_eq!(chat.severity, Severity::Critical);
     assert_eq!(chat.webhook.as_ref().unwrap().url.reveal(), WEBHOOK);
     assert_eq!(ops.webhook, None);

@@ -1,3 +1,5 @@
+//! The login to a mail server: a password, or OAuth 2.
+
 use jiff::civil::Date;
 
 use super::keys::keys_of;

@@ -1,6 +1,7 @@
 //! Recipients with a URL instead of a mail address: chats, phones and pagers.
 
 use lettre::Address;
+use serde::{Deserialize, Serialize};
 use ureq::http::{Method, Uri};
 
 use super::raw::RawSettings;
@@ -36,11 +37,13 @@ impl Webhook {
         self.id_as(self.service)
     }
 
-    /// Returns the name that releases up to 1.3 gave this webhook, if it is another one. They went
-    /// by the path of the URL even if the format was Slack.
-    pub(crate) fn former_id(&self) -> Option<WebhookId> {
-        let resembled = Service::of_url(&self.target().url);
-        (self.service == Service::SLACK && resembled != self.service).then(|| self.id_as(resembled))
+    /// Returns the name that this webhook had before `format = "slack"` was set or removed.
+    pub(crate) fn former_id(&self) -> WebhookId {
+        if self.service == Service::SLACK {
+            self.id_as(Service::of_url(&self.target().url))
+        } else {
+            self.id_as(Service::SLACK)
+        }
     }
 
     /// Returns the name that this webhook gets once the administrator has entered the remedy.
@@ -81,18 +84,11 @@ impl Webhook {
 
 /// The name of a webhook in the queue and in messages, such as `slack-3f2a91c0@hooks.slack.com`. It
 /// contains only the host of the URL, because the rest is secret. It has the form of a mail
-/// address, because released versions expect one in the state.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct WebhookId(Address);
+/// address, so that all recipients have names of one type.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WebhookId(#[serde(with = "address::stored")] Address);
 
 impl WebhookId {
-    /// Returns `None` unless the address has the form that [`Webhook::id`] makes.
-    pub(super) fn from_stored(address: &Address) -> Option<WebhookId> {
-        let (service, hash) = address.user().split_once('-')?;
-        let is_hash = hash.len() == 8 && hash.chars().all(|c| c.is_ascii_hexdigit());
-        (Service::named(service).is_some() && is_hash).then(|| WebhookId(address.clone()))
-    }
-
     pub(super) fn is_pager(&self) -> bool {
         let (service, _) = self.0.user().split_once('-').unwrap_or_default();
         Service::named(service).is_some_and(|it| it.is_pager)

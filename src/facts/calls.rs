@@ -61,35 +61,19 @@ impl ListedService {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Endpoint {
-    #[serde(rename = "host")]
     pub role: EndpointRole,
     pub address: SocketAddr,
 }
 
-/// Who listens at an endpoint. The state stores a server's host, and `null` for an ingress.
+/// Who listens at an endpoint.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(from = "Option<String>", into = "Option<String>")]
+#[serde(rename_all = "snake_case")]
 pub enum EndpointRole {
     Server {
         host: String,
     },
     /// haproxy, on the virtual address in front of the servers.
     Ingress,
-}
-
-impl From<Option<String>> for EndpointRole {
-    fn from(stored: Option<String>) -> Self {
-        stored.map_or(EndpointRole::Ingress, |host| EndpointRole::Server { host })
-    }
-}
-
-impl From<EndpointRole> for Option<String> {
-    fn from(role: EndpointRole) -> Self {
-        match role {
-            EndpointRole::Server { host } => Some(host),
-            EndpointRole::Ingress => None,
-        }
-    }
 }
 
 impl Endpoint {
@@ -136,6 +120,7 @@ pub struct Calls {
 }
 
 /// What `ceph orch ls` says about a service and its ingress.
+#[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ServiceSpec {
@@ -145,16 +130,11 @@ pub struct ServiceSpec {
     pub ingress: Option<String>,
     pub is_ingress_unmanaged: bool,
     /// cephadm's name of the service behind the ingress, such as `rgw.s3`.
-    #[serde(skip_serializing_if = "is_default")]
     pub backend: Option<String>,
-    #[serde(skip_serializing_if = "is_default")]
     pub virtual_ips: Vec<IpAddr>,
     /// The port on which haproxy serves clients.
-    #[serde(skip_serializing_if = "is_default")]
     pub port: Option<u16>,
-    #[serde(skip_serializing_if = "is_default")]
     pub has_tls: bool,
-    #[serde(skip_serializing_if = "is_default")]
     pub is_keepalive_only: bool,
 }
 

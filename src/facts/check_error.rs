@@ -4,10 +4,10 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// Every release puts these words into the message of a [`CheckErrorKind::NoMonitor`].
+/// These words are in each message of a [`CheckErrorKind::NoMonitor`].
 pub const NO_MONITOR: &str = "no monitor answers";
 
-/// Every release puts these words into the message of a [`CheckErrorKind::NoManager`].
+/// These words are in each message of a [`CheckErrorKind::NoManager`].
 pub const NO_MANAGER: &str = "no manager is active";
 
 /// The beginning of the message if the cluster seems to have no size.
@@ -15,15 +15,6 @@ pub const NO_SIZE: &str = "ceph status: the cluster has no size (pgmap.bytes_tot
 
 /// The beginning of the message if Consul lists no node.
 pub const NO_KEYS: &str = "Consul holds no key below";
-
-/// Releases up to 1.5 store only the message. These are the words by which they mark each kind: how
-/// the message begins, and what it contains. Keep writing them, for nodes that are not upgraded yet.
-const LEGACY_WORDS: [(&str, &str, CheckErrorKind); 4] = [
-    ("", NO_MONITOR, CheckErrorKind::NoMonitor),
-    ("", NO_MANAGER, CheckErrorKind::NoManager),
-    (NO_SIZE, "hears of no OSD", CheckErrorKind::DeafManager),
-    (NO_SIZE, "no OSD is up", CheckErrorKind::NoOsdUp),
-];
 
 /// The beginnings of messages that only say who was asked.
 const QUESTIONS: [&str; 5] = [
@@ -48,9 +39,7 @@ pub enum CheckErrorKind {
     Other,
 }
 
-/// Why a check could not run. In JSON it is only its message, and the state has the kind beside it.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(from = "String", into = "String")]
 pub struct CheckError {
     kind: CheckErrorKind,
     message: String,
@@ -70,21 +59,6 @@ impl CheckError {
 
     pub fn message(&self) -> &str {
         &self.message
-    }
-
-    /// Recovers the kind of an error that an earlier release has stored.
-    pub fn from_legacy(message: &str) -> Self {
-        let known = LEGACY_WORDS
-            .into_iter()
-            .find(|(start, words, _)| message.starts_with(start) && message.contains(words));
-        let lost_keys = || {
-            let (prefix, _) = message
-                .strip_prefix(NO_KEYS)?
-                .split_once(" any more, where ")?;
-            Some(CheckErrorKind::LostKeys(prefix.trim_start().to_owned()))
-        };
-        let kind = known.map(|(.., kind)| kind).or_else(lost_keys);
-        CheckError::new(kind.unwrap_or(CheckErrorKind::Other), message)
     }
 
     /// Returns the message without the question: "ceph status: timed out" becomes "timed out". If

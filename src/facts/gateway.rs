@@ -49,15 +49,6 @@ impl GatewayKind {
         (ServiceProtocol::ALL.into_iter()).find(|it| it.gateway_kind() == self)
     }
 
-    /// Returns the kind under which a harm is stored. Release 1.9 forgets all acknowledgements if one
-    /// has a kind that it does not know. The zone keeps the two apart.
-    pub(crate) fn as_in_stored_harm(self) -> GatewayKind {
-        match self {
-            Self::Nfs => Self::RgwNfs,
-            known => known,
-        }
-    }
-
     /// Returns the name in the service map.
     pub(crate) fn as_str(self) -> &'static str {
         self.into()
@@ -92,7 +83,7 @@ pub struct Gateway {
     pub host: Option<String>,
     /// `None` for iSCSI, which registers once for each image. Its hosts are counted instead.
     pub id: Option<String>,
-    /// `None` if the daemon reports none, or if release 1.4 or earlier has written the state.
+    /// `None` if the daemon reports none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub zone: Option<GatewayZone>,
 }

@@ -17,7 +17,7 @@ use crate::config::petasan::LEADER_KEY;
 use crate::facts::Presence;
 use crate::logging::Log;
 use crate::state::replica::Leader;
-use crate::state::{self, ParseError, SHARED_VERSION, State};
+use crate::state::{self, ParseError, State};
 
 /// The key in Consul that holds the shared state: JSON, compressed with deflate. Every format
 /// must keep the fields `version` and `leader`, which a node reads even if it cannot read the rest.
@@ -97,7 +97,13 @@ impl SharedStore for ConsulStore {
         };
         let index = entry.modify_index;
         match decompress(&entry.value).and_then(|text| state::parse(&text)) {
-            Ok(document) => Ok(Some((document, index))),
+            Ok(mut document) => {
+                for dropped in document.dropped.drain(..) {
+                    self.log
+                        .warning(format_args!("{STATE_KEY} in Consul: {dropped}"));
+                }
+                Ok(Some((document, index)))
+            }
             Err(ParseError::Newer(version)) => {
                 if !self.has_warned.replace(true) {
                     self.log.warning(format_args!(
@@ -123,7 +129,7 @@ impl SharedStore for ConsulStore {
 
     fn write(&self, document: &State, index: u64) -> Result<Option<u64>, ConsulAccess> {
         let mut packer = DeflateEncoder::new(Vec::new(), Compression::fast());
-        let text = state::serialize_as(SHARED_VERSION, document).unwrap_or_default();
+        let text = state::serialize(document).unwrap_or_default();
         // Ignore errors here, because writing into memory can't fail.
         let packed = packer
             .write_all(&text)

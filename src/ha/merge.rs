@@ -135,7 +135,7 @@ fn merge_last_notified(one: LastNotified, other: LastNotified, same: u64) -> Las
     } else {
         (one, other)
     };
-    if !earlier.has_unshared_alerts(same) || later.revision == earlier.revision {
+    if !earlier.has_unshared_alerts(same) || later.said.revision == earlier.said.revision {
         later
     } else if later.has_open_alert() {
         later.inherit_alerts(&earlier);
@@ -212,11 +212,11 @@ mod tests {
     use crate::state::admin_changes::AdminAction;
     use crate::state::parse;
 
-    const OF_1_0: &[u8] = include_bytes!("../../tests/fixtures/state/1.0/lab/state.json");
+    const RECORDED: &[u8] = include_bytes!("../../tests/fixtures/state/1.12/lab/state.json");
 
-    /// Returns a state of petanotify 1.0. It contains a silence and an acknowledged incident.
+    /// Returns a state with a silence and an acknowledged incident.
     fn theirs() -> State {
-        parse(OF_1_0).unwrap()
+        parse(RECORDED).unwrap()
     }
 
     /// Returns whether the state has a silence, and whether an incident is acknowledged.

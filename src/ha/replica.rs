@@ -115,7 +115,7 @@ pub(crate) fn unshared_alerts(state: &State) -> BTreeSet<(String, Topic)> {
     let of_topic = |topic| {
         let notified = state.notified.by_topic(topic);
         notified
-            .filter(|(_, told)| told.has_open_alert() && told.revision > replica.revision)
+            .filter(|(_, told)| told.has_open_alert() && told.said.revision > replica.revision)
             .map(move |(to, _)| (to.to_owned(), topic))
     };
     Topic::all().flat_map(of_topic).collect()

@@ -39,6 +39,7 @@ pub(crate) struct DamageLog {
 }
 
 /// Counts that are 0 are left out.
+#[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 struct DamagedDisk {
@@ -49,13 +50,10 @@ struct DamagedDisk {
     /// The counts at first sight, or at the last growth that was news. They never fall, because
     /// pending sectors come and go.
     marks: Counts,
-    #[serde(skip_serializing_if = "is_default")]
     has_grown: bool,
     /// `None` once all recipients have heard of the last growth.
-    #[serde(skip_serializing_if = "is_default")]
     news: Option<News>,
     /// Set while Ceph does not list the disk.
-    #[serde(skip_serializing_if = "is_default")]
     is_absent: bool,
 }
 

@@ -21,6 +21,7 @@ use crate::text::{short_hash, truncate};
 const MAX_EVENTS: usize = 60;
 const KEPT_FIRST_EVENTS: usize = 20;
 
+#[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Entry {
@@ -29,35 +30,24 @@ pub(crate) struct Entry {
     /// The id of the incident, such as `outage-20261123T021400Z`.
     pub id: String,
     pub began: Timestamp,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub ended: Option<Timestamp>,
     /// Set if it ended during a long time without a check: when it was last seen.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub last_seen: Option<Timestamp>,
     /// What was wrong at the worst moment, in the language of the mails.
     pub cause: String,
-    #[serde(skip_serializing_if = "is_default")]
     pub worst: PastImpact,
-    #[serde(skip_serializing_if = "is_default")]
     pub affected_seconds: u64,
     /// Set if no mail was due, because a silence covered all problems.
-    #[serde(skip_serializing_if = "is_default")]
     pub is_silenced: bool,
     /// How many mails were accepted, to all recipients together.
-    #[serde(skip_serializing_if = "is_default")]
     pub mails: u32,
-    /// Set if a release without a history has sent some of the mails.
-    #[serde(skip_serializing_if = "is_default")]
+    /// Set if the incident is older than the history, so that its first mails are not counted.
     pub lacks_mails: bool,
     /// Set if events were left out for lack of room.
-    #[serde(skip_serializing_if = "is_default")]
     pub is_shortened: bool,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub events: Vec<Event>,
-    #[serde(skip_serializing_if = "is_default")]
     pub(super) is_harming: bool,
     /// `None` once the entry is closed.
-    #[serde(skip_serializing_if = "Option::is_none")]
     progress: Option<Progress>,
 }
 
@@ -219,7 +209,7 @@ impl Entry {
             let assessment = cluster.assessment();
             let urgency = assessment.urgency_from(seen.topic);
             let rank = Some((assessment.harm(), urgency, active.len()));
-            // An entry may begin while its problems are already over, after an upgrade.
+            // An entry may begin while its problems are already over, if the history is new.
             if let Some(text) = text.clone().filter(|_| rank >= progress.rank) {
                 (self.cause, progress.rank) = (text, rank);
             } else if self.cause.is_empty() {
@@ -291,7 +281,7 @@ impl Entry {
         self.events.clear();
     }
 
-    /// Nodes that follow a release without a history each open their own entry.
+    /// Nodes that cannot share their state each open their own entry.
     pub(super) fn is_same(&self, other: &Entry) -> bool {
         self.key == other.key
             || (&self.id, self.began, self.is_silenced)
@@ -301,10 +291,6 @@ impl Entry {
     /// Takes the figures of the later copy, and the events of both.
     pub(super) fn join(&mut self, mut other: Entry) {
         let progress = |it: &Entry| it.progress.as_ref().map_or(u64::MAX, |it| it.revision);
-        if progress(&other) == progress(self) {
-            // A follower also lacks the mails if only another follower has dropped the history.
-            other.lacks_mails &= self.lacks_mails;
-        }
         if progress(&other) >= progress(self) {
             std::mem::swap(self, &mut other);
         }

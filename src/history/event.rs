@@ -41,7 +41,6 @@ pub(crate) enum EventKind {
         /// The number of further recipients.
         #[serde(default, skip_serializing_if = "is_default")]
         more: u32,
-        #[serde(rename = "fate")]
         outcome: MailOutcome,
         /// The name of the send reason that made the mail due.
         #[serde(default, skip_serializing_if = "is_default")]
@@ -57,7 +56,7 @@ pub(crate) enum EventKind {
         covers: String,
     },
     Acknowledged {
-        /// The problems that were named. `None` for all of a check, or if release 1.4 has saved it.
+        /// The problems that were named. `None` for all of a check.
         #[serde(default, skip_serializing_if = "is_default")]
         covers: Option<String>,
         /// The time that was given with `--for`.
@@ -140,18 +139,13 @@ impl Event {
     ) -> Event {
         let what = ack.map_or(EventKind::AcknowledgementWithdrawn, |ack| {
             EventKind::Acknowledged {
-                covers: None,
+                covers: (!only.is_empty()).then(|| truncate(&only.join(", "), MAX_TEXT_CHARS)),
                 seconds: until.map(|it| age(at, it).as_secs()),
                 why: ack.why.clone(),
                 by: ack.by.clone(),
             }
         });
-        // The key leaves out the names, so that a node of release 1.4 computes the same one.
-        let mut event = Event::new(origin, at, what);
-        if let EventKind::Acknowledged { covers, .. } = &mut event.what {
-            *covers = (!only.is_empty()).then(|| truncate(&only.join(", "), MAX_TEXT_CHARS));
-        }
-        event
+        Event::new(origin, at, what)
     }
 
     pub(crate) fn of_forgetting(

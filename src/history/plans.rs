@@ -2,8 +2,7 @@
 //! cephadm's maintenance mode once it has begun.
 //!
 //! They are kept here because each node keeps its history and joins the others' to it. So a plan
-//! outlasts a leader of an earlier release, which drops it unread. But releases before 1.8 end the
-//! silence of a maintenance mode, because they find no window for it.
+//! outlasts a shared state that is broken or restored from a snapshot.
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};

@@ -65,7 +65,7 @@ fn joined_copies_lose_nothing_and_repeat_nothing() {
         (earlier.clone(), later.clone()),
         (later.clone(), earlier),
         (later.clone(), later.clone()),
-        // A release without a history has written the shared state.
+        // The shared state was broken.
         (later.clone(), History::default()),
     ] {
         own.join(other);
@@ -85,21 +85,17 @@ fn minutes_before_a_pause_of_the_harm_count_once() {
         if minute == 20 {
             let mut stored = serde_json::json!(cluster);
             stored["impact"]["clients"] = "pausing".into();
-            stored["topics"]["health"]["problems"]["PG_AVAILABILITY"]["reported"].take();
+            let problems = stored["topics"]["outage"]["problems"]
+                .as_array_mut()
+                .unwrap();
+            let symptom = problems
+                .iter_mut()
+                .find(|it| it[0]["health"] == "PG_AVAILABILITY");
+            symptom.unwrap()[1]["state"] = "pending".into();
             cluster = serde_json::from_value(stored).unwrap();
-            cluster.assess_after_load();
+            cluster.reassess();
         }
         history.observe(&cluster, &|_| String::new());
     }
     assert_eq!(history.entries[0].affected_seconds, 20 * 60);
-}
-
-/// A history that cannot be read is dropped without an error.
-#[test]
-fn history_of_release_1_3_is_read_and_written_as_it_was() {
-    let recorded = include_str!("../../tests/fixtures/state/1.3/lab/state.json");
-    let state: serde_json::Value = serde_json::from_str(recorded).unwrap();
-    let history: History = serde_json::from_value(state["history"].clone()).unwrap();
-    assert!(!history.entries.is_empty());
-    assert_eq!(serde_json::json!(history), state["history"]);
 }

@@ -42,66 +42,45 @@ pub(crate) const DEFAULT_FULL_PERCENT: f64 = 95.0;
 
 const MAX_CRASH_ERRORS: usize = 3;
 
+#[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Diagnosis {
-    #[serde(skip_serializing_if = "is_default")]
     pub schedule: Option<InquirySchedule>,
     /// The first lines of `ceph health detail`, by code. Leaves out lines about the daemons of OSDs
     /// that are down, because the check `osds` reports those.
-    #[serde(skip_serializing_if = "is_default")]
     pub details: BTreeMap<String, Vec<String>>,
     /// How many further lines each code has.
-    #[serde(skip_serializing_if = "is_default")]
     pub omitted_details: BTreeMap<String, usize>,
     /// What failed most often in the crashes that nobody has archived, and how often.
-    #[serde(skip_serializing_if = "is_default")]
     pub crash_errors: Vec<(String, usize)>,
     /// The OSDs that stand out while requests are slow; `None` if Ceph has no figures.
-    #[serde(skip_serializing_if = "is_default")]
     pub slowest: Option<Vec<SlowOsd>>,
-    #[serde(skip_serializing_if = "is_default")]
     pub is_balancer_on: Option<bool>,
-    #[serde(skip_serializing_if = "is_default")]
     pub lacks_balancer_mode: bool,
-    #[serde(skip_serializing_if = "is_default")]
     pub is_nautilus: bool,
-    #[serde(skip_serializing_if = "is_default")]
     pub placement: Option<Placement>,
     /// Set if the missing copies would probably fill the OSDs that are left.
-    #[serde(skip_serializing_if = "is_default")]
     pub may_lack_room: bool,
     /// Set if the figures of the OSDs show that they would.
-    #[serde(skip_serializing_if = "is_default")]
     pub shortage: Option<Shortage>,
-    #[serde(skip_serializing_if = "is_default")]
     pub pools: PoolMargins,
     /// Identifies the figures with which the maps were last asked for.
-    #[serde(skip_serializing_if = "is_default")]
     pub figures: Option<u64>,
     /// `None` if it is unknown, or if something else than systemd or cephadm starts containers.
-    #[serde(skip_serializing_if = "is_default")]
     pub deployment: Option<Deployment>,
     /// Set if Rook, or another tool than cephadm, was last seen to run the daemons in containers.
-    #[serde(skip_serializing_if = "is_default")]
     pub has_containers: bool,
-    #[serde(skip_serializing_if = "is_default")]
     pub was_deployment_asked: bool,
     /// The usage of one OSD at which Ceph refuses writes, when it was last asked.
-    #[serde(skip_serializing_if = "is_default")]
     pub full_percent: Option<f64>,
     /// The usage from which Ceph moves no copy to an OSD.
-    #[serde(skip_serializing_if = "is_default")]
     pub backfill_full_percent: Option<f64>,
-    #[serde(skip_serializing_if = "is_default")]
     pub growing_pools: BTreeMap<Name, GrowingPool>,
     /// The file system that each metadata server serves, while one of them stops its clients.
-    #[serde(skip_serializing_if = "is_default")]
     pub file_systems: BTreeMap<Name, Name>,
-    #[serde(skip_serializing_if = "is_default")]
     pub closures: BTreeMap<Name, Closure>,
     /// The fullest OSD of each device class, the fullest first.
-    #[serde(skip_serializing_if = "is_default")]
     pub fullest_osds: Vec<OsdUsage>,
 }
 

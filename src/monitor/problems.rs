@@ -6,6 +6,7 @@ pub(crate) mod finding;
 pub(crate) mod gateway_count;
 pub mod incident;
 pub(crate) mod iscsi_fault;
+mod name;
 pub(crate) mod osd_cause;
 pub(crate) mod own_fault;
 pub mod problem;

@@ -167,7 +167,7 @@ impl Cluster {
                 incident.called_today = incident.called_today.or(is_in_force.then_some(now));
             }
         }
-        let acknowledged = self.acknowledged.get_or_insert_default();
+        let acknowledged = &mut self.acknowledged;
         acknowledged.roll_back(&limit.harms, &limit.earlier_harms);
         self.reassess();
     }

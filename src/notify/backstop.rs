@@ -11,6 +11,7 @@ use crate::monitor::timing::{FLAP_WINDOW, LONG_REST};
 use crate::stored::is_default;
 
 /// Compares what is blocked with a recipient's last mail, even if that was an update.
+#[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Backstop {
@@ -18,15 +19,11 @@ pub struct Backstop {
     pub(super) said: Harms,
     said_at: Timestamp,
     /// Since when more has been blocked than that.
-    #[serde(skip_serializing_if = "is_default")]
     pub(super) untold_since: Option<Timestamp>,
     /// Since when less has been blocked than `said`, and the peak during that time.
-    #[serde(skip_serializing_if = "is_default")]
     less: Option<(Timestamp, Harms)>,
     /// How many of its mails have rung, and how many were silent. Each doubles the wait for the next.
-    #[serde(skip_serializing_if = "is_default")]
     pub(super) rings: u32,
-    #[serde(skip_serializing_if = "is_default")]
     pub(super) updates: u32,
 }
 

@@ -1,15 +1,14 @@
 //! Derives which alerts of a webhook a message opens or closes. See [`OpenAlerts`].
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use serde::Serialize;
 
 use super::diff::ProblemDiff;
-use super::log::LastNotified;
 use super::open_alerts::OpenAlerts;
 use super::queue::{MailKind, QueuedMail};
+use crate::monitor::Category;
 use crate::monitor::problems::incident::Incident;
-use crate::monitor::{Category, Topic};
 
 /// What a message means for the alert of one check.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -20,43 +19,6 @@ pub(crate) struct CheckEvent {
 }
 
 impl OpenAlerts {
-    /// Returns the alerts that an earlier release has left open. It did not record them.
-    pub(crate) fn inherited(
-        last_notified: &LastNotified,
-        topic: Topic,
-        incident: &Incident,
-    ) -> Self {
-        // Release 1.2 is the first that records the harm, and the only one that raises all checks
-        // under the id of the whole incident.
-        let is_per_check = last_notified.harm.is_none();
-        let checks: BTreeMap<Category, String> = last_notified
-            .listed
-            .categories()
-            .map(|category| {
-                let id = if is_per_check {
-                    incident.id_of(category)
-                } else {
-                    incident.id.clone()
-                };
-                (category, id)
-            })
-            .collect();
-        let mut paged_by_severity = BTreeSet::new();
-        if is_per_check {
-            paged_by_severity.extend(checks.values().cloned());
-        }
-        // Release 1.2 may have continued a thread that has the name of a check.
-        let thread = last_notified
-            .thread_incident()
-            .filter(|id| is_per_check || !id.starts_with(&topic.to_string()));
-        paged_by_severity.extend(thread.map(str::to_owned));
-        OpenAlerts {
-            checks,
-            paged_by_severity,
-            ..OpenAlerts::default()
-        }
-    }
-
     /// Returns the events of a message, at least one. Those that open an alert come first, so that
     /// the receiver never sees all alerts closed while the outage lasts.
     pub(crate) fn events(
@@ -135,7 +97,7 @@ impl OpenAlerts {
             };
         }
         if open.checks.is_empty() {
-            open.paged_by_severity.clear();
+            open.unnumbered_pages.clear();
             open.inherited_pages.clear();
             open.former_names.clear();
         }

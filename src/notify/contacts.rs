@@ -21,19 +21,15 @@ use crate::stored::is_default;
 #[serde(transparent)]
 pub struct Contacts(BTreeMap<String, Contact>);
 
+#[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 struct Contact {
-    #[serde(skip_serializing_if = "Option::is_none")]
     worked: Option<Timestamp>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[serde(rename = "fault")]
     failure: Option<ContactFailure>,
     /// When a server last accepted a whole mail. For `worked`, an answer is enough.
-    #[serde(skip_serializing_if = "Option::is_none")]
     accepted: Option<Timestamp>,
     /// If a chat has moved: the name that its webhook has with the corrected settings.
-    #[serde(skip_serializing_if = "Option::is_none")]
     moved_to: Option<String>,
 }
 

@@ -15,17 +15,15 @@ const FEW_MACHINES: usize = 5;
 
 /// What is down at the same time. It counts machines instead of naming them, because a failure that
 /// moves from one machine to the next, as in a rolling restart, does not grow.
+#[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct OutageExtent {
     /// Machines that are down or have an OSD that is down. OSDs without a host count as one.
-    #[serde(skip_serializing_if = "is_default")]
     machines: usize,
     /// Machines that Consul has lost, or whose OSDs are all down.
-    #[serde(skip_serializing_if = "is_default")]
     whole_machines: usize,
     /// Machines that Consul has lost.
-    #[serde(skip_serializing_if = "is_default")]
     nodes: usize,
 }
 

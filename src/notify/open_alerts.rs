@@ -15,35 +15,29 @@ use crate::stored::is_default;
 /// about a harm, and ends when that does.
 pub(crate) type Pages = BTreeMap<u32, BTreeSet<Name>>;
 
+#[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct OpenAlerts {
     /// The id of the incident under which each check was raised.
-    #[serde(skip_serializing_if = "is_default")]
-    pub(super) checks: BTreeMap<Category, String>,
-    /// Incidents for which release 1.0 or 1.1 may have paged. These releases end the key of a page
-    /// with its severity.
-    #[serde(skip_serializing_if = "is_default")]
-    pub(super) paged_by_severity: BTreeSet<String>,
+    pub(crate) checks: BTreeMap<Category, String>,
+    /// The keys of open pages that have no number.
+    pub(crate) unnumbered_pages: BTreeSet<String>,
     /// Alerts that another node has raised under other ids, while the nodes could not share the
     /// state.
-    #[serde(skip_serializing_if = "is_default")]
     pub(super) inherited_checks: BTreeSet<(Category, String)>,
     /// The number of pages of each incident that such a node has opened.
-    #[serde(skip_serializing_if = "is_default")]
     pub(super) inherited_pages: BTreeMap<String, u32>,
     /// What the cluster was called when pages were opened, if it was renamed since.
-    #[serde(skip_serializing_if = "is_default")]
     pub(crate) former_names: BTreeSet<String>,
-    /// Lacks the pages of release 1.5 and of other nodes, which end with the all-clear.
-    #[serde(skip_serializing_if = "is_default")]
+    /// Lacks the pages of other nodes, which end with the all-clear.
     pub(crate) pages: Pages,
 }
 
 impl OpenAlerts {
     pub(crate) fn extend(&mut self, other: OpenAlerts) {
         self.checks.extend(other.checks);
-        self.paged_by_severity.extend(other.paged_by_severity);
+        self.unnumbered_pages.extend(other.unnumbered_pages);
         self.inherited_checks.extend(other.inherited_checks);
         self.inherited_pages.extend(other.inherited_pages);
         self.former_names.extend(other.former_names);
@@ -66,14 +60,11 @@ impl OpenAlerts {
             .retain(|(check, id)| self.checks.get(check) != Some(id));
     }
 
-    /// Returns the keys of the pages that release 1.0 or 1.1, or another node, may have opened.
+    /// Returns the keys of the pages that may be open, although `pages` lacks them.
     pub(crate) fn inherited_page_keys(&self) -> impl Iterator<Item = String> {
-        let by_severity = self
-            .paged_by_severity
-            .iter()
-            .flat_map(|id| ["warning", "critical"].map(|severity| format!("{id}/{severity}")));
+        let unnumbered = self.unnumbered_pages.iter().cloned();
         let numbered = self.inherited_pages.iter();
-        by_severity.chain(numbered.flat_map(|(id, count)| page_keys(id, 1..=*count)))
+        unnumbered.chain(numbered.flat_map(|(id, count)| page_keys(id, 1..=*count)))
     }
 }
 

@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use super::conclude::completion;
 use super::deliver::{DeliveryCounts, send_due_mails};
-use super::evaluate::{catch_up_history, evaluate};
+use super::evaluate::evaluate;
 use super::identify::{identify, identify_as_follower};
 use super::import::CacheUse;
 use super::observe::{Mode, ask_ceph, observe};
@@ -21,7 +21,6 @@ pub(super) fn follow(
     show: Show<'_>,
 ) -> Result<Completion, CommandError> {
     identify_as_follower(context, &mut locked.state)?;
-    catch_up_history(context, &mut locked.state);
     if !replica::unshared_alerts(&locked.state).is_empty() {
         send_own_all_clears(context, &mut locked, begin)?;
     }

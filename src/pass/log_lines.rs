@@ -1,3 +1,5 @@
+//! What a pass logs about its findings and mails.
+
 use crate::logging::Log;
 use crate::mail::Notification;
 use crate::monitor::Category;

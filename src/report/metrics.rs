@@ -30,7 +30,7 @@ pub struct Counters {
     /// Mails that a mail server accepted.
     pub sent: u64,
     pub failed: u64,
-    /// Mails that an earlier release stopped trying to send. This release never stops trying.
+    /// No pass increases it, because no mail is given up.
     pub dropped: u64,
 }
 

@@ -77,9 +77,9 @@ impl Timeline<'_> {
         }
         let mails = match entry.mails {
             _ if entry.is_silenced => "none: it was silenced".to_owned(),
-            0 if entry.lacks_mails => "not recorded: an earlier release sent them".to_owned(),
+            0 if entry.lacks_mails => "not recorded: the history began later".to_owned(),
             0 => "none was accepted".to_owned(),
-            number if entry.lacks_mails => format!("{number}, and those of an earlier release"),
+            number if entry.lacks_mails => format!("{number}, and those before the history began"),
             number => format!("{number} accepted"),
         };
         let rows = [

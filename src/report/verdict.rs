@@ -114,7 +114,7 @@ impl Verdict {
         let checks = cluster.checks.iter();
         let blind = checks.filter(|(_, it)| it.state == CheckState::Unknown);
         let blind: Vec<String> = blind.map(|(name, _)| format!("{name} unknown")).collect();
-        // Earlier releases record no obstacles, and drop them from the shared state.
+        // A mail that has only just failed is no obstacle yet.
         if !last_pass.complete && obstacles.is_empty() && blind.is_empty() {
             warnings.push("the last run was incomplete, see petanotify status".to_owned());
         }

@@ -21,6 +21,7 @@ pub(crate) use self::known_key::ShownKey;
 use crate::config::{Fingerprint, Relay, TrustPolicy};
 use crate::error::ClientError;
 use crate::safe_fs;
+use crate::stored::is_default;
 
 /// What became of the certificate of a server that may show any, see
 /// [`TrustPolicy::Opportunistic`].
@@ -35,17 +36,15 @@ pub(crate) const VERIFIED_LIST: &str = "verified-servers.json";
 const KEY_LIST: &str = "server-keys.json";
 
 /// Servers are named as in `mail.example.org:587`.
+#[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CertificateHistory {
     /// The servers that have ever shown a valid certificate. Nothing is removed from this list.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     verified: BTreeSet<String>,
     /// The servers whose last certificate was accepted although it is invalid, with its fault.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     unverified: BTreeMap<String, String>,
     /// The servers that have got a password without a valid certificate. Nothing is removed here either.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     keys: BTreeMap<String, KnownKey>,
     /// Set if the state can't be read, so that any server may be in `verified`.
     #[serde(skip)]

@@ -18,7 +18,8 @@ use anyhow::{Context, anyhow};
 use fs2::FileExt;
 use rustix::fs::{Access, access, statvfs};
 
-use super::{Clock, State, VERSION, parse_with, serialize};
+use super::format::parse_beside;
+use super::{Clock, State, VERSION, serialize};
 use crate::safe_fs::{self, folder_of, replace_atomically, set_aside, with_suffix};
 
 pub(crate) const LOCK_TIMEOUT: Duration = Duration::from_secs(10);
@@ -191,7 +192,11 @@ impl StateStore {
                 continue;
             }
             let error = match self.read_from(path) {
-                Ok(state) => {
+                Ok(mut state) => {
+                    let dropped = state.dropped.drain(..);
+                    found
+                        .problems
+                        .extend(dropped.map(|it| format!("{}: {it}", path.display())));
                     if *path == backup {
                         let path = path.display();
                         let problem = format!("going on from the backup {path}, one step older");
@@ -226,20 +231,11 @@ impl StateStore {
     }
 
     fn read_from(&self, path: &Path) -> io::Result<State> {
-        let state = parse_with(&safe_fs::read(path)?, || self.sent_by_0_1());
+        let state = parse_beside(
+            &safe_fs::read(path)?,
+            &[&self.regular_file, &self.fallback_file],
+        );
         state.map_err(|unusable| io::Error::new(io::ErrorKind::InvalidData, unusable.to_string()))
-    }
-
-    /// Returns the ids of the mails that petanotify 0.1 sent after it last saved its state. It kept
-    /// them in two files: one for the state file and its backup, and one for the fallback file.
-    fn sent_by_0_1(&self) -> Vec<u8> {
-        let lists =
-            [&self.regular_file, &self.fallback_file].map(|file| with_suffix(file, ".sent"));
-        // A crash may have cut off the end of the first list. Put a line break after it, so that
-        // its last line does not run into the second list.
-        lists
-            .map(|list| safe_fs::read(&list).unwrap_or_default())
-            .join(&b'\n')
     }
 
     /// Applies the changes that commands have saved since `state` was last read or written.
@@ -530,28 +526,5 @@ mod tests {
         });
         // A busy disk may delay any single save.
         assert!(saves.filter(|it| *it >= CHANGE_LOCK_TIMEOUT).count() <= 1);
-    }
-
-    /// petanotify 0.1 kept lists of sent mails beside its state files. A mail in any of these lists
-    /// must disappear from the queue, so that it is not sent twice.
-    #[test]
-    fn mail_sent_by_0_1_counts_as_sent_in_either_file() {
-        let recorded = include_bytes!("../../tests/fixtures/state/0.1/lab/state.json");
-        let sent = "petanotify sent 2\n45102a162689 01234567";
-        for serves in ["state.json", "state.json.bak"] {
-            for list in ["state.json", "second"] {
-                let folder = tempfile::tempdir().unwrap();
-                let path = |name: &str| folder.path().join(name);
-                fs::write(path("state.json"), "torn").unwrap();
-                fs::write(path(serves), recorded).unwrap();
-                let store = StateStore::new(path("state.json"), Some(path("second")));
-                assert_eq!(store.read(NOW).unwrap().state.queue.len(), 1);
-                fs::write(path(&format!("{list}.sent")), sent).unwrap();
-                assert!(
-                    store.read(NOW).unwrap().state.queue.is_empty(),
-                    "{serves}, {list}"
-                );
-            }
-        }
     }
 }

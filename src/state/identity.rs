@@ -1,5 +1,6 @@
 //! Which cluster a state is about, so that the alerts of two clusters are never mixed.
 
+use crate::stored::is_default;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -15,26 +16,22 @@ const ONE_PASS: Duration = Duration::from_secs(90);
 const MIN_PATIENCE: Duration = Duration::from_secs(180);
 const MAX_PATIENCE: Duration = Duration::from_secs(2 * 24 * 3600);
 
+#[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Identity {
     /// The id that Ceph gives a cluster when it is installed.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) fsid: Option<String>,
     /// The fsids and configurations of passes between two passes about this cluster. Their clusters
     /// exist beside this one.
-    #[serde(rename = "former", skip_serializing_if = "Vec::is_empty")]
     others: Vec<String>,
     /// The configuration with which this node watches the cluster; empty if it has no file. It is
     /// not shared.
-    #[serde(skip_serializing_if = "Option::is_none")]
     config_file: Option<String>,
     /// Set if this node's last pass was [`ClusterMatch::Doubtful`]. It is not shared.
-    #[serde(skip_serializing_if = "Option::is_none")]
     doubt: Option<Doubt>,
     /// The seconds between the two passes about this cluster that last showed that one of the
     /// `others` exists. It is not shared.
-    #[serde(skip_serializing_if = "Option::is_none")]
     turn_seconds: Option<u64>,
 }
 

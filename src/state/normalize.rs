@@ -2,11 +2,7 @@
 //! of the clock can break them.
 
 use super::State;
-use crate::address::StoredAddress;
-use crate::config::Destination;
 use crate::notify::log::recipient_key;
-use crate::notify::open_alerts::OpenAlerts;
-use crate::stored::is_default;
 
 impl State {
     /// Makes the state sound, so that saving and loading leave it as it is. A second call changes
@@ -16,8 +12,8 @@ impl State {
     /// and before saving.
     pub fn normalize(&mut self) {
         let mut has_incident_changed = false;
-        for (topic, topic_state) in &mut self.cluster.topics {
-            has_incident_changed |= topic_state.normalize(*topic);
+        for topic_state in self.cluster.topics.values_mut() {
+            has_incident_changed |= topic_state.normalize();
         }
         if has_incident_changed {
             self.cluster.reassess();
@@ -27,17 +23,13 @@ impl State {
             // Otherwise, its recipient would count as told of what the mail is not about.
             let topic = mail.topic();
             if let Some(sent) = &mut mail.unconfirmed {
-                sent.listed.restrict_to(topic);
+                sent.said.listed.restrict_to(topic);
             }
         }
         for last_notified in self.notified.values_mut() {
             last_notified.trim_mails();
         }
         self.clamp_revisions();
-        self.inherit_open_alerts();
-        for silence in &mut self.cluster.silences {
-            silence.set_key();
-        }
         self.restore_planned_silences();
     }
 
@@ -57,7 +49,7 @@ impl State {
             clamp(&mut problem.shown_gone);
         }
         for last_notified in self.notified.values_mut() {
-            clamp(&mut last_notified.revision);
+            clamp(&mut last_notified.said.revision);
             clamp(&mut last_notified.updated);
             if let Some(dropped) = &mut last_notified.dropped {
                 clamp(&mut dropped.revision);
@@ -65,22 +57,7 @@ impl State {
         }
         let mails = self.queue.0.iter_mut();
         for sent in mails.filter_map(|mail| mail.unconfirmed.as_mut()) {
-            clamp(&mut sent.revision);
-        }
-    }
-
-    /// Records which alerts an earlier release has opened through webhooks.
-    fn inherit_open_alerts(&mut self) {
-        for (to, topic, last_notified) in self.notified.iter_mut() {
-            let topic_state = self.cluster.topic(topic);
-            if let Some(incident) =
-                topic_state.and_then(|topic_state| topic_state.incident.as_ref())
-                && last_notified.has_open_alert()
-                && is_default(&last_notified.open_alerts)
-                && StoredAddress::parse(to).is_some_and(|to| Destination::from(to).is_webhook())
-            {
-                last_notified.open_alerts = OpenAlerts::inherited(last_notified, topic, incident);
-            }
+            clamp(&mut sent.said.revision);
         }
     }
 }

@@ -107,7 +107,7 @@ mod tests {
     use crate::state::{parse, serialize};
 
     #[test]
-    fn plan_outlasts_changes_of_leader_also_to_an_earlier_release() {
+    fn plan_outlasts_changes_of_leader_and_a_broken_shared_state() {
         let begin: Timestamp = "2026-11-28T02:00:00Z".parse().unwrap();
         let silence = Silence::new(
             &[],
@@ -126,7 +126,7 @@ mod tests {
         let share = |state: &State| parse(&serialize(&shared_part(state)).unwrap()).unwrap();
         let mut second = State::default();
         adopt(&mut second, share(&first));
-        // Release 1.4 writes the state back without the plans.
+        // A broken state is read as an empty one.
         adopt(&mut second, State::default());
         second.begin_planned_silences(
             &[],

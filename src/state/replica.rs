@@ -44,23 +44,18 @@ pub struct Replica {
     pub is_ahead: bool,
     /// When Consul last answered this node and had a quorum, that is, most of its servers were
     /// running.
-    #[serde(rename = "met")]
     pub last_quorum: Option<Timestamp>,
     /// The number of seconds between the last two passes in which Consul had a quorum.
-    #[serde(rename = "pace")]
     pub interval: u64,
     /// The number of consecutive passes in which the state could not be shared.
-    #[serde(rename = "alone")]
     pub unshared_passes: u32,
     /// The number of consecutive passes in which the leader's `beat` did not change. After
     /// `MAX_STALE_BEATS` such passes, the leader counts as dead.
-    #[serde(rename = "still")]
     pub stale_beats: u32,
     /// The leader's `beat` in the last pass.
     pub beat: u64,
     /// The number of consecutive passes in which this node, as the leader, could neither check the
     /// cluster nor send mail.
-    #[serde(rename = "useless")]
     pub failed_passes: u32,
     /// When this node last gave up the lead, because it could neither check the cluster nor send
     /// mail.

@@ -63,7 +63,7 @@ mod tests {
     fn names_are_in_the_order_in_which_people_count() {
         let sorted = [
             "", "7", "07", "10", "a", "a1b2", "a1b10", "a2", "a10b9", "node", "node-1", "node1",
-            "node1x", "node01", "node2", "node10", "node10.a", "node0100", "nodes", "osd.9",
+            "node01", "node1x", "node2", "node10", "node10.a", "node0100", "nodes", "osd.9",
             "osd.10",
         ];
         for (place, one) in sorted.iter().enumerate() {

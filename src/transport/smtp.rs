@@ -105,7 +105,7 @@ impl Session {
         deadline: Instant,
         work: impl Fn(&mut Connection) -> Result<T, SmtpError>,
     ) -> Result<T, SmtpError> {
-        let mut notified: Option<SmtpError> = None;
+        let mut clearest: Option<SmtpError> = None;
         loop {
             self.connection.take_if(|connection| connection.is_over);
             let kept = self.connection.as_ref();
@@ -118,8 +118,8 @@ impl Session {
                 let is_about_our_name = failure.is_about_ehlo_name();
                 let goes_on =
                     self.transports.discard_failed_option(&failure) && Instant::now() < deadline;
-                let failure = match notified {
-                    Some(notified) if !failure.is_more_informative_than(&notified) => notified,
+                let failure = match clearest {
+                    Some(clearest) if !failure.is_more_informative_than(&clearest) => clearest,
                     _ => failure,
                 };
                 if !goes_on {
@@ -131,7 +131,7 @@ impl Session {
                     }
                     return Err(failure);
                 }
-                notified = Some(failure);
+                clearest = Some(failure);
             }
             // Close this connection before opening the next one, because some servers allow only
             // one at a time.

@@ -105,7 +105,7 @@ impl Affected {
     fn add_entity(&mut self, entity: &Entity) {
         match entity {
             Entity::Node(node) | Entity::ConsulAgent(node) => self.hosts.add([&*node.0]),
-            Entity::Contact(_) => self
+            Entity::Contact(_) | Entity::OwnFault(_) => self
                 .hosts
                 .add(entity.service_node().iter().map(|it| &*it.0)),
             Entity::Osd(id) => self.osds.extend([*id]),
@@ -139,7 +139,7 @@ impl Affected {
                     .add(missing.iter().filter_map(|(it, _)| it.host.as_deref()));
             }
             Entity::Disk(_) => {
-                self.osds.extend(finding.osds_on_disk());
+                self.osds.extend(&finding.disk_osds);
                 self.hosts.add(finding.hosts_of_disk());
             }
             _ if entity.is_of_osds_that_never_started() => {
@@ -218,14 +218,14 @@ impl Affected {
             && assessment.can_see(HarmKind::Pools)
             && !assessment.are_pools_blocked()
         {
-            let told = found.told.alarm.objects.get(HarmKind::Pools);
+            let told = found.told.said.alarm.objects.get(HarmKind::Pools);
             self.pools.add(told.into_iter().flat_map(Objects::names));
         }
     }
 
     /// An event, such as a crash, is deleted from the state when it expires.
     fn add_forgotten_problems(&mut self, check: Category, found: Comparison<'_>) {
-        for (entity, _) in found.told.listed.iter() {
+        for (entity, _) in found.told.said.listed.iter() {
             if entity.category() == check && found.cluster.problem(entity).is_none() {
                 self.add_entity(entity);
             }

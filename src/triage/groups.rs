@@ -593,13 +593,12 @@ pub(crate) fn is_included(entity: &Entity, entities: &[ProblemRef<'_>]) -> bool 
         Entity::Health(code) => codes::worse_than(&code.0)
             .iter()
             .any(|worse| is_there(Entity::Health((*worse).into()))),
-        Entity::Contact(name) => match OwnFault::from_name(&name.0) {
-            Some(OwnFault::Secret { server }) => {
-                is_there(OwnFault::SecretInLastWeek { server }.into())
-            }
-            _ => false,
-        },
-        Entity::Storage
+        Entity::OwnFault(OwnFault::Secret(server)) => {
+            is_there(Entity::OwnFault(OwnFault::SecretInLastWeek(server.clone())))
+        }
+        Entity::Contact(_)
+        | Entity::OwnFault(_)
+        | Entity::Storage
         | Entity::Class(_)
         | Entity::Full
         | Entity::Quota(_)

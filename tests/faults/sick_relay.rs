@@ -220,9 +220,9 @@ fn carry_out(case: &Case, seconds: u64) -> String {
         Left::Some
     };
     assert_eq!(left, case.left, "{waiting:#?}");
-    let kept = &cluster.state()["cluster"]["topics"]["osds"]["problems"];
+    let kept = &cluster.state()["cluster"]["topics"]["outage"]["problems"];
     assert!(
-        kept["osd.0"].is_object(),
+        kept.as_array().unwrap().iter().any(|it| it[0]["osd"] == 0),
         "the checks do not depend on mail"
     );
 

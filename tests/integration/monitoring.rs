@@ -570,7 +570,7 @@ fn log_lines_end_in_machine_readable_fields() {
         relay::fault_reply("451 later; check=no attempt=9"),
     );
     let failed = cluster.check();
-    let id = &cluster.state()["cluster"]["topics"]["osds"]["incident"]["id"];
+    let id = &cluster.run(&["status", "--json"]).json()["incidents"][0]["id"];
     let incident = id.as_str().unwrap().replace("osds-", "outage-");
     let details = format!("; check=osds incident={incident}");
     let ends = |run: &Run, words: &str, ending: &str| {

@@ -2,8 +2,8 @@
 
 mod clusters;
 mod file;
+mod fixtures;
 mod hostile_files;
-mod release_1_12;
 mod schema;
 mod selection;
 pub(crate) mod sharing;

@@ -512,7 +512,10 @@ impl Cluster {
             }
             // A node learns the seconds between its passes. Without this, it would depend on the
             // speed of the machine whether the node takes the pause for missed passes.
-            if let Some(pace) = value.get_mut("pace").filter(|it| it.as_u64() < Some(60)) {
+            if let Some(pace) = value
+                .get_mut("interval")
+                .filter(|it| it.as_u64() < Some(60))
+            {
                 *pace = 0.into();
             }
         });

@@ -139,7 +139,7 @@ fn copies_agree_on_who_has_heard() {
     done.record_delivery("bob", &found.news_for("bob"), &everybody);
     let mut later = found.clone();
     observe(&mut later, &only(Pending, 8));
-    // Releases up to 1.4 drop the log.
+    // A node has begun with an empty state.
     let dropped = DamageLog::default();
     for (one, other, expected) in [
         (&found, &before, [1, 1]),

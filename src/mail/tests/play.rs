@@ -509,7 +509,7 @@ impl Play {
             is_on.then(|| {
                 play.unseen
                     .get(&check)
-                    .map_or(Ok(seen), |why| Err(CheckError::from_legacy(why)))
+                    .map_or(Ok(seen), |why| Err(error_of(why)))
             })
         }
         let (up, down) = self
@@ -706,4 +706,19 @@ pub(crate) fn sender(language: Language) -> SenderSettings {
         html: false,
         catalog: Arc::clone(catalog.unwrap()),
     }
+}
+
+/// The stories give only the message of an error.
+fn error_of(message: &str) -> CheckError {
+    use crate::facts::{CheckErrorKind, NO_KEYS, NO_MANAGER, NO_MONITOR};
+    let lost_keys = (message.strip_prefix(NO_KEYS)).and_then(|it| it.split_once(" any more"));
+    let kind = match lost_keys {
+        Some((prefix, _)) => CheckErrorKind::LostKeys(prefix.trim().to_owned()),
+        None if message.contains(NO_MONITOR) => CheckErrorKind::NoMonitor,
+        None if message.contains(NO_MANAGER) => CheckErrorKind::NoManager,
+        None if message.contains("hears of no OSD") => CheckErrorKind::DeafManager,
+        None if message.contains("no OSD is up") => CheckErrorKind::NoOsdUp,
+        None => CheckErrorKind::Other,
+    };
+    CheckError::new(kind, message)
 }

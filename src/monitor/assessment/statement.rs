@@ -340,7 +340,7 @@ impl Clients {
                 zone,
                 is_confirmed,
             } => is_confirmed.then(|| HarmKind::Gateways {
-                kind: kind.as_in_stored_harm(),
+                kind: *kind,
                 zone: zone.as_ref().map(|it| short_hash(it.id.as_bytes())),
             })?,
             Self::NoMonitor { is_confirmed, .. } => is_confirmed.then_some(HarmKind::NoMonitor)?,

@@ -18,40 +18,31 @@ const MAX_NAMED: usize = 10;
 /// If blocked data waits for more OSDs than this, none is named.
 const MAX_AWAITED: usize = 100;
 
+#[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PoolMargins {
     /// Of the pools with data of clients, the one that survives the fewest further failures. `None`
     /// if all have all their copies, or if counting could mislead.
-    #[serde(skip_serializing_if = "is_default")]
     pub worst: Option<PoolMargin>,
     /// The pools whose clients wait.
-    #[serde(skip_serializing_if = "is_default")]
     pub blocked: PoolList,
     /// A blocked pool that has all its data, but fewer copies than its `min_size`.
-    #[serde(skip_serializing_if = "is_default")]
     pub below_min_size: Option<PoolMargin>,
-    #[serde(skip_serializing_if = "is_default")]
     pub blocked_groups: u64,
     /// The number of blocked groups, if all of them are in Ceph's own pools.
-    #[serde(skip_serializing_if = "is_default")]
     pub own_blocked_groups: u64,
     /// The pools of which no manager knows, and whose clients may wait, going by the OSDs that are
     /// down.
-    #[serde(skip_serializing_if = "is_default")]
     pub in_doubt: PoolList,
     /// Groups of which the manager knows nothing, in pools that may have lost every copy.
-    #[serde(skip_serializing_if = "is_default")]
     pub unreported_groups: u64,
     /// Stale groups of which no acting OSD is up. `None` if Ceph has not listed its groups.
-    #[serde(skip_serializing_if = "is_default")]
     pub orphaned_groups: Option<u64>,
     /// The OSDs that the blocked data waits for. Empty if they are too many to be named.
-    #[serde(skip_serializing_if = "is_default")]
     pub awaited: Vec<OsdId>,
     /// Set if the data waits for some of `awaited`, but perhaps not for all. Ceph drops an OSD that
     /// is down from the lists of its placement groups.
-    #[serde(skip_serializing_if = "is_default")]
     pub is_awaited_vague: bool,
 }
 

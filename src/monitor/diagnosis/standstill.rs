@@ -79,7 +79,7 @@ struct Look<'a> {
 
 impl RecoveryWatch {
     /// Returns a watch that knows no group yet.
-    pub(crate) fn between(moved: Timestamp, answered: Timestamp) -> Self {
+    fn between(moved: Timestamp, answered: Timestamp) -> Self {
         RecoveryWatch {
             asked: answered,
             answered,

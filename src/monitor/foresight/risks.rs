@@ -80,8 +80,7 @@ pub enum Danger {
         percent: u32,
         place: String,
     },
-    /// A disk counts damage. This is never stored, because release 1.4 would drop all stored risks
-    /// and acceptances if it met an unknown danger.
+    /// A disk counts damage. This is not stored, because the log of damage has it.
     #[serde(skip)]
     Damaged {
         place: String,
@@ -153,10 +152,6 @@ impl Danger {
             Danger::OsdRoom(_) | Danger::HostRoom(_) => CheckName::Capacity,
             Danger::Worn { .. } | Danger::Damaged { .. } => CheckName::Health,
         }
-    }
-
-    pub(crate) fn is_known_to_1_9(&self) -> bool {
-        !matches!(self, Danger::Noout { .. })
     }
 
     /// Returns whether the remedy changes the OSD map.

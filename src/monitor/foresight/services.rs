@@ -305,7 +305,7 @@ fn gateways_by_zone(
     for zone in zones {
         let zone_name = zone.name.as_ref().map(|it| it.0.as_str());
         let subject = GatewaySubject::format(kind, zone_name.or(are_several.then_some("")));
-        // Release 1.4 stored no zones. Gateways that it has missed are no sign of a further
+        // Missing gateways whose zone was never seen are no sign of a further
         // zone, so no machine is needed for them.
         let is_only_missed = are_several && zone.id.is_none() && zone.running.is_empty();
         let mut member = |gateway: &Gateway, is_up: bool| {

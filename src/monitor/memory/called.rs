@@ -17,7 +17,6 @@ use crate::facts::{
 };
 use crate::monitor::age;
 use crate::monitor::codes::details::FailedDaemon;
-use crate::monitor::effect::Effect;
 use crate::monitor::harm::Urgency;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::finding::Finding;
@@ -40,6 +39,7 @@ pub struct CalledServices {
     also_in_service_map: BTreeSet<Gateway>,
 }
 
+#[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct CalledService {
@@ -53,12 +53,9 @@ pub(crate) struct CalledService {
     is_explained: bool,
     /// Set once it has been unreachable for longer than a reboot while its hosts ran. Any reply
     /// clears it.
-    #[serde(skip_serializing_if = "is_default")]
     is_behind_firewall: bool,
     /// Set if cephadm has last said that no keepalived of its ingress runs. Any reply clears it.
-    #[serde(skip_serializing_if = "is_default")]
     pub lacks_keepalived: bool,
-    #[serde(skip_serializing_if = "is_default")]
     pub spec: ServiceSpec,
 }
 
@@ -95,7 +92,7 @@ pub(crate) struct MissingDaemon {
     /// The rules count from here. While the service answers, it begins anew if its host returns or is
     /// being patched.
     since: Timestamp,
-    /// The first `since`, if that has begun anew. Only for mails. A pass of 1.10 drops it.
+    /// The first `since`, if that has begun anew. Only for mails.
     #[serde(default, skip_serializing_if = "is_default")]
     first_missed: Option<Timestamp>,
 }
@@ -590,11 +587,8 @@ impl CalledServices {
         };
         let services = self.leading_problems();
         let number: usize = services.map(|(_, it)| it.count_faults(now)).sum();
-        let summary = GatewayCount::Silent(protocol.gateway_kind(), number as u64).to_string();
-        Some(Finding {
-            urgency: Some(urgency),
-            ..Finding::error(summary, Effect::Daemon)
-        })
+        let count = GatewayCount::Silent(protocol.gateway_kind(), number as u64);
+        Some(Finding::of_gateways(count, urgency))
     }
 
     /// Returns all stored times, so that they can be shifted when the clock jumps.

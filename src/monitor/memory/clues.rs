@@ -19,25 +19,19 @@ use crate::stored::is_default;
 /// The state keeps at most this many entries of each list. No mail names more.
 const MAX_ENTRIES: usize = 100;
 
+#[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Clues {
-    #[serde(skip_serializing_if = "is_default")]
     pub stranded: Stranded,
     /// The monitors whose machines were silenced when all monitors stopped answering.
-    #[serde(skip_serializing_if = "is_default")]
     pub silenced_monitors: BTreeSet<Name>,
-    #[serde(skip_serializing_if = "is_default")]
     pub read_errors: BTreeSet<ReadError>,
-    #[serde(skip_serializing_if = "is_default")]
     pub(crate) suspect: Option<CommonSuspect>,
     /// Set if several symptoms name OSDs, but have no OSD or host in common.
-    #[serde(skip_serializing_if = "is_default")]
     pub(crate) are_symptoms_scattered: bool,
     /// Set once the suspect has had some OSDs down and others up. A host that loses all at once may be off.
-    #[serde(skip_serializing_if = "is_default")]
     pub(crate) has_suspect_faltered: bool,
-    #[serde(skip_serializing_if = "is_default")]
     pub(crate) lack_of_room: Option<LackOfRoom>,
 }
 

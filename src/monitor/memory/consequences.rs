@@ -1,7 +1,5 @@
 //! The particulars behind an [`Impact`](super::impact::Impact): which clients are restricted and
 //! how, and which data is in danger.
-//!
-//! Earlier releases parse the enums of `Impact`, so finer distinctions are stored apart.
 
 use std::collections::BTreeSet;
 
@@ -13,69 +11,50 @@ use crate::monitor::diagnosis::room::Shortage;
 use crate::monitor::effect::{Outlook, Restriction};
 use crate::stored::is_default;
 
+#[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Consequences {
-    #[serde(skip_serializing_if = "is_default")]
     pub restrictions: BTreeSet<Restriction>,
-    #[serde(skip_serializing_if = "is_default")]
     pub do_requests_hang: bool,
     /// Set if a file system has only just become degraded, as it does while another metadata server
     /// takes over.
-    #[serde(skip_serializing_if = "is_default")]
     pub may_be_takeover: bool,
     /// Placement groups without a usable copy on an OSD that is up.
-    #[serde(skip_serializing_if = "is_default")]
     pub stranded_groups: u64,
     /// Set if groups are stale or unknown beside OSDs that are down, and Ceph has not listed the
     /// groups. Only that list shows whether they have a copy left.
-    #[serde(skip_serializing_if = "is_default")]
     pub may_be_stranded: bool,
     /// Objects that Ceph knows of, but finds on no OSD that is up.
-    #[serde(skip_serializing_if = "is_default")]
     pub unfound_objects: u64,
     /// Damaged placement groups that `ceph pg repair` could not mend.
-    #[serde(skip_serializing_if = "is_default")]
     pub unrepaired_groups: u64,
     /// Placement groups whose data Ceph is moving. That can slow clients down.
-    #[serde(skip_serializing_if = "is_default")]
     pub moving_groups: u64,
     /// `None` if no copy is missing, or if nothing is known about their restoring.
-    #[serde(skip_serializing_if = "is_default")]
     pub placement: Option<Placement>,
     /// Set if the OSDs that are left may be too full for the missing copies.
-    #[serde(skip_serializing_if = "is_default")]
     pub may_lack_room: bool,
     /// Set if they are.
-    #[serde(skip_serializing_if = "is_default")]
     pub shortage: Option<Shortage>,
-    #[serde(skip_serializing_if = "is_default")]
     pub pools: PoolMargins,
     /// Set if only a pool of Ceph itself is blocked, which no client uses.
-    #[serde(skip_serializing_if = "is_default")]
     pub is_only_own_pool_blocked: bool,
     /// Set if clients would count as harmed but for a health check that is muted or ignored.
-    #[serde(skip_serializing_if = "is_default")]
     pub is_harm_muted: bool,
     /// Set if that health check is in `checks.health.ignore`.
-    #[serde(skip_serializing_if = "is_default")]
     pub is_harm_only_ignored: bool,
     /// Set if placement groups are in a state that usually passes within seconds.
-    #[serde(skip_serializing_if = "is_default")]
     pub are_groups_paused: bool,
     /// Set if no placement group serves clients. Unlike [`Restriction::Everything`], this includes
     /// groups that are peering, and only changes words.
-    #[serde(skip_serializing_if = "is_default")]
     pub are_all_groups_idle: bool,
     /// Also set if the manager has heard nothing of the other groups. It only changes words.
-    #[serde(skip_serializing_if = "is_default")]
     pub may_all_groups_be_idle: bool,
     /// Set if groups are remapped, or an OSD was marked out too recently for the figures to show that.
     /// An OSD that is out may then still hold data.
-    #[serde(skip_serializing_if = "is_default")]
     pub may_data_move: bool,
     /// The most likely time until all copies are restored. Half or double is as possible.
-    #[serde(skip_serializing_if = "is_default")]
     pub repair_seconds: Option<u64>,
 }
 

@@ -24,6 +24,7 @@ const MANY_CRASHES: u64 = 10;
 /// `ceph health detail` lists only this many crashes.
 const MAX_LISTED: u64 = 30;
 
+#[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CrashCount {
@@ -33,21 +34,15 @@ pub struct CrashCount {
     /// Since when Ceph has counted more.
     pub unreported_since: Option<Timestamp>,
     /// The OSDs whose disk error a mail has reported, until their reports are archived.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) disk_errors: BTreeSet<OsdId>,
     /// The daemons that Ceph has last listed, and the number of their crashes.
-    #[serde(skip_serializing_if = "is_default")]
     listed: (BTreeSet<String>, u64),
     /// The daemons whose crashes a mail has reported or quoted, until the pause ends.
-    #[serde(skip_serializing_if = "is_default")]
     reported_daemons: BTreeSet<String>,
     /// Each listed crash of an OSD.
-    #[serde(skip_serializing_if = "is_default")]
     pub(crate) of_osds: Vec<(OsdId, Timestamp)>,
     /// How many of the reported crashes are of OSDs that are down.
-    #[serde(skip_serializing_if = "is_default")]
     of_down_osds: u64,
-    #[serde(skip_serializing_if = "is_default")]
     pub(crate) replacements: Replacements,
 }
 

@@ -30,6 +30,7 @@ pub(crate) const SAMPLE_SIZE: usize = 2;
 /// The count of an OSD of which a new manager has not heard yet.
 const NEVER_REPORTED: u64 = 0;
 
+#[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct OsdReports {
@@ -37,12 +38,9 @@ pub struct OsdReports {
     /// The monitors' clock in the last pass. It is the same on each node, and never jumps ahead.
     quorum_age: Option<Duration>,
     /// How long all OSDs have been watched; `None` while the sample is enough.
-    #[serde(skip_serializing_if = "is_default")]
     suspicion: Option<Duration>,
     /// How long the counter of no living OSD has moved.
-    #[serde(skip_serializing_if = "is_default")]
     unheard_for: Duration,
-    #[serde(skip_serializing_if = "is_default")]
     pub(crate) ports: OsdPorts,
 }
 

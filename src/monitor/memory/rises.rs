@@ -44,23 +44,18 @@ pub(crate) struct Activity {
     pub data_bytes: Option<u64>,
 }
 
+#[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Rises {
-    #[serde(skip_serializing_if = "is_default")]
     sampled: Option<Timestamp>,
     /// Set if a pass since the last sample has found a placement group that was not clean.
-    #[serde(skip_serializing_if = "is_default")]
     has_data_moved: bool,
     /// Of the last sample.
-    #[serde(skip_serializing_if = "is_default")]
     data_bytes: Option<u64>,
-    #[serde(skip_serializing_if = "is_default")]
     pools: BTreeMap<Name, Gauge>,
-    #[serde(skip_serializing_if = "is_default")]
     quotas: BTreeMap<Name, Gauge>,
     /// What the last pass has found, also where that is no problem.
-    #[serde(skip_serializing_if = "is_default")]
     pub fillings: BTreeMap<Name, Filling>,
 }
 

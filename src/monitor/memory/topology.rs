@@ -13,6 +13,7 @@ use crate::monitor::problems::silence::OsdRange;
 use crate::stored::is_default;
 use crate::text::{MachineIndex, is_same_machine, list_first, sanitize_name, without_device_class};
 
+#[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Topology {
@@ -20,30 +21,23 @@ pub struct Topology {
     /// The CRUSH hosts. Empty while no node and no OSD is down.
     pub hosts: BTreeMap<Name, KnownHost>,
     /// The names of the CRUSH hosts, even while `hosts` is empty.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub host_names: BTreeSet<Name>,
     /// All monitors. The list is updated only while none is down, because Ceph's quorum lacks
     /// monitors that are down. By default, a monitor has the name of its machine.
     pub monitors: BTreeSet<Name>,
     /// Monitors that are missing in Ceph's quorum, and since when.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub monitors_down: BTreeMap<Name, Timestamp>,
     /// OSDs that have been up at least once. OSDs that existed in petanotify's first pass count as
     /// well.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub osds: Vec<OsdRange>,
     /// Ids that were created, but that Ceph's map shows to have never been up.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub never_started: BTreeSet<OsdId>,
     /// The host of each monitor, manager and metadata server, by names such as `mds.a`. Ceph stops
     /// listing a manager or metadata server that has failed.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub daemons: BTreeMap<Name, KnownDaemon>,
     /// The metadata servers that Ceph has last listed as active, without `mds.` in their names.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub active_metadata_servers: BTreeSet<Name>,
     /// The hosts of the OSDs that the details of health checks name.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub named_osds: Vec<(OsdId, Name)>,
 }
 

@@ -25,7 +25,7 @@ pub struct UnplacedPools {
     /// For each pool, whether a pass has seen an object in it. After a restart, the manager shows a
     /// pool without OSDs as empty, so one that is in doubt at the very first pass counts as used.
     has_held_data: Option<BTreeMap<String, bool>>,
-    /// The id behind each name. The other fields go by name, because release 1.6 reads them.
+    /// The id behind each name. A renamed pool keeps what is known of it.
     #[serde(skip_serializing_if = "is_default")]
     ids: BTreeMap<String, i64>,
     #[serde(skip_serializing_if = "is_default")]

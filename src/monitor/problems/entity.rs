@@ -1,49 +1,18 @@
-//! Everything that can have a problem, such as an OSD, and the names under which the state stores
-//! it.
+//! Everything that can have a problem, such as an OSD.
 
-use std::cmp::Ordering;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+pub use super::name::Name;
 use crate::config::CheckName;
 use crate::facts::{GatewayKind, OsdId, ServiceProtocol};
 use crate::monitor::codes::{OSD_NEVER_STARTED, RECENT_CRASH};
 use crate::monitor::problems::own_fault::OwnFault;
 use crate::monitor::{Category, Topic};
-use crate::text::natural_cmp;
 
-/// The name of a node, a host or a health check, such as `node5` or `PG_DAMAGED`. Numbers are
-/// sorted by their value, so `node2` comes before `node10`.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(transparent)]
-pub struct Name(pub String);
-
-impl Ord for Name {
-    fn cmp(&self, other: &Self) -> Ordering {
-        natural_cmp(&self.0, &other.0)
-    }
-}
-
-impl PartialOrd for Name {
-    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
-        Some(self.cmp(other))
-    }
-}
-
-impl fmt::Display for Name {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(&crate::text::sanitize_name(&self.0))
-    }
-}
-
-impl<T: Into<String>> From<T> for Name {
-    fn from(name: T) -> Self {
-        Name(name.into())
-    }
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Entity {
     Storage,
     /// A device class, such as `ssd`, is too full. Used only if there are several classes.
@@ -83,9 +52,9 @@ pub enum Entity {
     IscsiPaths,
     /// Fencing is off: PetaSAN does not power off nodes that have lost their paths.
     Fencing,
-    /// A mail server, webhook or recipient accepts no alerts, the OAuth client secret for a mail
-    /// server expires soon, or systemd cannot start petanotify's service on a node.
+    /// A mail server, webhook or recipient accepts no alerts.
     Contact(Name),
+    OwnFault(OwnFault),
 }
 
 /// Patterns for the entities of a category. A match uses them for the categories that it is not
@@ -113,6 +82,7 @@ macro_rules! any_of {
             | Entity::IscsiPaths
             | Entity::Fencing
             | Entity::Contact(_)
+            | Entity::OwnFault(_)
     };
 }
 pub(crate) use any_of;
@@ -157,7 +127,7 @@ impl Entity {
             Entity::Disk(_) => Nature::RareCondition,
             Entity::Job(_) | Entity::Crashes => Nature::Event,
             Entity::Check(_) => Nature::Blindness,
-            Entity::Contact(_) => Nature::Delivery,
+            Entity::Contact(_) | Entity::OwnFault(_) => Nature::Delivery,
         }
     }
 
@@ -174,38 +144,8 @@ impl Entity {
         self.nature() == Nature::Delivery
     }
 
-    /// Returns whether release 1.1 can read the problems of this entity. All others are stored
-    /// where it skips them.
-    pub(crate) fn is_known_to_1_1(&self) -> bool {
-        match self {
-            Entity::Storage
-            | Entity::Class(_)
-            | Entity::Full
-            | Entity::BackfillFull
-            | Entity::NearlyFull
-            | Entity::Pool(_)
-            | Entity::Node(_)
-            | Entity::Osd(_)
-            | Entity::Health(_)
-            | Entity::Disk(_)
-            | Entity::Job(_)
-            | Entity::Check(_)
-            | Entity::ConsulLeader
-            | Entity::ConsulAgent(_) => true,
-            Entity::Quota(_)
-            | Entity::Filling(_)
-            | Entity::Gateways(_)
-            | Entity::Crashes
-            | Entity::ConsulWrites
-            | Entity::IscsiDisk(_)
-            | Entity::IscsiPaths
-            | Entity::Fencing
-            | Entity::Contact(_) => false,
-        }
-    }
-
-    /// Returns the [`Category`] to which this thing belongs, and the two halves of its key in the
-    /// state. For example, the pool `rbd` has the key `pool rbd`, and the halves are `pool ` and
+    /// Returns the [`Category`] to which this thing belongs, and the two halves of its key.
+    /// For example, the pool `rbd` has the key `pool rbd`, and the halves are `pool ` and
     /// `rbd`.
     fn key_parts(&self) -> (Category, &'static str, &str) {
         match self {
@@ -233,6 +173,7 @@ impl Entity {
             Entity::IscsiPaths => (Category::Other, "iSCSI paths", ""),
             Entity::Fencing => (Category::Other, "fencing", ""),
             Entity::Contact(name) => (Category::Other, "contact ", &name.0),
+            Entity::OwnFault(_) => (Category::Other, "contact ", ""),
         }
     }
 
@@ -244,25 +185,18 @@ impl Entity {
         self.category().topic()
     }
 
-    fn own_fault(&self) -> Option<OwnFault<'_>> {
-        match self {
-            Entity::Contact(name) => OwnFault::from_name(&name.0),
-            _ => None,
-        }
-    }
-
     pub(crate) fn is_client_secret(&self) -> bool {
         matches!(
-            self.own_fault(),
-            Some(OwnFault::Secret { .. } | OwnFault::SecretInLastWeek { .. })
+            self,
+            Entity::OwnFault(OwnFault::Secret(_) | OwnFault::SecretInLastWeek(_))
         )
     }
 
     /// Returns the node if this is petanotify's own service.
     pub(crate) fn service_node(&self) -> Option<Name> {
-        match self.own_fault()? {
-            OwnFault::Service { node } => Some(node.into()),
-            OwnFault::Secret { .. } | OwnFault::SecretInLastWeek { .. } => None,
+        match self {
+            Entity::OwnFault(OwnFault::Service(node)) => Some(node.clone()),
+            _ => None,
         }
     }
 
@@ -280,58 +214,15 @@ impl Entity {
         }
     }
 
-    /// Returns the key under which the state stores this thing. Things in different [`Category`]s
-    /// may have the same key.
+    /// Returns its name in the JSON output. Message-IDs depend on it, too. Things in different
+    /// [`Category`]s may have the same key.
     pub fn key(&self) -> Name {
         let (_, kind, name) = self.key_parts();
         match self {
             Entity::Osd(id) => id.to_string().into(),
+            Entity::OwnFault(fault) => format!("{kind}{fault}").into(),
             _ => format!("{kind}{name}").into(),
         }
-    }
-
-    /// The inverse of [`Entity::key`]. Returns `None` if the key is unknown.
-    pub(crate) fn from_key(category: Category, key: &str) -> Option<Entity> {
-        if category == Category::Osds {
-            return OsdId::from_name(key).map(Entity::Osd);
-        }
-        let unnamed = [
-            Entity::Storage,
-            Entity::Full,
-            Entity::BackfillFull,
-            Entity::NearlyFull,
-            Entity::ConsulLeader,
-            Entity::ConsulWrites,
-            Entity::IscsiPaths,
-            Entity::Fencing,
-            Entity::Crashes,
-        ];
-        // Keep nodes and health checks at the end. They accept any key, so the search must try all
-        // others first.
-        let named: [fn(Name) -> Entity; 11] = [
-            Entity::Class,
-            Entity::Pool,
-            Entity::Quota,
-            Entity::Filling,
-            Entity::Disk,
-            Entity::Job,
-            Entity::ConsulAgent,
-            Entity::IscsiDisk,
-            Entity::Contact,
-            Entity::Node,
-            Entity::Health,
-        ];
-        let named = named.into_iter().filter_map(|new| {
-            let (_, kind, _) = new(Name::default()).key_parts();
-            Some(new(key.strip_prefix(kind)?.into()))
-        });
-        let checks = CheckName::ALL.map(Entity::Check);
-        unnamed
-            .into_iter()
-            .chain(checks)
-            .chain(GatewayKind::all().map(Entity::Gateways))
-            .chain(named)
-            .find(|entity| entity.category() == category && entity.key().0 == key)
     }
 
     /// Returns whether this is an event, such as a failed replication job. An event happens at one
@@ -397,23 +288,16 @@ impl Entity {
     }
 }
 
-impl From<OwnFault<'_>> for Entity {
-    fn from(fault: OwnFault<'_>) -> Self {
-        Entity::Contact(fault.to_string().into())
-    }
-}
-
 /// What an [`Entity::Contact`] stands for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ContactKind {
     Recipient,
-    /// A mail server, a webhook, the fallback command or petanotify's own service.
+    /// A mail server, a webhook or the fallback command.
     Channel,
 }
 
 impl ContactKind {
-    /// The state, which released versions share, stores only the name of a contact. A recipient's
-    /// name is an address, and a channel's name never has an `@`.
+    /// A recipient's name is an address, and a channel's name never has an `@`.
     pub(crate) fn from_name(name: &str) -> ContactKind {
         if name.contains('@') {
             ContactKind::Recipient
@@ -427,52 +311,8 @@ impl fmt::Display for Entity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Entity::Contact(name) => name.fmt(f),
+            Entity::OwnFault(fault) => Name(fault.to_string()).fmt(f),
             entity => entity.key().fmt(f),
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::iter::successors;
-
-    use super::*;
-
-    /// Returns the next kind of thing, so that the test can try all of them. If you add a kind to
-    /// [`Entity`], the `match` does not compile until you add it here.
-    fn next(entity: &Entity) -> Option<Entity> {
-        Some(match entity {
-            Entity::Storage => Entity::Class("ssd".into()),
-            Entity::Class(_) => Entity::Full,
-            Entity::Full => Entity::BackfillFull,
-            Entity::BackfillFull => Entity::NearlyFull,
-            Entity::NearlyFull => Entity::Pool("rbd".into()),
-            Entity::Pool(_) => Entity::Quota("rbd".into()),
-            Entity::Quota(_) => Entity::Filling("rbd".into()),
-            Entity::Filling(_) => Entity::Node("node1".into()),
-            Entity::Node(_) => Entity::Osd(OsdId(7)),
-            Entity::Osd(_) => Entity::Health("PG_DAMAGED".into()),
-            Entity::Health(_) => Entity::Disk("SEAGATE_ST1_Z1".into()),
-            Entity::Disk(_) => Entity::Job("0001 at 12:00".into()),
-            Entity::Job(_) => Entity::Gateways(GatewayKind::RgwNfs),
-            Entity::Gateways(_) => Entity::Crashes,
-            Entity::Crashes => Entity::Check(CheckName::Osds),
-            Entity::Check(_) => Entity::ConsulLeader,
-            Entity::ConsulLeader => Entity::ConsulWrites,
-            Entity::ConsulWrites => Entity::ConsulAgent("node1".into()),
-            Entity::ConsulAgent(_) => Entity::IscsiDisk("00001".into()),
-            Entity::IscsiDisk(_) => Entity::IscsiPaths,
-            Entity::IscsiPaths => Entity::Fencing,
-            Entity::Fencing => Entity::Contact("ops@example.org".into()),
-            Entity::Contact(_) => return None,
-        })
-    }
-
-    #[test]
-    fn entities_round_trip_through_their_names() {
-        for entity in successors(Some(Entity::Storage), next) {
-            let read = Entity::from_key(entity.category(), &entity.key().0);
-            assert_eq!(read, Some(entity));
         }
     }
 }

@@ -11,40 +11,30 @@ use serde::{Deserialize, Serialize};
 use crate::facts::{Disk, DiskRole, OsdId, Stop};
 use crate::stored::is_default;
 
+#[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct OsdCause {
-    #[serde(skip_serializing_if = "is_default")]
     pub stop: Option<Stop>,
     /// Only a report proves a crash. A missing one proves nothing.
-    #[serde(skip_serializing_if = "is_default")]
     pub crashed_at: Option<Timestamp>,
     /// What failed in the crash, unless that was a disk.
-    #[serde(skip_serializing_if = "is_default")]
     pub crash_error: Option<String>,
     /// How many reports of this OSD have `crash_error`, if there are several.
-    #[serde(skip_serializing_if = "is_default")]
     pub equal_crashes: Option<usize>,
     /// The disk whose I/O error caused the crash.
-    #[serde(skip_serializing_if = "is_default")]
     pub disk_error: Option<DiskRole>,
     /// The OSD's disks at its last start; `None` until Ceph has answered.
-    #[serde(skip_serializing_if = "is_default")]
     pub disks: Option<Vec<Disk>>,
     /// A disk that several OSDs use. All of them are down, while others on the host are up.
-    #[serde(skip_serializing_if = "is_default")]
     pub shared_disk: Option<Disk>,
     /// All OSDs on `shared_disk`.
-    #[serde(skip_serializing_if = "is_default")]
     pub shared_by: Vec<OsdId>,
     /// The epoch of the OSD's last start. It shows a start that no pass has seen.
-    #[serde(skip_serializing_if = "is_default")]
     pub up_from: Option<u64>,
     /// Set while the OSD sends no reports, although Ceph shows it as up.
-    #[serde(skip_serializing_if = "is_default")]
     pub is_unresponsive: bool,
     /// Set if the OSD was already out in the first pass that saw it down, and still is.
-    #[serde(skip_serializing_if = "is_default")]
     pub was_out_before: bool,
 }
 

@@ -28,9 +28,6 @@ pub struct Silence {
     pub id: u32,
     /// Identifies this silence permanently. Its `id` may change if two silences begin at once, and
     /// its times may change if the clock is set.
-    ///
-    /// 0 if an earlier release wrote the silence, see [`Silence::set_key`].
-    #[serde(default)]
     pub key: u64,
     pub scope: SilenceScope,
     pub since: Timestamp,
@@ -65,8 +62,7 @@ impl From<&Silence> for Holder {
     }
 }
 
-/// Leaves out the planned silences, with which earlier releases would hide harm to clients. The
-/// history has them.
+/// Leaves out the planned silences, because the history has them.
 pub(crate) fn serialize_unplanned<S: Serializer>(
     silences: &[Silence],
     serializer: S,
@@ -266,13 +262,10 @@ impl Silence {
         silence
     }
 
-    /// Computes the key if an earlier release wrote none. All nodes compute the same key, because
-    /// they share the state.
+    /// All nodes compute the same key for the same silence.
     pub(crate) fn set_key(&mut self) {
-        if self.key == 0 {
-            let origin = format!("{} {} {}", self.id, self.scope, self.since);
-            self.key = short_hash(origin.as_bytes());
-        }
+        let origin = format!("{} {} {}", self.id, self.scope, self.since);
+        self.key = short_hash(origin.as_bytes());
     }
 
     /// Returns what it covers, such as `node3 with its OSDs`.

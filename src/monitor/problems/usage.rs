@@ -251,8 +251,6 @@ mod tests {
                 osds_up,
                 mgr_available,
             })
-            // A node of an earlier release must read the same kind from the message.
-            .inspect_err(|it| assert_eq!(*it, CheckError::from_legacy(it.message())))
             .map_err(String::from)
         };
         assert_eq!(check(1, 4, true), Ok(()));

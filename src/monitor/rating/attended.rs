@@ -12,7 +12,6 @@ use crate::monitor::assessment::{Assessment, Reason};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::Effect;
 use crate::monitor::harm::{HarmKind, Harms, Witness};
-use crate::monitor::memory::acknowledged::AcknowledgedHarms;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::incident::Ack;
 use crate::monitor::problems::problem::{Bearing, Problem};
@@ -20,10 +19,7 @@ use crate::monitor::timing::LONG_STANDING;
 
 impl Cluster {
     pub(crate) fn acknowledged_harms(&self) -> Harms {
-        self.acknowledged
-            .as_ref()
-            .map(AcknowledgedHarms::harms)
-            .unwrap_or_default()
+        self.acknowledged.harms()
     }
 
     fn problems_of<'a>(
@@ -94,10 +90,7 @@ impl Cluster {
                 .map(Problem::last_onset)
                 .max();
             (further.is_none() || reason.is_urgent())
-                && self
-                    .acknowledged
-                    .iter()
-                    .any(|it| it.has_covered(kind, further))
+                && self.acknowledged.has_covered(kind, further)
         };
         // Requests for blocked data hang at once. A hang that begins much later has another cause.
         let is_late_hang = |it: &Problem| {
@@ -114,8 +107,7 @@ impl Cluster {
                 false
             }
             Some(kind) if reason.is_urgent() && self.witness() == Witness::Manager => {
-                reason.is_among(acknowledged)
-                    && !self.acknowledged.iter().any(|it| it.is_outgrown(kind))
+                reason.is_among(acknowledged) && !self.acknowledged.is_outgrown(kind)
             }
             // The pass is blind, or the harm can wait.
             Some(kind) => is_as_it_was(kind),

@@ -200,8 +200,6 @@ impl Cluster {
         evidence: &Evidence,
         now: Timestamp,
     ) {
-        let before = self.recovery.take();
-        self.recovery = before.or_else(|| self.repair?.stored_standstill());
         if questions.recovered {
             let (watch, fell) = (self.recovery.take(), self.repair.map_or(now, |it| it.fell));
             self.recovery = Some(RecoveryWatch::next(watch, evidence, fell, now));
@@ -209,10 +207,7 @@ impl Cluster {
     }
 
     pub(in crate::monitor) fn repair_standstill(&self) -> Option<Timestamp> {
-        match &self.recovery {
-            Some(watch) => watch.standstill(),
-            None => self.repair?.stored_standstill()?.standstill(),
-        }
+        self.recovery.as_ref()?.standstill()
     }
 
     /// Keeps what was last seen of clients while Ceph cannot tell.

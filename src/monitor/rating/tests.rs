@@ -71,7 +71,7 @@ impl Night {
             // A node that loads the state must say what the pass has said.
             let cluster = &self.0.state.cluster;
             let mut loaded: Cluster = serde_json::from_value(serde_json::json!(cluster)).unwrap();
-            loaded.assess_after_load();
+            loaded.reassess();
             assert_eq!(loaded.assessment(), cluster.assessment());
         }
         mails

@@ -110,5 +110,5 @@ pub(super) const MAILS_FAILED: Metric = counter(
 );
 pub(super) const MAILS_DROPPED: Metric = counter(
     "petanotify_mails_dropped_total",
-    "Mails that an earlier release stopped retrying; this release never stops.",
+    "Never rises, because no mail is given up.",
 );

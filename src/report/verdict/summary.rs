@@ -1,4 +1,4 @@
-//! The words of a verdict. Its file stores them as one text, which other releases read too.
+//! The words of a verdict. Its file stores them as one text.
 
 use std::fmt;
 

@@ -1,7 +1,7 @@
 //! Converts version 1 of the state file, which petanotify 1.0 wrote.
 //!
 //! That version stored a revision for each recipient, and assumed that they knew all changes up to
-//! this revision. The current version stores the problems that the recipient's last mail listed.
+//! this revision. Version 6 stores the problems that the recipient's last mail listed.
 
 use std::collections::BTreeMap;
 

@@ -4,11 +4,14 @@
 //! each problem and incident, rather than what each recipient knew.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::path::Path;
 
 use jiff::Timestamp;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
+use super::json::{items, text, time};
+use crate::safe_fs::{self, with_suffix};
 use crate::text::short_hash;
 
 const WARNING: &str = "warning";
@@ -33,10 +36,18 @@ struct Document {
     lineage: Value,
 }
 
-/// `sent` contains the ids of the mails that petanotify 0.1 sent after it saved this state.
-pub(super) fn upgrade(document: Value, sent: &[u8]) -> serde_json::Result<Value> {
+/// Returns the ids of the mails that 0.1 sent after it last saved its state. It kept them beside
+/// each of the state's `files`.
+fn sent_mails(files: &[&Path]) -> Vec<u8> {
+    let read = |file: &&Path| safe_fs::read(&with_suffix(file, ".sent")).unwrap_or_default();
+    // A crash may have cut off the end of a list, which must not run into the next.
+    files.iter().map(read).collect::<Vec<_>>().join(&b'\n')
+}
+
+pub(super) fn upgrade(document: Value, files: &[&Path]) -> serde_json::Result<Value> {
     let document: Document = serde_json::from_value(document)?;
-    let sent = String::from_utf8_lossy(sent);
+    let sent = sent_mails(files);
+    let sent = String::from_utf8_lossy(&sent);
     let sent_by_others = document.told.iter().map(String::as_str);
     let sent: HashSet<&str> = sent.split_whitespace().chain(sent_by_others).collect();
     let queue: Vec<Value> = document
@@ -102,18 +113,6 @@ fn convert_cluster(memory: &Value, looked: &Value, topics: &Map<String, Value>) 
         fields.retain(|_, value| !value.is_null());
     }
     cluster
-}
-
-fn text(value: &Value) -> &str {
-    value.as_str().unwrap_or_default()
-}
-
-fn time(value: &Value) -> Option<Timestamp> {
-    text(value).parse().ok()
-}
-
-fn items(list: &Value) -> impl Iterator<Item = &Value> {
-    list.as_array().into_iter().flatten()
 }
 
 fn hash(text: &str) -> String {

@@ -45,8 +45,8 @@ fn sound_state_stays_as_it_is() {
 fn times_that_the_clock_correction_makes_equal_are_kept_once() {
     let future = json!(["4052-01-01T00:00:00Z", "4053-01-01T00:00:00Z"]);
     let mut state = edited(&told(), |document| {
-        document["cluster"]["topics"]["osds"]["unrest"]["times"] = future.clone();
-        document["told"]["ops@example.org"]["osds"]["mails"] = future;
+        document["cluster"]["topics"]["outage"]["begun"] = future.clone();
+        document["notified"]["ops@example.org"]["outage"]["mails"] = future;
     });
     let wall = at("02:41");
     state.correct_clock_jump(Clock { wall, uptime_ms: 0 });
@@ -73,10 +73,10 @@ fn acknowledgement_of_a_check_without_problems_is_dropped_at_once() {
 fn revision_of_an_unconfirmed_mail_hides_no_later_problem() {
     let play = Play::small().down("osd.1").pass("02:14").in_flight();
     let state = edited(&play.state, |document| {
-        document["queue"][0]["unconfirmed"]["revision"] = json!(u64::MAX);
+        document["queue"][0]["unconfirmed"]["said"]["revision"] = json!(u64::MAX);
     });
     let sent = state.queue.0[0].unconfirmed.as_ref().unwrap();
-    assert_eq!(sent.revision, state.cluster.revision);
+    assert_eq!(sent.said.revision, state.cluster.revision);
 }
 
 #[test]
@@ -84,23 +84,12 @@ fn unconfirmed_mail_lists_no_problem_of_another_topic() {
     let play = Play::small().down("osd.1").pass("02:14").in_flight();
     let listed = |state: &State| {
         let sent = state.queue.0[0].unconfirmed.as_ref().unwrap();
-        sent.listed.iter().count()
+        sent.said.listed.iter().count()
     };
     let state = edited(&play.state, |document| {
-        document["queue"][0]["topic"] = json!("capacity");
+        document["queue"][0]["category"] = json!("capacity");
     });
     assert_eq!([&play.state, &state].map(listed), [1, 0]);
-}
-
-#[test]
-fn incident_keeps_the_id_that_it_was_loaded_with() {
-    // The part with the earlier id claims to have begun later.
-    let state = edited(&told(), |document| {
-        let part = &mut document["cluster"]["topics"]["osds"]["incident"];
-        part["id"] = json!("osds-19990101T000000Z");
-        part["began"] = json!(at("02:30"));
-    });
-    assert_sound(&state);
 }
 
 #[test]

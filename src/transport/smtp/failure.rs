@@ -224,34 +224,30 @@ impl SmtpError {
     }
 
     pub(super) fn to_outcome(&self, relay: &Relay) -> DeliveryOutcome {
-        let mut notified = self.to_client_error(relay);
+        let mut cause = self.to_client_error(relay);
         match self.cause {
             // Only this mail is refused, because it is too large (RFC 1870, section 6.1).
-            SmtpFault::Reply(552) if self.stage == Stage::Mail => {
-                DeliveryOutcome::Refused(notified)
-            }
+            SmtpFault::Reply(552) if self.stage == Stage::Mail => DeliveryOutcome::Refused(cause),
             // The server accepts no mail at all: it closes the connection (421), or requires a
             // login or TLS (530, RFC 4954, section 6; RFC 3207, section 4).
             SmtpFault::Reply(421 | 530) if self.stage <= Stage::Mail => {
-                DeliveryOutcome::TransportDown(notified)
+                DeliveryOutcome::TransportDown(cause)
             }
             // After RCPT, 530 may be about this recipient only: hMailServer requires a login only
             // for recipients outside its own domains.
             SmtpFault::Reply(..500 | 530) if self.stage >= Stage::Mail => {
-                DeliveryOutcome::Deferred(notified)
+                DeliveryOutcome::Deferred(cause)
             }
-            SmtpFault::Reply(_) if self.stage > Stage::Mail => DeliveryOutcome::Refused(notified),
-            SmtpFault::Reply(_) => DeliveryOutcome::TransportDown(notified),
+            SmtpFault::Reply(_) if self.stage > Stage::Mail => DeliveryOutcome::Refused(cause),
+            SmtpFault::Reply(_) => DeliveryOutcome::TransportDown(cause),
             _ if self.stage == Stage::EndOfData => {
-                notified.message += "; it may have been accepted all the same, whatever is sent again has the same Message-ID";
-                DeliveryOutcome::Unconfirmed(notified)
+                cause.message += "; it may have been accepted all the same, whatever is sent again has the same Message-ID";
+                DeliveryOutcome::Unconfirmed(cause)
             }
             // The server closed the connection, perhaps only because of this mail. So the other
             // mails are still sent.
-            _ if self.stage > Stage::Mail && self.is_hang_up() => {
-                DeliveryOutcome::Deferred(notified)
-            }
-            _ => DeliveryOutcome::TransportDown(notified),
+            _ if self.stage > Stage::Mail && self.is_hang_up() => DeliveryOutcome::Deferred(cause),
+            _ => DeliveryOutcome::TransportDown(cause),
         }
     }
 

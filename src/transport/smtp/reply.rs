@@ -1,3 +1,5 @@
+//! Reads the replies of a mail server.
+
 /// A reply of the mail server, such as `250 OK` (RFC 5321, section 4.2).
 #[derive(Debug)]
 pub(super) struct Reply {

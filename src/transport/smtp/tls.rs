@@ -226,7 +226,7 @@ impl CertificateVerifier {
     }
 
     /// Checks the signature with which the server proves that it owns the certificate `shown`.
-    /// `evaluated` is the result of rustls for this signature.
+    /// `verdict` is the result of rustls for this signature.
     ///
     /// rustls can't read certificates that are older than X.509 version 3, and so rejects their
     /// signatures. If `ca_file` contains such a certificate, this function checks the signature

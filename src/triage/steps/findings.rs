@@ -12,7 +12,6 @@ use crate::monitor::codes::details::Names;
 use crate::monitor::codes::{self, CodeStep, leading_number, subjects};
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::finding::Finding;
-use crate::monitor::problems::own_fault::OwnFault;
 use crate::triage::action::{Action, Consent, FaultyDisks, Step};
 use crate::triage::groups::CauseGroup;
 use crate::triage::services::hosts_to_power_on;
@@ -66,15 +65,13 @@ pub(super) fn add_steps(
             None => daemons::add_steps_for_gateways(context, *kind, steps),
         },
         (Entity::Disk(_), _) => {
-            let osds = finding.osds_on_disk();
+            let osds = finding.disk_osds.clone();
             let command = Command::ok_to_stop(&osds);
             steps.push(Action::ReplaceFailingDisk(osds).quoting(command));
         }
         (Entity::Job(_), _) => steps.push(Action::RerunReplicationJob),
-        (Entity::Contact(name), _) => {
-            if let Some(OwnFault::Secret { .. } | OwnFault::SecretInLastWeek { .. }) =
-                OwnFault::from_name(&name.0)
-            {
+        (Entity::Contact(_) | Entity::OwnFault(_), _) => {
+            if fault.entity.is_client_secret() {
                 steps.push(Action::RenewClientSecret);
             }
             steps.push(check_configuration(context));

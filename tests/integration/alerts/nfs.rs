@@ -434,13 +434,6 @@ fn server_in_the_service_map_counts_once() {
 }
 
 #[test]
-fn state_names_no_kind_of_gateway_that_release_1_9_lacks() {
-    let state = with_dead_homes().cluster.state();
-    assert!(state["cluster"]["nfs"].is_object());
-    assert_eq!(state.to_string().matches("\"nfs\"").count(), 1, "{state}");
-}
-
-#[test]
 fn nothing_is_asked_without_cephadm_or_its_pool_or_if_gateways_are_ignored() {
     let asked = |site: &Site| std::mem::take(&mut site.ceph.0.lock().unwrap().nfs_asked);
     assert_eq!(asked(&Site::set_up(|it| it.has_cephadm = true)), 0);

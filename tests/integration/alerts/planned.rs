@@ -58,8 +58,6 @@ fn what_is_still_wrong_at_the_end_is_reported_with_the_silence_that_held_it() {
     cluster.advance_time(SignedDuration::from_hours(24));
     cluster.ceph.osds(osds(&[4]));
     assert_eq!(cluster.run_minutes(3), [""; 0]);
-    // Release 1.4 would take it for a silence of everything.
-    assert_eq!(cluster.state()["cluster"]["silences"], json!([]));
     cluster.advance_time(SignedDuration::from_hours(2));
     let mail = cluster.only_mail_within(2);
     assert!(

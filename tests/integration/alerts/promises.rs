@@ -5,7 +5,6 @@ use serde_json::{Value, json};
 
 use crate::support::ceph::{Status, status_with};
 use crate::support::cluster::Cluster;
-use crate::support::in_process::end_to_end;
 use crate::support::lab::{lab_for_story, osds, status};
 
 /// Something that stops clients: Ceph's code and summary, and what "Clients" says of it.
@@ -293,27 +292,6 @@ fn problem_that_is_critical_every_other_minute_is_one_mail() {
         subjects.extend(cluster.run_minutes(1));
     }
     assert_eq!(subjects.len(), 1, "{subjects:?}");
-}
-
-/// A leader with release 1.4 drops what it does not know.
-#[test]
-fn harm_that_an_earlier_release_reported_is_not_repeated_and_hides_no_other() {
-    let cluster = healthy();
-    suffer(&cluster, &[OFFLINE], false);
-    assert_eq!(cluster.run_minutes(3).len(), 1);
-    let drop_harms = || {
-        cluster.change_state(|value| _ = value.as_object_mut().and_then(|it| it.remove("harms")));
-    };
-    drop_harms();
-    assert_eq!(cluster.run_minutes(2), [""; 0]);
-    drop_harms();
-    suffer(&cluster, &[OFFLINE, HANG], false);
-    assert_eq!(cluster.run_minutes(3).len(), 1);
-}
-
-#[test]
-fn harm_that_an_earlier_release_reported_is_not_repeated_and_hides_no_other_end_to_end() {
-    end_to_end(harm_that_an_earlier_release_reported_is_not_repeated_and_hides_no_other);
 }
 
 /// Promise 2.

@@ -112,17 +112,6 @@ fn forgotten_flag_hides_nothing() {
 }
 
 #[test]
-fn flag_that_an_earlier_release_has_seen_hides_nothing() {
-    let site = flagged();
-    site.cluster.change_state(|value| {
-        if let Some(fields) = value.as_object_mut() {
-            fields.remove("flagged_since");
-        }
-    });
-    assert_says(&site.play(1, stop(&[2])), &["osd.2"], &[]);
-}
-
-#[test]
 fn flag_of_maintenance_mode_leaves_the_time_to_its_own_setting() {
     let mut site = flagged();
     site.cluster.set("notify.maintenance_mode", "\"5m\"");

@@ -862,7 +862,7 @@ fn failed_last_pass_is_a_failure_with_its_message() {
     cluster.install(&cluster.ceph.bin().join("journalctl"), journal);
     let words = "of Mon 2026-11-23 08:01:07 UTC, exit status 78: cannot use petanotify.toml";
     let again = ["  systemctl start petanotify.service"];
-    Found::by(&cluster).only_failure("service", "last pass", words, &again);
+    Found::by(&cluster).only_failure("service", "last run", words, &again);
 }
 
 #[test]

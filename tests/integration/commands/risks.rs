@@ -424,11 +424,6 @@ fn noout_is_a_risk_after_a_day_unless_an_osd_is_down() {
         "{text}"
     );
     assert_eq!(after_hours(&cluster, 25), [""; 0]);
-    let stored = &cluster.state()["history"]["risks"];
-    assert!(
-        stored["known"].is_null() && stored["further"]["noout"].is_object(),
-        "{stored}"
-    );
 
     ceph.stop_osd(OsdId(0), FailureCause::Silence);
     set_flags(&cluster, &ceph);

@@ -572,7 +572,9 @@ fn format_slack_holds_for_a_path_that_resembles_a_service() {
 
 #[test]
 fn receiver_that_resembles_a_service_gets_each_alert_once() {
-    for path in LOOKALIKES {
+    // Without `chat_id` or `user`, these two are errors in the settings.
+    let is_complete = |path: &&str| !["/bot/sendMessage", "/1/messages.json"].contains(path);
+    for path in LOOKALIKES.into_iter().filter(is_complete) {
         let server = Server::start((200, "<html>thanks</html>"));
         let cluster = cluster_with(&format!("http://{}{path}", server.address), "");
         cluster.pass(0);

@@ -124,7 +124,7 @@ fn one_answer_of_another_cluster_changes_nothing() {
     let dry_run = cluster.run(&["check", "--dry-run"]);
     assert!(dry_run.stdout.contains("osd.4"), "{}", dry_run.stdout);
     assert_eq!(cluster.subjects(), [""; 0]);
-    for part in ["cluster", "told", "queue", "history", "last_pass"] {
+    for part in ["cluster", "notified", "queue", "history", "last_pass"] {
         assert_eq!(cluster.state()[part], before[part], "{part}");
     }
     answer_as(&cluster, "ours", &[1]);
@@ -236,7 +236,6 @@ fn nodes_share_again_after_a_trial_has_taken_the_state() {
     assert_eq!(all.iter().flat_map(separate_states).count(), 0);
 }
 
-/// Release 1.3 has left such states beside the regular one.
 #[test]
 fn separate_state_of_the_same_cluster_is_merged() {
     let mut cluster = Cluster::new();

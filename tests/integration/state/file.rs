@@ -151,7 +151,7 @@ fn broken_state_is_restored_from_the_backup() {
 fn manual_edit_takes_effect() {
     let cluster = told();
     let mut state = cluster.state();
-    state["told"] = serde_json::json!({});
+    state["notified"] = serde_json::json!({});
     fs::write(cluster.state_file(), state.to_string()).unwrap();
     assert_eq!(cluster.pass(0).len(), 1, "nobody knows any more");
     cluster.check().exits(0).is_silent();

@@ -1,7 +1,6 @@
 //! Reads the stored form of the state from the source, and finds its members in a document.
 //!
-//! A tracing `Deserializer` would not do: `flatten` and `deserialize_or_default` hide their types
-//! from it.
+//! A tracing `Deserializer` would not do: `flatten` hides its type from it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -16,27 +15,19 @@ use syn::{
     Token, Type, UseTree,
 };
 
-/// The types that `state::serialize` joins into one document.
-const ROOTS: [&str; 2] = ["crate::state::State", "crate::notify::log::StoredLog"];
+/// The lists beside it in the document hold only types that it has, too.
+const ROOT: &str = "crate::state::State";
 
 /// What each module of a `#[serde(with)]` writes in place of the field's type.
-const WRITTEN_WITH: [(&str, &str); 5] = [
-    (
-        "stored",
-        "BTreeMap<crate::monitor::Category, stored::Stored<
-            crate::monitor::problems::problem::Problem,
-            crate::monitor::problems::problem::Problem,
-        >>",
-    ),
-    ("stored::by_key", "u64"),
-    ("stored_detail", "stored_detail::Stored<ProblemDetail>"),
-    ("stored_effect", "stored_effect::Stored"),
-    ("stored_risks", "stored_risks::Stored"),
+const WRITTEN_WITH: [(&str, &str); 3] = [
+    ("As::<Seq<(Same, Same)>>", "Vec<(Entity, Problem)>"),
+    ("address::stored", "String"),
+    ("crate::address::stored", "String"),
 ];
 
 /// Types without members: those of other crates, and those that implement `Serialize` by hand.
 const SCALARS: &str = "bool u8 u16 u32 u64 usize i32 i64 f32 f64 str String
-    Duration IpAddr SocketAddr SignedDuration Timestamp StoredAddress";
+    Duration IpAddr SocketAddr SignedDuration Timestamp";
 
 /// The options of serde that [`Reader`] follows, or that do not change where a value is stored.
 const KNOWN_OPTIONS: &str = "alias default deny_unknown_fields deserialize_with flatten from into
@@ -65,25 +56,23 @@ struct Member {
     shape: Shape,
 }
 
-pub(super) struct Schema(Vec<Shape>);
+pub(super) struct Schema(Shape);
 
 impl Schema {
     pub(super) fn from_source() -> Self {
         let mut reader = Reader::default();
         let scope = Scope::of("crate");
-        let read = |root| reader.shape(&scope, &syn::parse_str(root).unwrap());
-        Schema(ROOTS.map(read).into())
+        Schema(reader.shape(&scope, &syn::parse_str(ROOT).unwrap()))
     }
 
     /// Returns the paths of all fields and variants.
     pub(super) fn members(&self) -> BTreeSet<&str> {
-        self.0.iter().flat_map(Shape::members).collect()
+        self.0.members().into_iter().collect()
     }
 
     /// Returns the paths of the variants in a document, and of its fields that are not empty.
     pub(super) fn members_in(&self, document: &Value) -> BTreeSet<&str> {
-        let found = self.0.iter().flat_map(|root| root.members_in(document));
-        found.collect()
+        self.0.members_in(document).into_iter().collect()
     }
 }
 

@@ -1,19 +1,14 @@
 //! The first passes after an upgrade, with the state files of earlier releases.
 
-use std::collections::BTreeMap;
 use std::fs;
-use std::path::Path;
-use std::process::Command;
 use std::thread;
 use std::time::Duration;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
-use jiff::{SignedDuration, Timestamp};
+use jiff::SignedDuration;
 use serde_json::{Value, json};
 
-use crate::support::cluster::{Cluster, matches_wildcard, require_root};
-use crate::support::consul::Consul;
+use super::fixtures::names_in;
+use crate::support::cluster::{Cluster, matches_wildcard};
 use crate::support::lab::{install_recorded_state, lab, make_healthy, osds, recorded, status};
 use crate::support::relay::{Fault, Mail, Stage};
 
@@ -46,16 +41,16 @@ fn calm(cluster: &Cluster) -> Vec<String> {
 /// See `tests/fixtures/state/README.md`.
 #[test]
 fn state_survives_an_upgrade() {
-    for release in [
-        "0.1/lab", "1.0/lab", "8b840a0", "651488f", "107f675", "86ef457", "c85e152", "9e7d8eb",
-        "b7f278a", "e814143", "fd685e8", "c6a5dbd", "12e3d5d", "4136e79", "ea9c0d5",
-    ] {
+    for release in names_in("")
+        .into_iter()
+        .filter(|it| recorded(it).join("lab").exists())
+    {
         println!("{release}");
         let mut cluster = lab();
         cluster.set("checks.nodes.enabled", "false");
         cluster.ceph.capacity(status(61.0, None));
         cluster.ceph.osds(osds(&[4, 12]));
-        install_recorded_state(&cluster, release);
+        install_recorded_state(&cluster, &format!("{release}/lab"));
         // From 1.3 on, a state knows its cluster.
         let answer: Value = serde_json::from_slice(&status(61.0, None)).unwrap();
         cluster.change_state(|value| {
@@ -109,66 +104,6 @@ fn state_survives_an_upgrade() {
             "ops: storage back to 30 % (below 60 %)",
         ];
         assert_eq!(calm(&cluster), over);
-    }
-}
-
-/// Returns the paths of the values in `old` that `new` lacks or has changed.
-fn lost_values(path: &str, old: &Value, new: &Value) -> Vec<String> {
-    match old {
-        Value::Object(fields) => (fields.iter())
-            .flat_map(|(name, it)| lost_values(&format!("{path}/{name}"), it, &new[name]))
-            .collect(),
-        Value::Array(items) => (items.iter().enumerate())
-            .flat_map(|(place, it)| lost_values(&format!("{path}/{place}"), it, &new[place]))
-            .collect(),
-        _ if old == new => Vec::new(),
-        _ => vec![format!("{path}: {old}, now {new}")],
-    }
-}
-
-/// Puts each list of problems in the place of its key. A key holds only within one file: it is a
-/// hash that changes with the compiler, and with each new kind of problem.
-fn with_lists_in_place(mut state: Value) -> Value {
-    let [lists, joined] = ["lists", "joined_lists"].map(|name| state[name].take());
-    let replace_key = |mail: &mut Value| {
-        // The empty list has the key 0, or none.
-        if let Some(key) = mail.get_mut("listed").filter(|it| **it != 0) {
-            let parts = joined[key.to_string()].as_array().cloned();
-            let parts = parts.unwrap_or_else(|| vec![key.take()]);
-            let list = |part: &Value| lists.get(part.to_string()).unwrap().clone();
-            *key = parts.iter().map(list).collect();
-        }
-    };
-    let recipients = state["told"].as_object_mut().unwrap().values_mut();
-    recipients
-        .flat_map(|it| it.as_object_mut().unwrap().values_mut())
-        .for_each(replace_key);
-    let queue = state["queue"].as_array_mut().unwrap().iter_mut();
-    queue
-        .filter_map(|mail| mail.get_mut("unconfirmed"))
-        .for_each(replace_key);
-    state
-}
-
-/// Loads and saves a state, and returns its [`lost_values`].
-pub(super) fn values_lost_by_saving(stored: &[u8]) -> Vec<String> {
-    let saved = petanotify::state::serialize(&petanotify::state::parse(stored).unwrap()).unwrap();
-    let [mut old, new] =
-        [stored, &saved].map(|it| with_lists_in_place(serde_json::from_slice(it).unwrap()));
-    // Saving always writes the current version.
-    old["version"] = petanotify::state::VERSION.into();
-    lost_values("", &old, &new)
-}
-
-/// Some parts of a state are dropped without an error if they cannot be read.
-#[test]
-fn states_since_release_1_4_open_whole() {
-    for release in [
-        "86ef457", "c85e152", "9e7d8eb", "b7f278a", "e814143", "fd685e8", "c6a5dbd", "12e3d5d",
-        "4136e79", "ea9c0d5",
-    ] {
-        let file = fs::read(recorded(release).join("state.json")).unwrap();
-        assert_eq!(values_lost_by_saving(&file), [""; 0], "{release}");
     }
 }
 
@@ -326,4 +261,16 @@ fn state_of_1_12_is_known_under_the_label_of_version_1() {
     assert_ne!(file, labelled);
     let [one, other] = [file, labelled].map(|it| petanotify::state::parse(it.as_bytes()).unwrap());
     assert_eq!(one, other);
+}
+
+#[test]
+fn follower_of_0_1_keeps_the_problems_that_it_knew() {
+    let cluster = lab();
+    install_recorded_state(&cluster, "0.1/shared");
+    let status = cluster.run(&["status"]);
+    assert!(
+        status.exits(0).stdout.contains("osd.4"),
+        "{}",
+        status.stdout
+    );
 }

@@ -248,9 +248,9 @@ class Scenario(unittest.TestCase):
         return {check["name"]: check["state"] for check in self.dry_run()["checks"]}
 
     def memory(self):
-        """What the state file remembers as wrong, except what could not be checked."""
+        """What the state file remembers as wrong."""
         topics = self.petanotify.state()["cluster"]["topics"]
-        return {name: topic["problems"] for name, topic in topics.items() if name != "blind" and topic["problems"]}
+        return {name: topic["problems"] for name, topic in topics.items() if topic["problems"]}
 
 
 class CephScenarios(Scenario):
@@ -260,7 +260,7 @@ class CephScenarios(Scenario):
         self.check_quiet()
         self.check_states()
         self.assertEqual(self.queue(), [])
-        self.assertEqual(self.petanotify.state()["version"], 6)
+        self.assertEqual(self.petanotify.state()["version"], 7)
 
         status = self.petanotify.run("status", "--json")
         self.assertEqual((status.status, status.stderr, status.json["version"]), (0, "", 1))

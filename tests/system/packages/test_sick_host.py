@@ -279,7 +279,7 @@ class Debian12(SickHost):
         self.expect_mail("service cannot start on", make_pass=self.fail_to_start)
         self.machine.run("rm", TOKEN)
         self.start()
-        self.backdate("well_since", 4)
+        self.backdate("recovering", 4)
         self.expect_mail("service can start again on")
 
     def test_secrets(self):

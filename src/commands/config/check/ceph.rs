@@ -1,3 +1,5 @@
+//! The part of `config check` that asks Ceph.
+
 use std::path::Path;
 use std::time::Duration;
 

@@ -1,3 +1,5 @@
+//! The part of `config check` that asks Consul.
+
 use anyhow::anyhow;
 
 use super::diagnostic::{Diagnostic, Grade, Subject, split_advice};

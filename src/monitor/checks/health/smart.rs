@@ -22,13 +22,11 @@ pub(super) fn failing_disks(disks: &Disks) -> impl Iterator<Item = (Entity, Prob
             };
             let detail = ProblemDetail::Health(Finding {
                 disk: Some(Box::new(found)),
-                disk_osds: Some(
-                    place
-                        .daemons
-                        .iter()
-                        .filter_map(|it| OsdId::from_name(it))
-                        .collect(),
-                ),
+                disk_osds: place
+                    .daemons
+                    .iter()
+                    .filter_map(|it| OsdId::from_name(it))
+                    .collect(),
                 ..Finding::error(summary, Effect::Disk)
             });
             (Entity::Disk(disk.into()), detail)

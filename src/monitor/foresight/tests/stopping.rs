@@ -266,9 +266,9 @@ fn machine_without_a_site_may_be_in_any() {
 #[test]
 fn nfs_server_that_refuses_is_down_even_if_its_ingress_answers() {
     let endpoints = serde_json::json!([
-        {"host": "node2", "address": "127.0.0.2:1"},
-        {"host": "node3", "address": "127.0.0.3:1"},
-        {"address": "127.0.0.9:1"},
+        {"role": {"server": {"host": "node2"}}, "address": "127.0.0.2:1"},
+        {"role": {"server": {"host": "node3"}}, "address": "127.0.0.3:1"},
+        {"role": "ingress", "address": "127.0.0.9:1"},
     ]);
     let replies = [
         ("127.0.0.2:1", CallReply::Silent),

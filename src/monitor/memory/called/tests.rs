@@ -1,7 +1,5 @@
 #![allow(clippy::unwrap_used)]
 
-use serde_json::json;
-
 use super::*;
 
 /// Plays one pass a minute, and returns the service after each.
@@ -81,34 +79,6 @@ fn status_follows_the_replies() {
         let statuses: Vec<CallStatus> = play(passes).iter().map(|it| it.status).collect();
         assert!(statuses.ends_with(expected), "{name}: {statuses:?}");
     }
-}
-
-#[test]
-fn parts_are_stored_as_release_1_10_reads_them() {
-    for (passes, expected) in [
-        ("a+ i+, a- i-", json!(["nfs.homes", "a", "192.0.2.97:2049"])),
-        (
-            "a+ i+, a+ i-",
-            json!(["ingress.nfs.homes", null, "192.0.2.105:2049"]),
-        ),
-        ("a+, none", json!(["nfs.homes", null, null])),
-    ] {
-        let service = play(passes).pop().unwrap();
-        let stored = json!(service);
-        let (daemon, gateway) = (&stored["missing"][0], &service.missing[0].gateway);
-        assert_eq!(
-            json!([gateway.id, gateway.host, daemon["address"]]),
-            expected
-        );
-        assert_eq!(CalledService::deserialize(stored).unwrap(), service);
-    }
-    assert_eq!(
-        json!(play("a+ i+")[0].endpoints),
-        json!([
-            {"host": "a", "address": "192.0.2.97:2049"},
-            {"host": null, "address": "192.0.2.105:2049"},
-        ])
-    );
 }
 
 fn services_after(passes: &str) -> CalledServices {

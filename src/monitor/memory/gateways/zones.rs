@@ -47,7 +47,7 @@ pub(super) fn group<'a>(
     let known: BTreeMap<&str, &GatewayZone> = (expected.iter().chain(running))
         .filter_map(|it| it.zone_id().zip(it.zone.as_ref()))
         .collect();
-    // A missing gateway without a zone shows no further zone: release 1.4 has stored it.
+    // A missing gateway without a zone shows no further zone: it may have gone before it reported one.
     let has_stranger = running.iter().any(|it| it.zone.is_none());
     let are_several = known.len() + usize::from(has_stranger) > 1;
     let complete = |(id, mut zone): (Option<&'a str>, Zone<'a>)| {

@@ -122,22 +122,20 @@ impl EarlierRise {
     }
 }
 
+#[serde_with::apply(_ => #[serde(default, skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Gauge {
+    #[serde_with(skip_apply)]
     pub limit: Limit,
     /// Set if the figures are those on which Ceph enforces a quota.
-    #[serde(default, skip_serializing_if = "is_default")]
     pub is_exact: bool,
+    #[serde_with(skip_apply)]
     pub last: Level,
     /// Of the last steps, oldest first. Zero if the pool has not grown noticeably.
-    #[serde(default, skip_serializing_if = "is_default")]
     speeds: [Change; STEPS],
     /// The steps that are still needed for a speed.
-    #[serde(default, skip_serializing_if = "is_default")]
     missing_steps: usize,
-    #[serde(default, skip_serializing_if = "is_default")]
     rise: Option<Rise>,
-    #[serde(default, skip_serializing_if = "is_default")]
     earlier: Vec<EarlierRise>,
 }
 

@@ -1,0 +1,170 @@
+//! The state as a JSON document, in its file and in Consul.
+//!
+//! The stored form is what serde derives from the model. Any change of it, even a new variant or a
+//! renamed field, raises [`VERSION`] and needs a step in [`migration`].
+
+use std::fmt;
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use serde_path_to_error::Segment;
+
+use super::{State, migration};
+use crate::notify::log::StoredLists;
+
+pub const VERSION: u64 = 7;
+
+/// If one of these fields cannot be read, it is dropped with a message, and the rest of the state
+/// is used. Later passes learn them again, or they are only details or records. Damage to anything
+/// else, such as a problem, a queued mail, a silence or an acknowledgement, makes the state broken,
+/// so that its backup is used.
+const DISPENSABLE: &str = "
+    alarm backstop cause clock_gap clues consequences crashes damage diagnosis earlier entries
+    gateways harm_counts harm_hold holders impact last_seen_harm maintenance maintenance_mode
+    missing_pools mistakes nfs osd_reports recovery repair report rises risks s3_ingresses scope
+    send_reason smart spells suppressed tally unplaced urgency worn_disks";
+
+/// Each dropped field costs another attempt to read the whole state.
+const MAX_DROPPED: usize = 20;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ParseError {
+    Newer(u64),
+    Broken(String),
+}
+
+impl fmt::Display for ParseError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            ParseError::Newer(version) => {
+                write!(f, "a later release has written it, as version {version}")
+            }
+            ParseError::Broken(reason) => f.write_str(reason),
+        }
+    }
+}
+
+impl From<serde_json::Error> for ParseError {
+    fn from(error: serde_json::Error) -> Self {
+        ParseError::Broken(error.to_string())
+    }
+}
+
+pub fn serialize(state: &State) -> serde_json::Result<Vec<u8>> {
+    #[derive(Serialize)]
+    struct Document<'a> {
+        version: u64,
+        #[serde(flatten)]
+        state: &'a State,
+        lists: StoredLists,
+    }
+    let sent = (state.queue.iter()).filter_map(|it| Some(&it.unconfirmed.as_ref()?.said.listed));
+    let told = state.notified.values().map(|it| &it.said.listed);
+    serde_json::to_vec(&Document {
+        version: VERSION,
+        state,
+        lists: StoredLists::of(told.chain(sent)),
+    })
+}
+
+pub fn parse(bytes: &[u8]) -> Result<State, ParseError> {
+    parse_beside(bytes, &[])
+}
+
+/// Like [`parse`], for a state that is kept in these `files`. A migration may need what lies beside
+/// them.
+pub(super) fn parse_beside(bytes: &[u8], files: &[&Path]) -> Result<State, ParseError> {
+    if !bytes.trim_ascii_start().starts_with(b"{") {
+        return Err(ParseError::Broken("it is no JSON object".to_owned()));
+    }
+    match migration::version(bytes)?.unwrap_or(VERSION) {
+        VERSION => match serde_json::from_slice(bytes) {
+            Ok(state) => Ok(complete(state, serde_json::from_slice(bytes)?)),
+            Err(_) => from_value(&mut serde_json::from_slice(bytes)?),
+        },
+        newer @ VERSION.. => Err(ParseError::Newer(newer)),
+        older => {
+            let mut document = migration::upgrade(older, bytes, files)?;
+            let mut state = from_value(&mut document)?;
+            migration::fill_in(&mut state, &document);
+            Ok(state)
+        }
+    }
+}
+
+#[derive(Deserialize)]
+struct Lists {
+    #[serde(default)]
+    lists: StoredLists,
+}
+
+/// Reads a document of the current version, without the [`DISPENSABLE`] fields that are unreadable.
+fn from_value(document: &mut Value) -> Result<State, ParseError> {
+    let mut dropped = Vec::new();
+    loop {
+        let error = match serde_path_to_error::deserialize(&*document) {
+            Ok(state) => {
+                let lists = Lists::deserialize(&*document)?;
+                return Ok(complete(State { dropped, ..state }, lists));
+            }
+            Err(error) => error,
+        };
+        let path: Vec<&Segment> = error.path().iter().collect();
+        match drop_field(document, &path).filter(|_| dropped.len() < MAX_DROPPED) {
+            Some(field) => dropped.push(format!(
+                "{field} is dropped, because it cannot be read: {error}"
+            )),
+            None => return Err(ParseError::Broken(error.to_string())),
+        }
+    }
+}
+
+/// Removes the innermost dispensable field on this path, and returns its name.
+fn drop_field<'a>(document: &mut Value, path: &[&'a Segment]) -> Option<&'a str> {
+    let (depth, field) = path
+        .iter()
+        .enumerate()
+        .rev()
+        .find_map(|(depth, it)| match it {
+            Segment::Map { key } => {
+                (DISPENSABLE.split_whitespace().any(|name| name == key)).then_some((depth, key))
+            }
+            _ => None,
+        })?;
+    remove_below(document, &path[..depth], field).then_some(field)
+}
+
+/// Removes a field of the object at this path. Returns whether it was there.
+fn remove_below(value: &mut Value, path: &[&Segment], field: &str) -> bool {
+    let below: Vec<&mut Value> = match (path.first(), value) {
+        (None, Value::Object(fields)) => return fields.remove(field).is_some(),
+        (Some(Segment::Seq { index }), value) => Vec::from_iter(value.get_mut(index)),
+        (Some(Segment::Map { key } | Segment::Enum { variant: key }), value) => {
+            Vec::from_iter(value.get_mut(key))
+        }
+        // The path does not name a key that is an enum, such as a topic, so it stands for all.
+        (Some(Segment::Unknown), Value::Object(fields)) => fields.values_mut().collect(),
+        _ => Vec::new(),
+    };
+    let removed = below
+        .into_iter()
+        .map(|it| remove_below(it, &path[1..], field));
+    removed.filter(|it| *it).count() > 0
+}
+
+/// Restores what is not stored in its place.
+fn complete(mut state: State, Lists { lists }: Lists) -> State {
+    let sent = (state.queue.0.iter_mut()).filter_map(|it| it.unconfirmed.as_mut());
+    let sent = sent.map(|it| &mut it.said.listed);
+    lists.fill(
+        state
+            .notified
+            .values_mut()
+            .map(|it| &mut it.said.listed)
+            .chain(sent),
+    );
+    state.normalize();
+    state.cluster.reassess();
+    state
+}
