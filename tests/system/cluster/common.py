@@ -54,6 +54,11 @@ class PlainResult(unittest.TestResult):
         if hasattr(test, "report"):
             print(test.report(), flush=True)
 
+    def conclude(self):
+        """Prints the count, and returns an exit status."""
+        print(f"{self.passed} passed, {len(self.failed)} failed")
+        return 1 if self.failed or not self.passed else 0
+
 
 def tests_of(cases, names):
     loader = unittest.TestLoader()
@@ -65,5 +70,4 @@ def run_cases(cases, names):
     """Runs the tests of these classes, or those whose name contains one of `names`. Returns an exit status."""
     result = PlainResult()
     tests_of(cases, names).run(result)
-    print(f"{result.passed} passed, {len(result.failed)} failed")
-    return 1 if result.failed or not result.passed else 0
+    return result.conclude()

@@ -25,8 +25,6 @@ class Ledger:
         self._chapters = [time.monotonic()]
         # The network fell apart: then both sides may speak, each of what it sees.
         self.two_voices = False
-        # Incidents that were apart have become one: what was told in the one may end in the other.
-        self.ends_elsewhere = False
 
     def owe_down(self, name):
         """Everybody is to be told that this is down."""
@@ -54,9 +52,7 @@ class Ledger:
             told = mails[to]
             lost += [f"{name} down, to {to}" for name, at in self._down if not _down(told, name, at)]
             lost += [
-                f"{name} up, to {to}"
-                for name, at in self._up
-                if not _is_up(told, name, at, in_any=self.two_voices or self.ends_elsewhere)
+                f"{name} up, to {to}" for name, at in self._up if not _is_up(told, name, at, in_any=self.two_voices)
             ]
             lost += [
                 f"/{subject.pattern}/, to {to}"

@@ -2,7 +2,6 @@
 
 import base64
 import contextlib
-import functools
 import json
 import re
 import time
@@ -12,7 +11,6 @@ from pathlib import Path
 
 from tests.system.ha.ledger import Ledger
 from tests.system.ha.relay import Relay
-from tests.system.parts import processes
 from tests.system.parts.ceph_standin import CephStandIn, basic_answers
 from tests.system.parts.consul import Consul
 from tests.system.parts.namespaces import Namespaces
@@ -45,12 +43,6 @@ ENDS_WELL = (0, 1)
 OUT_OF_TIME = re.compile("left to the next run|its time in this run (ended|is over)")
 
 
-@functools.cache
-def knows_settle_timeout(program):
-    version = re.search(r"(\d+)\.(\d+)", processes.run([program, "--version"]))
-    return (int(version[1]), int(version[2])) >= (1, 3)
-
-
 class Node(Petanotify):
     """The petanotify of one machine."""
 
@@ -62,12 +54,6 @@ class Node(Petanotify):
         # By how much its clock is ahead of the others'.
         self.ahead_s = 0
         self.minute = 0
-
-    def _setting(self):
-        self.settings["ceph"]["settle_timeout"] = "off"
-        if self.program and not knows_settle_timeout(self.program):
-            del self.settings["ceph"]["settle_timeout"]
-        return super()._setting()
 
     def set_clock(self, minute):
         """Lets its clock show that minute of the scenario, which goes by faster than those of the machine."""

@@ -1,19 +1,15 @@
 """What happens to the nodes, one function for each scenario. Each returns its figures, or raises when something else
 than losing or repeating mail goes wrong."""
 
-import base64
-import json
 import os
 import random
 import re
 import signal
 import time
-import zlib
 from dataclasses import dataclass, field
-from datetime import UTC, datetime
 
 from tests.system.ha.nodes import LOG, Cluster
-from tests.system.parts import REPOSITORY
+from tests.system.ha.pager import Pager
 from tests.system.parts.consul import PATIENT_GOSSIP
 from tests.system.parts.last_release import built
 from tests.system.parts.processes import wait_until
@@ -39,6 +35,9 @@ MISSED_PASSES = 3
 DEAF_PASSES = 10
 
 HANDOVERS = 30
+
+# A mail that keeps failing is tried again after at most so many passes.
+LONGEST_RETRY = 16
 
 # So many examples of a kind are shown.
 SHOWN = 5
@@ -782,51 +781,6 @@ def twenty_wake(folder, mode, seed):
         return figures(cluster, latencies, latest=LATEST_PASS + 1)
 
 
-def upgraded_from_0_1(folder, mode, seed):
-    """The nodes are upgraded one after another from petanotify 0.1, which shares in another way."""
-    before = released("89b39a7")
-    if not before:
-        return upgraded_from_what_0_1_left(folder, mode, seed)
-    settings = {"session_ttl": "10s", "lock_delay": "1s"}
-    # Until Consul frees the lock of a program that is no more.
-    return upgraded_node_by_node(folder, mode, seed, before, settings=settings, pause_s=25)
-
-
-def upgraded_from_1_0(folder, mode, seed):
-    """The same from 1.0. Today's program writes what that shares, so it stands in for it, and the files say that it was 1.0."""
-    return upgraded_node_by_node(folder, mode, seed, released("65bb65c"))
-
-
-def released(commit):
-    """A release before the last one, if the environment names its program. tests/soak does so for 1.2 to 1.4."""
-    return os.environ.get(f"PETANOTIFY_{commit}")
-
-
-def upgraded_from_8b840a0(folder, mode, seed):
-    """The same from the last release with five topics. Then one node goes back to it."""
-    return upgraded_node_by_node(folder, mode, seed, released("8b840a0"), goes_back=True)
-
-
-def upgraded_from_651488f(folder, mode, seed):
-    """The same from 1.2. Then one node goes back to it."""
-    return upgraded_node_by_node(folder, mode, seed, released("651488f"), goes_back=True)
-
-
-def upgraded_from_107f675(folder, mode, seed):
-    """The same from 1.3. Then one node goes back to it."""
-    return upgraded_node_by_node(folder, mode, seed, released("107f675"), goes_back=True)
-
-
-def upgraded_from_86ef457(folder, mode, seed):
-    """The same from 1.4. Then one node goes back to it."""
-    return upgraded_node_by_node(folder, mode, seed, released("86ef457"), goes_back=True)
-
-
-def upgraded_from_the_last_release(folder, mode, seed):
-    """The same from the last release, which is built from the history. Then one node goes back to it."""
-    return upgraded_node_by_node(folder, mode, seed, built(), goes_back=True)
-
-
 def upgraded_within_one_outage(folder, mode, seed):
     """All three nodes are upgraded from the last release while an OSD is down. The incident goes on."""
     chance = random.Random(seed)
@@ -876,54 +830,93 @@ def upgraded_during_an_acknowledged_outage(folder, mode, seed):
         return figures(cluster, latencies)
 
 
-def upgraded_node_by_node(folder, mode, seed, before, *, settings=None, pause_s=0, goes_back=False):
-    """OSDs fail and come back before and after each node is upgraded."""
+def upgraded_with_the_leader_first(folder, mode, seed):
+    """See upgraded_with_much_at_stake."""
+    return upgraded_with_much_at_stake(folder, mode, seed, is_leader_first=True)
+
+
+def upgraded_with_the_leader_last(folder, mode, seed):
+    """See upgraded_with_much_at_stake."""
+    return upgraded_with_much_at_stake(folder, mode, seed, is_leader_first=False)
+
+
+def upgraded_with_much_at_stake(folder, mode, seed, *, is_leader_first):
+    """The nodes are upgraded one after the other while clients are blocked. The last release has an open page, a silence,
+    an acknowledgement and a queued mail. Each upgraded node adds a silence, so that the shared state has the new format."""
+    with Cluster(folder, mode=mode, recipients=1, seed=seed) as cluster, Pager() as pager:
+        for node in cluster.nodes.values():
+            node.program = built()
+            node.settings["recipient"].append(pager.recipient(folder))
+        cluster.begins()
+        cluster.do_failures_block = True
+        first = cluster.osd_fails()
+        latencies = [cluster.rounds_until_told(4)]
+        leader = cluster.holder()
+        followers = [name for name in cluster.nodes if name != leader]
+        cluster.does(followers[0], "silence", "add", "--osd", "7", "--for", "9h", "--why", "of the last release")
+        cluster.does(followers[1], "ack", "--why", "on my way")
+        cluster.round()
+        cluster.relay.sickness = 1.0
+        cluster.osd_fails()
+        for _ in range(2):
+            cluster.round()
+        if not queued(cluster, leader) or not pager.open_keys():
+            cluster.wrong.append(f"before the upgrade, queued: {queued(cluster, leader)}, paged: {pager.events}")
+
+        for number, name in enumerate([leader, *followers] if is_leader_first else [*followers, leader]):
+            cluster.nodes[name].program = None
+            cluster.log(f"=== {name} is upgraded")
+            cluster.round()
+            cluster.does(name, "silence", "add", "--osd", str(10 + number), "--for", "9h", "--why", f"of {name}")
+            for _ in range(2):
+                cluster.round()
+        cluster.relay.sickness = 0.0
+        # The queued mail waits for its next attempt.
+        cluster.rounds_until_told(LONGEST_RETRY)
+        for name in cluster.nodes:
+            silences = cluster.does(name, "silence", "list").stdout
+            reasons = ["of the last release", *(f"of {it}" for it in cluster.nodes)]
+            cluster.wrong += [f"{name} has lost the silence {it}" for it in reasons if it not in silences]
+            if "on my way" not in cluster.does(name, "status").stdout:
+                cluster.wrong.append(f"{name} has lost the acknowledgement of {first}")
+        cluster.all_osds_are_up()
+        latencies.append(cluster.rounds_until_told(4))
+        cluster.quiet_rounds(2)
+        if pager.open_keys():
+            cluster.wrong.append(f"pages stay open: {pager.open_keys()}, after {pager.events}")
+        return figures(cluster, latencies, in_flight=1, notes=[f"events for PagerDuty: {len(pager.events)}"])
+
+
+def upgraded_node_by_node(folder, mode, seed):
+    """OSDs fail and come back before and after each node is upgraded from the last release. Then a follower goes back."""
     chance = random.Random(seed)
     with Cluster(folder, mode=mode, seed=seed) as cluster:
-        cluster.ledger.ends_elsewhere = True
         for node in cluster.nodes.values():
-            node.program = before
-            node.settings["ha"] = {"mode": "auto" if mode == "petasan" else "consul", **(settings or {})}
+            node.program = built()
         cluster.begins()
         latencies = []
-        for name in chance.sample(list(cluster.nodes), len(cluster.nodes)):
-            cluster.goes_on()
-            latencies.append(cluster.rounds_until_told(5))
-            cluster.quiet_rounds(2)
-            node = cluster.nodes[name]
-            node.program, node.settings["ha"] = None, dict(cluster.ha)
-            if not before:
-                # 1.0 drops what it does not know.
-                state = {**node.state(), "version": 1}
-                del state["lists"]
-                node.state_file.write_text(json.dumps(state, indent=2))
-            cluster.log(f"=== {name} is upgraded")
-            cluster.quiet_rounds(1)
-            time.sleep(pause_s)
-            cluster.quiet_rounds(1)
-            if released("65bb65c") == before:
-                only_the_leader_writes(cluster)
-        for _ in range(3):
-            cluster.goes_on()
-            latencies.append(cluster.rounds_until_told(4))
-            cluster.quiet_rounds(2)
-        if goes_back:
-            name = chance.choice(list(cluster.nodes))
-            cluster.nodes[name].program = before
-            cluster.log(f"=== {name} goes back")
-            cluster.quiet_rounds(2)
-            for _ in range(4):
+
+        def go_on(steps):
+            for _ in range(steps):
                 cluster.goes_on()
-                latencies.append(cluster.rounds_until_told(4))
+                latencies.append(cluster.rounds_until_told(5))
                 cluster.quiet_rounds(2)
-            # Two releases word the same failure in two ways, so mails are counted.
-            mails, owed = len(cluster.relay.taken), len(latencies) * len(cluster.recipients)
-            if mails != owed:
-                cluster.wrong.append(f"{mails} mails about {len(latencies)} events, and not {owed}")
-            # An earlier release may drop the history from the shared state.
-            for other, node in cluster.nodes.items():
-                if other != name and not node.state().get("history", {}).get("entries"):
-                    cluster.wrong.append(f"{other} has lost the history")
+
+        for name in chance.sample(list(cluster.nodes), len(cluster.nodes)):
+            go_on(1)
+            cluster.nodes[name].program = None
+            cluster.log(f"=== {name} is upgraded")
+            cluster.quiet_rounds(2)
+        go_on(3)
+        name = chance.choice([it for it in cluster.nodes if it != cluster.holder()])
+        cluster.nodes[name].program = built()
+        cluster.log(f"=== {name} goes back")
+        cluster.quiet_rounds(2)
+        go_on(4)
+        # Two releases word the same failure in two ways, so mails are counted.
+        mails, owed = len(cluster.relay.taken), len(latencies) * len(cluster.recipients)
+        if mails != owed:
+            cluster.wrong.append(f"{mails} mails about {len(latencies)} events, and not {owed}")
         return figures(cluster, latencies, latest=LATEST_PASS + 1)
 
 
@@ -958,69 +951,13 @@ def beside_a_later_release(folder, mode, seed):
         return figures(cluster, latencies, latest=LATEST_WITHOUT_TIMER)
 
 
-def only_the_leader_writes(cluster):
-    """Nodes of two releases do not replace each other's document in turn."""
-    leader = cluster.holder()
-    for name in cluster.nodes:
-        before = cluster.index()
-        cluster.quiet_rounds(1, name)
-        if name != leader and cluster.index() != before:
-            cluster.wrong.append(f"{name} wrote what the nodes share, though {leader} leads")
-
-
-def upgraded_from_what_0_1_left(folder, mode, seed):
-    """What three nodes of 0.1 have left behind, on disk and in Consul; PetaSAN's leader is upgraded last."""
-    left = REPOSITORY / "tests/fixtures/state/89b39a7-shared"
-    state = (left / "state.json").read_text()
-    last = json.loads(state)["last_pass"]["started"]
-    passed = datetime.now(UTC) - datetime.fromisoformat(last)
-
-    def today(found):
-        return (datetime.fromisoformat(found[0]) + passed).isoformat().replace("+00:00", "Z")
-
-    def moved_to_today(text):
-        return re.sub(r"\d{4}-\d\d-\d\dT[\d:.]+Z", today, text)
-
-    # petanotify ignores what 0.1 wrote more than two weeks ago.
-    state = moved_to_today(state)
-    keys = json.loads((left / "consul.json").read_text())
-    head = json.loads(moved_to_today(base64.b64decode(keys["petanotify/lab/memory"]).decode()))
-    packed = zlib.compress(moved_to_today(zlib.decompress(base64.b64decode(head["content"])).decode()).encode())
-    head |= {"content": base64.b64encode(packed).decode(), "length": len(packed), "checksum": zlib.crc32(packed)}
-    with Cluster(folder, mode=mode, recipients=["ops@example.org"], seed=seed) as cluster:
-        cluster.ledger.ends_elsewhere = True
-        cluster.osds_are_down(4)
-        cluster.consul.put("petanotify/lab/memory", head)
-        sign = f"node1 {datetime.now(UTC).isoformat()}".replace("+00:00", "Z")
-        cluster.consul.request("/v1/kv/petanotify/lab/awake", method="PUT", body=sign.encode())
-        for node in cluster.nodes.values():
-            node.wakes = False
-        for name in ("node3", "node2", "node1"):
-            node = cluster.nodes[name]
-            node.state_file.parent.mkdir()
-            node.state_file.write_text(state)
-            node.wakes = True
-            cluster.quiet_rounds(3)
-        cluster.all_osds_are_up()
-        latencies = [cluster.rounds_until_told(4)]
-        for _ in range(4):
-            cluster.goes_on()
-            latencies.append(cluster.rounds_until_told(4))
-            cluster.quiet_rounds(1)
-        return figures(cluster, latencies)
-
-
 # Their names, functions and modes, the longest first.
 SCENARIOS = [
     (scenario, mode)
     for scenario, modes in [
-        (upgraded_from_0_1, ["consul", "petasan"] if released("89b39a7") else ["petasan"]),
-        (upgraded_from_1_0, ["consul", "petasan"]),
-        (upgraded_from_8b840a0, ["consul", "petasan"] if released("8b840a0") else []),
-        (upgraded_from_651488f, ["consul", "petasan"] if released("651488f") else []),
-        (upgraded_from_107f675, ["consul", "petasan"] if released("107f675") else []),
-        (upgraded_from_86ef457, ["consul", "petasan"] if released("86ef457") else []),
-        (upgraded_from_the_last_release, ["consul", "petasan"]),
+        (upgraded_node_by_node, ["consul", "petasan"]),
+        (upgraded_with_the_leader_first, ["consul", "petasan"]),
+        (upgraded_with_the_leader_last, ["consul", "petasan"]),
         (upgraded_within_one_outage, ["consul", "petasan"]),
         (upgraded_during_an_acknowledged_outage, ["consul", "petasan"]),
         (beside_a_later_release, ["consul", "petasan"]),

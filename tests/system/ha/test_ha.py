@@ -6,10 +6,7 @@ Needs root, Consul and libfaketime (tests/system/install) and the release build.
 
     python3 -m tests.system.ha.test_ha [NAME…]     all scenarios, or those whose name contains one of these
 
-It also upgrades from the last release, once with all three nodes in one
-outage. To add an earlier release, set `PETANOTIFY_86ef457`, `PETANOTIFY_107f675`,
-`PETANOTIFY_651488f`, `PETANOTIFY_8b840a0`, `PETANOTIFY_65bb65c` or `PETANOTIFY_89b39a7` to its
-program, which `python3 -m tests.system.parts.last_release COMMIT` builds.
+It also upgrades from the last release, which it builds from the history.
 """
 
 import os

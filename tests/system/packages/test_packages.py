@@ -33,6 +33,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from tests.system.cluster.common import PlainResult
 from tests.system.packages.pve_mount import PveMount
 from tests.system.parts import REPOSITORY, last_release
 from tests.system.parts.ceph_standin import CephStandIn, command_script, recorded_answers
@@ -557,9 +558,8 @@ class Life(OnMachine):
         return made
 
     def read_kept(self):
-        """What stays; a package that goes marks the state as version 1, so that earlier releases read it."""
-        kept = {path: self.machine.path(path).read_text() for path in (CONFIG, PASSWORD, f"{STATE}/state.json")}
-        return {path: text.replace('"version":6', '"version":1', 1) for path, text in kept.items()}
+        """Returns the files that outlast the package."""
+        return {path: self.machine.path(path).read_text() for path in (CONFIG, PASSWORD, f"{STATE}/state.json")}
 
     def expect_kept(self, what):
         self.assertEqual(self.read_kept(), self.kept, f"after {what}")
@@ -1457,36 +1457,12 @@ def load_tests(loader, standard, _pattern):
     return suite
 
 
-class Lines(unittest.TestResult):
-    """One line per test."""
+class WithJournal(PlainResult):
+    """Adds the journal of the machine to a failure."""
 
-    def __init__(self):
-        super().__init__()
-        self.passed = 0
-        self.started = 0
-
-    def startTest(self, test):
-        super().startTest(test)
-        self.started = time.monotonic()
-
-    def addSuccess(self, test):
-        super().addSuccess(test)
-        self.passed += 1
-        self.tell("ok", test)
-
-    def addFailure(self, test, error):
-        super().addFailure(test, error)
-        self.tell("FAILED", test, self.failures[-1][1])
-
-    def addError(self, test, error):
-        super().addError(test, error)
-        self.tell("FAILED", test, self.errors[-1][1])
-
-    def tell(self, outcome, test, trace=""):
-        took = time.monotonic() - self.started
-        print(f"{outcome}: {test.shortDescription() or test} ({took:.1f} s)\n{trace}", end="", flush=True)
-        machine = getattr(test, "machine", None)
-        if trace and machine:
+    def tell_failure(self, test, trace):
+        super().tell_failure(test, trace)
+        if machine := getattr(test, "machine", None):
             said = machine.run("journalctl", "--no-pager", "--lines=25", check=False)
             print(f"--- the end of the machine's journal\n{said.stdout}", flush=True)
 
@@ -1503,11 +1479,9 @@ def main(names, module):
     into_private_network()
     loader = unittest.TestLoader()
     loader.testNamePatterns = [f"*{name}*" for name in names] or None
-    result = Lines()
+    result = WithJournal()
     loader.loadTestsFromModule(module).run(result)
-    bad = len(result.failures) + len(result.errors)
-    print(f"{result.passed} passed, {bad} failed")
-    return 1 if bad or not result.passed else 0
+    return result.conclude()
 
 
 if __name__ == "__main__":

@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from . import REPOSITORY
 from .disk import Disk
-from .processes import Daemon, PartFailed, answers, free_ports, run, tail, wait_until
+from .processes import Daemon, PartFailed, Server, answers, free_ports, run, tail, wait_until
 
 MIB = 1024 * 1024
 OBJECT_BYTES = 2 * MIB
@@ -92,7 +92,7 @@ log file =
 """
 
 
-class Ceph:
+class Ceph(Server):
     """A cluster of `osds` OSDs spread over `hosts` CRUSH hosts named node1, node2, …
 
     OSD number n lies in host n modulo `hosts` and holds `osd_bytes` bytes. `configuration` is
@@ -117,17 +117,6 @@ class Ceph:
         self._frozen = set()
         self._objects = 0
         self._pools = False
-
-    def __enter__(self):
-        try:
-            self.start()
-        except BaseException:
-            self.stop()
-            raise
-        return self
-
-    def __exit__(self, *_):
-        self.stop()
 
     def start(self):
         """Brings the whole cluster up and waits until it tells its true size."""

@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from . import REPOSITORY
-from .processes import Daemon, PartFailed, is_free, run, wait_until
+from .processes import Daemon, PartFailed, Server, is_free, run, wait_until
 
 # serf.MemberStatus
 ALIVE, FAILED = 1, 4
@@ -48,7 +48,7 @@ def binary():
     return found
 
 
-class Consul:
+class Consul(Server):
     """A cluster of `agents` agents named node1, node2, …; at most three are servers.
 
     With `master_token` it has ACLs that deny all to whoever shows no token; `gossip` and
@@ -64,17 +64,6 @@ class Consul:
         self._network = network
         self._daemons = {}
         self._binary = binary()
-
-    def __enter__(self):
-        try:
-            self.start()
-        except BaseException:
-            self.stop()
-            raise
-        return self
-
-    def __exit__(self, *_):
-        self.stop()
 
     def start(self):
         """Starts every agent and waits until they know each other and have a leader."""

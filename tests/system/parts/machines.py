@@ -12,7 +12,7 @@ import sys
 from pathlib import Path
 
 from . import REPOSITORY
-from .processes import DaemonEnded, PartFailed, run, tail, wait_until
+from .processes import DaemonEnded, PartFailed, Server, run, tail, wait_until
 
 BUILD = Path(os.environ.get("CARGO_TARGET_DIR", REPOSITORY / "target"))
 ROOTS = BUILD / "real-parts/roots"
@@ -84,7 +84,7 @@ def _bootstrap(root, suite, packages):
     new.rename(root)
 
 
-class Machine:
+class Machine(Server):
     """A machine that boots from the root in a folder and forgets all changes in the end.
 
     `shared` folders are the same inside and outside.
@@ -96,17 +96,6 @@ class Machine:
         self.shared = shared
         self._boot = None
         self._init = None
-
-    def __enter__(self):
-        try:
-            self.start()
-        except BaseException:
-            self.stop()
-            raise
-        return self
-
-    def __exit__(self, *_):
-        self.stop()
 
     def start(self):
         """Boots and waits until systemd has started what it starts by itself."""

@@ -6,7 +6,7 @@ import os
 import pwd
 import shutil
 
-from .processes import Daemon, answers, free_ports, run, wait_until
+from .processes import Daemon, Server, answers, free_ports, run, wait_until
 
 # Only the accounts below may send, and nothing ever leaves the machine.
 MAIN_CF = """\
@@ -103,7 +103,7 @@ commonName = supplied
 """
 
 
-class Mail:
+class Mail(Server):
     """A Postfix whose accounts may send to its own mailboxes.
 
     `accounts` maps login names (without the domain) to passwords. The certificate
@@ -122,18 +122,6 @@ class Mail:
         self._master = None
         self._daemon = None
         self._log_marks = 0
-
-    def __enter__(self):
-        try:
-            self._create()
-            self.start()
-        except BaseException:
-            self.stop()
-            raise
-        return self
-
-    def __exit__(self, *_):
-        self.stop()
 
     def start(self):
         """Starts Postfix and waits until it accepts connections."""
@@ -254,7 +242,7 @@ class Mail:
         if self._daemon:
             wait_until(empty, "Postfix to deliver all mail", log=self.folder / "mail.log")
 
-    def _create(self):
+    def prepare(self):
         folder = self.folder
         owner = pwd.getpwnam("nobody")
         postfix = pwd.getpwnam("postfix")

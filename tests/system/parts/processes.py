@@ -117,6 +117,25 @@ def answers(address, port):
         return False
 
 
+class Server:
+    """A part that runs inside a `with` block. Subclasses have `start`, and a `stop` that also ends a failed start."""
+
+    def __enter__(self):
+        try:
+            self.prepare()
+            self.start()
+        except BaseException:
+            self.stop()
+            raise
+        return self
+
+    def __exit__(self, *_):
+        self.stop()
+
+    def prepare(self):
+        """Does what only the first start needs."""
+
+
 class Daemon:
     """One daemon in the foreground of its own process group, logging to a file."""
 

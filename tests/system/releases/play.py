@@ -75,9 +75,8 @@ class Stage:
         common["ha.mode"] = "consul" if len(story.nodes) > 1 else "off"
         if story.has_library:
             del common["ceph.command"]
-        # The figures of the stand-in never change, so there is nothing to wait for. Release 1.2 lacks the key.
-        if self.accepts(program, {"ceph.settle_timeout": "off"}, []):
-            common["ceph.settle_timeout"] = "off"
+        # The figures of the stand-in never change, so there is nothing to wait for.
+        common["ceph.settle_timeout"] = "off"
         for key, value in story.values:
             record.runs[None, NODES[0], f"config show with {key} = {value!r}"] = self._show(program, {key: value}, [])
         for minute in sorted(story.minutes):
