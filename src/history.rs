@@ -32,7 +32,7 @@ use self::tally::Tally;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::problems::silence::Silence;
 use crate::monitor::{Topic, age};
-use crate::notify::diff::ProblemRef;
+use crate::notify::compare::diff::ProblemRef;
 use crate::notify::queue::QueuedMail;
 use crate::stored::is_default;
 

@@ -16,10 +16,11 @@ use crate::mail::Notification;
 use crate::monitor::checks::EvaluationRules;
 use crate::monitor::evaluation::{Observations, answered};
 use crate::monitor::settling::Settling;
-use crate::notify::log::SentMail;
+use crate::notify::exit::QueueExit;
 use crate::notify::outcome::FailedAttempt;
-use crate::notify::plan::{MailRules, QueueExit};
 use crate::notify::queue::QueuedMail;
+use crate::notify::round::MailRules;
+use crate::notify::told::SentMail;
 use crate::state::State;
 
 /// The settings and the time of one pass.

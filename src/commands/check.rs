@@ -11,7 +11,7 @@ use crate::mail::{damage, mistakes};
 use crate::monitor::Category;
 use crate::monitor::cluster::CheckState;
 use crate::notify::deadlines::SendReason;
-use crate::notify::plan::recipient_name;
+use crate::notify::queue::recipient_name;
 use crate::pass::conclude::{have_all_checks_run, whole_milliseconds};
 use crate::pass::evaluate::evaluate;
 use crate::pass::identify::identify;

@@ -13,7 +13,7 @@ use crate::ha::replica;
 use crate::mail::{Composer, Notification, SenderSettings, format_for_terminal};
 use crate::monitor::age;
 use crate::notify::contacts::Contacts;
-use crate::notify::plan::recipient_name;
+use crate::notify::queue::recipient_name;
 use crate::notify::queue::{MailId, QueuedMail, select_by_prefix};
 use crate::pass::deliver::deliver;
 use crate::pass::import::CacheUse;

@@ -6,8 +6,8 @@ use jiff::Timestamp;
 
 use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::silence::add_silence;
-use crate::notify::log::{LastNotified, NotificationLog, recipient_key};
 use crate::notify::queue::QueuedMail;
+use crate::notify::told::{LastNotified, NotificationLog, recipient_key};
 use crate::state::State;
 use crate::state::admin_changes::AdminChange;
 
@@ -208,7 +208,7 @@ mod tests {
     use crate::mail::tests::play::Play;
     use crate::monitor::Topic;
     use crate::monitor::problems::problem::Problem;
-    use crate::notify::plan::QueueExit;
+    use crate::notify::exit::QueueExit;
     use crate::state::admin_changes::AdminAction;
     use crate::state::parse;
 

@@ -12,7 +12,7 @@ use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::{HarmLevel, Urgency};
 use crate::monitor::problems::incident::Incident;
 use crate::monitor::{Topic, age};
-use crate::notify::diff::ProblemRef;
+use crate::notify::compare::diff::ProblemRef;
 use crate::notify::queue::QueuedMail;
 use crate::stored::is_default;
 use crate::text::{short_hash, truncate};

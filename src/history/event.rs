@@ -9,8 +9,8 @@ use super::impact::PastImpact;
 use crate::monitor::age;
 use crate::monitor::problems::incident::Ack;
 use crate::monitor::problems::silence::Silence;
-use crate::notify::plan::recipient_name;
 use crate::notify::queue::QueuedMail;
+use crate::notify::queue::recipient_name;
 use crate::stored::is_default;
 use crate::text::{fnv1a, short_hash, truncate};
 

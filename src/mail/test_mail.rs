@@ -15,7 +15,7 @@ use super::render::webhook_message::{WebhookMessage, to_plain_texts};
 use super::{SenderSettings, footer, render_content};
 use crate::config::{CheckName, Checks, Recipient, Severity};
 use crate::monitor::harm::Urgency;
-use crate::notify::log::recipient_key;
+use crate::notify::told::recipient_key;
 use crate::text::{fnv1a, format_time, sanitize_name};
 use crate::tr;
 use crate::wording::phrases;

@@ -24,7 +24,7 @@ use crate::i18n::Catalog;
 use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::problem::Problem;
 use crate::monitor::{Topic, age};
-use crate::notify::diff::ProblemRef;
+use crate::notify::compare::diff::ProblemRef;
 use crate::text::{fnv1a, format_clock_time, format_time, one_line, sanitize_name};
 use crate::tr;
 

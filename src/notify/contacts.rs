@@ -7,8 +7,8 @@ use jiff::Timestamp;
 use lettre::Address;
 use serde::{Deserialize, Serialize};
 
-use super::log::recipient_key;
 use super::queue::{MailId, Queue, QueuedMail};
+use super::told::recipient_key;
 use crate::error::ClientError;
 use crate::monitor::age;
 use crate::monitor::problems::entity::ContactKind;

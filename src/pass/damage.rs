@@ -2,14 +2,14 @@
 
 use std::time::Instant;
 
-use super::bulletins::{Round, is_awake, may_be_sent_twice, readers};
+use super::bulletins::{Round, is_outside_quiet_hours, may_be_sent_twice, readers};
 use super::errands::is_smart_wanted;
 use super::routing::Routing;
 use crate::config::{CheckName, Recipient};
 use crate::history::damage_log::Growth;
 use crate::mail;
 use crate::monitor::foresight::risks::is_disk_silenced;
-use crate::notify::log::recipient_key;
+use crate::notify::told::recipient_key;
 use crate::runtime::context::Context;
 use crate::runtime::locked_state::LockedState;
 use crate::state::State;
@@ -46,7 +46,7 @@ pub(crate) fn due<'a>(
         return Vec::new();
     }
     subscribers(context, state, routing)
-        .filter(|to| is_awake(context, to))
+        .filter(|to| is_outside_quiet_hours(context, to))
         .map(|to| (to, news_for(context, state, to)))
         .filter(|(_, news)| !news.is_empty())
         .collect()

@@ -3,7 +3,7 @@
 use crate::logging::Log;
 use crate::mail::Notification;
 use crate::monitor::Category;
-use crate::notify::plan::recipient_name;
+use crate::notify::queue::recipient_name;
 use crate::notify::queue::{Queue, QueuedMail};
 use crate::runtime::context::Context;
 use crate::state::State;

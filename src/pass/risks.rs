@@ -13,7 +13,7 @@ use crate::monitor::codes::is_of_file_systems;
 use crate::monitor::foresight::Layout;
 use crate::monitor::foresight::risks::Risk;
 use crate::monitor::harm::Urgency;
-use crate::notify::log::recipient_key;
+use crate::notify::told::recipient_key;
 use crate::runtime::context::Context;
 use crate::runtime::locked_state::LockedState;
 use crate::state::State;

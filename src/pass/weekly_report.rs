@@ -10,7 +10,7 @@ use super::routing::Routing;
 
 use crate::mail::SenderSettings;
 use crate::mail::weekly::{RouteKind, RouteStatus, WeeklyReport};
-use crate::notify::log::recipient_key;
+use crate::notify::told::recipient_key;
 
 use crate::runtime::context::Context;
 use crate::runtime::locked_state::LockedState;

@@ -23,7 +23,7 @@ use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::problem::{Problem, Suppression, scope};
 use crate::monitor::timing::RECOVERY_GRACE;
 use crate::monitor::{Category, Topic, age};
-use crate::notify::diff::ProblemRef;
+use crate::notify::compare::diff::ProblemRef;
 use crate::state::State;
 use crate::state::obstacle::Obstacle;
 use crate::stored::is_default;

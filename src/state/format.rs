@@ -11,7 +11,7 @@ use serde_json::Value;
 use serde_path_to_error::Segment;
 
 use super::{State, migration};
-use crate::notify::log::StoredLists;
+use crate::notify::told::StoredLists;
 
 pub const VERSION: u64 = 7;
 

@@ -2,7 +2,7 @@
 //! of the clock can break them.
 
 use super::State;
-use crate::notify::log::recipient_key;
+use crate::notify::told::recipient_key;
 
 impl State {
     /// Makes the state sound, so that saving and loading leave it as it is. A second call changes

@@ -16,10 +16,10 @@ use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::finding::{Finding, Fullness};
 use crate::monitor::problems::problem::Problem;
 use crate::monitor::{Category, Topic};
-use crate::notify::check_events::CheckEvent;
-use crate::notify::diff::{ProblemRef, Subscription};
-use crate::notify::news::Comparison;
+use crate::notify::compare::Comparison;
+use crate::notify::compare::diff::{ProblemRef, Subscription};
 use crate::notify::queue::MailKind;
+use crate::notify::receivers::check_events::CheckEvent;
 use crate::text::sanitize_long_name;
 
 /// The names of the fields are part of the format `json`.

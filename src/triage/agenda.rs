@@ -22,7 +22,7 @@ use crate::monitor::problems::iscsi_fault::IscsiFault;
 use crate::monitor::problems::osd_cause::common_crash_error;
 use crate::monitor::problems::problem::{Problem, ProblemDetail};
 use crate::monitor::{Category, codes};
-use crate::notify::diff::ProblemRef;
+use crate::notify::compare::diff::ProblemRef;
 
 /// What the steps against a cause achieve, in the order in which a mail lists them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -11,7 +11,7 @@ use super::reader::{Occasion, Reader, Watcher};
 use super::steps;
 use crate::monitor::Topic;
 use crate::monitor::cluster::Cluster;
-use crate::notify::diff::ProblemDiff;
+use crate::notify::compare::diff::ProblemDiff;
 
 pub(crate) struct Brief<'a> {
     pub outline: Outline<'a>,

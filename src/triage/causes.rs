@@ -29,7 +29,7 @@ use crate::monitor::problems::iscsi_fault::IscsiFault;
 use crate::monitor::problems::osd_cause::DownReason;
 use crate::monitor::problems::problem::ProblemDetail;
 use crate::monitor::situation::Quorum;
-use crate::notify::diff::ProblemRef;
+use crate::notify::compare::diff::ProblemRef;
 
 /// The answers name at most this many faults, and count the others.
 const MAX_FAULTS: usize = 3;

@@ -8,7 +8,7 @@ use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::osd_cause::{DownReason, OsdCause, common_crash_error};
 use crate::monitor::problems::problem::Problem;
 use crate::monitor::situation::Machine;
-use crate::notify::diff::ProblemRef;
+use crate::notify::compare::diff::ProblemRef;
 
 /// If more OSDs than this are down, a disk is a suspect only if it has had an error.
 const MAX_WITHOUT_ERROR: usize = 3;

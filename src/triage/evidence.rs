@@ -7,7 +7,7 @@ use crate::monitor::codes::{self, Concern, PG_AVAILABILITY, RECENT_CRASH};
 use crate::monitor::effect::Restriction;
 use crate::monitor::memory::impact::ClientAccess;
 use crate::monitor::problems::entity::Entity;
-use crate::notify::diff::ProblemRef;
+use crate::notify::compare::diff::ProblemRef;
 
 #[derive(Debug)]
 pub(crate) struct QuotedEvidence<'a> {

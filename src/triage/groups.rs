@@ -23,7 +23,7 @@ use crate::monitor::problems::own_fault::OwnFault;
 use crate::monitor::problems::problem::{Problem, ProblemDetail};
 use crate::monitor::timing::SAME_FAILURE_WINDOW;
 use crate::monitor::{Category, age, codes};
-use crate::notify::diff::ProblemRef;
+use crate::notify::compare::diff::ProblemRef;
 use crate::text::is_same_machine;
 
 /// Problems that a mail describes together, because they have the same cause or are of the same

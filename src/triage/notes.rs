@@ -7,7 +7,7 @@ use super::silences::{ProblemLabel, SilencedFailure};
 use crate::monitor::Topic;
 use crate::monitor::assessment::statement::Data;
 use crate::monitor::harm::Urgency;
-use crate::notify::diff::ProblemRef;
+use crate::notify::compare::diff::ProblemRef;
 
 #[derive(Debug)]
 pub(crate) struct Notes<'a> {

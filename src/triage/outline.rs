@@ -7,7 +7,7 @@ use crate::monitor::Topic;
 use crate::monitor::assessment::Assessment;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::Urgency;
-use crate::notify::diff::{ProblemDiff, ProblemRef};
+use crate::notify::compare::diff::{ProblemDiff, ProblemRef};
 
 pub(crate) struct Outline<'a> {
     pub cluster: &'a Cluster,

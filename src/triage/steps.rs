@@ -30,7 +30,7 @@ use crate::monitor::codes::CodeStep;
 use crate::monitor::harm::{HarmKind, Urgency};
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::osd_cause::DownReason;
-use crate::notify::diff::ProblemRef;
+use crate::notify::compare::diff::ProblemRef;
 
 pub(super) fn plan(outline: &Outline<'_>, watcher: Watcher<'_>) -> Vec<Step> {
     let cluster = outline.cluster;

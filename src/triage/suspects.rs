@@ -17,7 +17,7 @@ use crate::monitor::memory::clues::ReadError;
 use crate::monitor::memory::impact::ClientAccess;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::finding::Finding;
-use crate::notify::diff::ProblemRef;
+use crate::notify::compare::diff::ProblemRef;
 use crate::text::is_same_machine;
 
 #[derive(Debug, Clone, PartialEq)]

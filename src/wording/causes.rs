@@ -17,7 +17,7 @@ use crate::monitor::diagnosis::symptoms::{CommonSuspect, Sign};
 use crate::monitor::effect::Restriction;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::situation::Quorum;
-use crate::notify::diff::ProblemRef;
+use crate::notify::compare::diff::ProblemRef;
 use crate::text::{display_width, one_line};
 use crate::tr;
 use crate::triage::causes::{Cause, Culprit, Fault, NodesDown, OsdReason, OsdsDown};

@@ -14,7 +14,7 @@ use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::osd_cause::DownReason;
 use crate::monitor::problems::problem::Problem;
 use crate::monitor::timing::SAME_FAILURE_WINDOW;
-use crate::notify::diff::ProblemRef;
+use crate::notify::compare::diff::ProblemRef;
 use crate::tr;
 use crate::triage::groups::osd_ids;
 use crate::triage::silences::ProblemLabel;

@@ -15,7 +15,7 @@ use crate::monitor::cluster::Cluster;
 use crate::monitor::memory::impact::DataRedundancy;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::osd_cause::{DownReason, OsdCause, common_crash_error};
-use crate::notify::diff::ProblemRef;
+use crate::notify::compare::diff::ProblemRef;
 use crate::text::{format_clock_time, one_line, sanitize_name};
 use crate::tr;
 use crate::triage::disks::{SuspectDisk, is_retired, was_stopped_while_out};

@@ -18,7 +18,7 @@ use crate::monitor::memory::forecast::UsageGrowth;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::usage::OsdUsage;
 use crate::monitor::problems::usage::{UsageLevel, UsageReading};
-use crate::notify::diff::ProblemRef;
+use crate::notify::compare::diff::ProblemRef;
 use crate::text::sanitize_name;
 use crate::triage::groups::osd_ids;
 use crate::{text, tr};

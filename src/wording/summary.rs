@@ -13,7 +13,7 @@ use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::problem::ProblemDetail;
 use crate::monitor::{Category, Topic, codes};
-use crate::notify::diff::ProblemRef;
+use crate::notify::compare::diff::ProblemRef;
 use crate::text::sanitize_name;
 use crate::tr;
 use crate::triage::groups::{CauseGroup, partition_active};

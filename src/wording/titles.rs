@@ -14,7 +14,7 @@ use crate::monitor::cluster::Cluster;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::iscsi_fault::IscsiFault;
 use crate::monitor::problems::problem::{MaintenanceStage, ProblemDetail};
-use crate::notify::diff::ProblemRef;
+use crate::notify::compare::diff::ProblemRef;
 use crate::tr;
 use crate::triage::groups::{CauseGroup, Kind};
 use crate::triage::suspects::may_be_isolated;

@@ -3,7 +3,7 @@
 use crate::config::Destination;
 use crate::mail::render::blocks::Block;
 use crate::mail::{Notification, SenderSettings};
-use crate::notify::on_call::is_call;
+use crate::notify::news::calls::is_call;
 use crate::text::{format_clock_time, one_line, sanitize_name};
 use crate::tr;
 use crate::triage::shell::{Command, TakeOver, Word};

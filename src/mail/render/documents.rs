@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::webhook_message::WebhookMessage;
 use crate::mail::Notification;
 use crate::monitor::harm::Urgency;
-use crate::notify::check_events::CheckEvent;
+use crate::notify::receivers::check_events::CheckEvent;
 use crate::text::sanitize_name;
 use crate::triage::affected::Affected;
 

@@ -9,8 +9,8 @@ use crate::config::Severity;
 use crate::i18n::Catalog;
 use crate::monitor::Category;
 use crate::monitor::harm::Urgency;
-use crate::notify::check_events::CheckEvent;
 use crate::notify::queue::MailKind;
+use crate::notify::receivers::check_events::CheckEvent;
 use crate::triage::affected::Affected;
 use crate::webhook::{Alert, Priority};
 

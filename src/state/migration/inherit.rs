@@ -15,8 +15,8 @@ use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::incident::{Ack, Incident};
 use crate::monitor::problems::problem::Problem;
 use crate::monitor::problems::silence::Silence;
-use crate::notify::log::{LastNotified, Report};
-use crate::notify::open_alerts::OpenAlerts;
+use crate::notify::receivers::open_alerts::OpenAlerts;
+use crate::notify::told::{LastNotified, Report, Wakefulness};
 use crate::state::State;
 use crate::state::admin_changes::AdminAction;
 use crate::stored::is_default;
@@ -65,10 +65,10 @@ fn complete_report(said: &mut Report, stored: &Value, assessment: &Assessment) {
         answers,
         ..
     } = said;
-    let was_calm = answers.is_calm;
+    let was_calm = answers.wakefulness.is_calm();
     if stored["answers"].is_null() {
-        answers.is_urgent = *harm >= HarmLevel::Soon;
-        answers.is_calm = !answers.is_urgent;
+        let is_urgent = *harm >= HarmLevel::Soon;
+        answers.wakefulness = Wakefulness::new(is_urgent, !is_urgent);
     }
     if stored["harm"].is_null() && *severity == Some(Severity::Critical) {
         *harm = HarmLevel::Unreachable;

@@ -11,7 +11,7 @@ use crate::facts::{DownOsd, Stop};
 use crate::monitor::harm::Urgency;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::situation::{HostCondition, OsdHost};
-use crate::notify::diff::ProblemRef;
+use crate::notify::compare::diff::ProblemRef;
 use crate::triage::action::{Action, Consent, ConsulCase, ExitCase, Step};
 use crate::triage::agenda::{Item, Purpose};
 use crate::triage::groups::{CauseGroup, osd_ids};

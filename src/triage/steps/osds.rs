@@ -13,7 +13,7 @@ use crate::monitor::cluster::Cluster;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::osd_cause::common_crash_error;
 use crate::monitor::situation::{HostCondition, OsdHost};
-use crate::notify::diff::ProblemRef;
+use crate::notify::compare::diff::ProblemRef;
 use crate::triage::action::{Action, FaultyDisks, StartCase, Step};
 use crate::triage::disks::{by_own_disk, shared_disks};
 use crate::triage::groups::osd_ids;

@@ -8,7 +8,7 @@ use std::time::Duration;
 use libfuzzer_sys::fuzz_target;
 use petanotify::monitor::evaluation::Observations;
 use petanotify::notify::outcome::FailedAttempt;
-use petanotify::notify::log::NotificationLog;
+use petanotify::notify::told::NotificationLog;
 use petanotify::state::{self, Clock, State};
 use petanotify_fuzz::{
     all_up, any_sender, assert_survives, check_mails, deliver, minutes_later, more_down,

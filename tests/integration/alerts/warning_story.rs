@@ -6,7 +6,7 @@ use petanotify::facts::{Health, HealthCheck, HealthSeverity};
 use petanotify::monitor::evaluation::Observations;
 use petanotify::monitor::problems::incident::Ack;
 use petanotify::monitor::problems::silence::{Silence, SilenceScope};
-use petanotify::notify::diff::ProblemRef;
+use petanotify::notify::compare::diff::ProblemRef;
 use petanotify::playback::{Attempt, PlayedPass};
 use petanotify::state::{Clock, State};
 

@@ -31,6 +31,7 @@ const NEVER_WRITTEN: &[(&str, &str)] = &[
     ("ClientEffect::none", "the default is left out"),
     ("DataEffect::none", "the default is left out"),
     ("Obstacle::other", "only screens have it"),
+    ("Wakefulness::unsaid", "the default is left out"),
     ("Wake::now", "the default is left out"),
 ];
 
@@ -55,6 +56,7 @@ const CONVERTED: &[(&str, &str)] = &[
         "/told/HOOK@127.0.0.1/osds/",
         "the threads of 1.1 are joined, and that of the nodes stands for both",
     ),
+    ("/answers/is_", "`wakefulness` has a variant for each pair"),
     ("/lasts", "it is a variant of `state`"),
     ("/removed", "it is a variant of `state`"),
 ];

@@ -16,8 +16,8 @@ use crate::config::{CheckName, Checks, Protocol, Recipient, Relay, Security, Set
 use crate::error::ClientError;
 use crate::logging::Log;
 use crate::notify::contacts::Contacts;
-use crate::notify::log::recipient_key;
 use crate::notify::outcome::DeliveryOutcome;
+use crate::notify::told::recipient_key;
 use crate::pass::channel::Channel;
 use crate::pass::import;
 use crate::pass::routing::{Routing, certificate_history};

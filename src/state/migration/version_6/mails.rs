@@ -47,6 +47,17 @@ pub(super) fn upgrade(document: &mut Value) -> serde_json::Result<()> {
             put(alerts, "unnumbered_pages", keys.collect());
         }
     }
+    for path in ["notified/*/*/answers", "queue/*/unconfirmed/answers"] {
+        for answers in objects_at(document, path) {
+            let wakefulness = match ["is_urgent", "is_calm"].map(|it| take(answers, it) == true) {
+                [false, false] => "unsaid",
+                [true, false] => "awake",
+                [true, true] => "owed_the_end",
+                [false, true] => "calm",
+            };
+            put(answers, "wakefulness", json!(wakefulness));
+        }
+    }
     for path in ["notified/*/*", "queue/*/unconfirmed"] {
         objects_at(document, path).for_each(|it| group(it, "said", REPORT));
     }

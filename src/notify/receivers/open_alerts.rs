@@ -25,9 +25,9 @@ pub struct OpenAlerts {
     pub(crate) unnumbered_pages: BTreeSet<String>,
     /// Alerts that another node has raised under other ids, while the nodes could not share the
     /// state.
-    pub(super) inherited_checks: BTreeSet<(Category, String)>,
+    pub(crate) inherited_checks: BTreeSet<(Category, String)>,
     /// The number of pages of each incident that such a node has opened.
-    pub(super) inherited_pages: BTreeMap<String, u32>,
+    pub(crate) inherited_pages: BTreeMap<String, u32>,
     /// What the cluster was called when pages were opened, if it was renamed since.
     pub(crate) former_names: BTreeSet<String>,
     /// Lacks the pages of other nodes, which end with the all-clear.
@@ -51,7 +51,7 @@ impl OpenAlerts {
     }
 
     /// Adds the alerts of another node. Unlike [`OpenAlerts::extend`], keeps both ids of a check.
-    pub(super) fn inherit(&mut self, mut other: OpenAlerts) {
+    pub(crate) fn inherit(&mut self, mut other: OpenAlerts) {
         let checks = std::mem::take(&mut other.checks);
         other.pages.clear();
         self.extend(other);

@@ -3,10 +3,6 @@
 //! Such a need often lasts for days. So a message rings only if it has news of that need, and not
 //! because it is sent beside it.
 
-use super::deadlines::{News, SendReason};
-use super::diff::{ProblemRef, Subscription};
-use super::log::LastNotified;
-use super::news::Comparison;
 use crate::config::Wake;
 use crate::monitor::assessment::Reason;
 use crate::monitor::cluster::Cluster;
@@ -15,6 +11,9 @@ use crate::monitor::memory::impact::DataRedundancy::{Complete, Restoring};
 use crate::monitor::problems::problem::Problem;
 use crate::monitor::timing::REST;
 use crate::monitor::{Topic, age};
+use crate::notify::compare::Comparison;
+use crate::notify::compare::diff::{ProblemRef, Subscription};
+use crate::notify::deadlines::{News, SendReason};
 
 fn is_unacknowledged(problem: &Problem) -> bool {
     problem.is_active() && problem.is_unattended() && !problem.is_acknowledged()
@@ -38,25 +37,6 @@ pub(crate) fn is_needed(cluster: &Cluster, topic: Topic, subscription: &Subscrip
     subscription.wake == Wake::Today && reasons.into_iter().any(|it| it.topic == topic && calls(it))
 }
 
-fn was_woken_by(told: &LastNotified, (entity, problem): ProblemRef<'_>) -> bool {
-    told.said.listed.contains(entity)
-        && problem
-            .pressing_since
-            .is_some_and(|it| Some(&it) <= told.mails.last())
-}
-
-/// Returns whether the recipient was woken for today's need, and has not heard of a takeover.
-pub(crate) fn is_awake(cluster: &Cluster, told: &LastNotified, wake: Wake) -> bool {
-    let mut listed = told
-        .said
-        .listed
-        .iter()
-        .filter_map(|(it, _)| Some((it, cluster.problem(it)?)));
-    wake == Wake::Today
-        && told.said.answers.taker.is_none()
-        && listed.any(|it| was_woken_by(told, it))
-}
-
 impl Comparison<'_> {
     fn is_called_today(self, subscription: &Subscription) -> bool {
         is_needed(self.cluster, self.topic, subscription)
@@ -66,9 +46,7 @@ impl Comparison<'_> {
     /// Consul may miss a node a minute after Ceph has missed its OSDs.
     pub(super) fn became_pressing(self, subscription: &Subscription) -> Option<News> {
         let is_news = |it: &ProblemRef<'_>| {
-            is_unacknowledged(it.1)
-                && it.1.pressing_since.is_some()
-                && !was_woken_by(self.told, *it)
+            is_unacknowledged(it.1) && it.1.pressing_since.is_some() && !self.told.was_woken_by(*it)
         };
         (self.is_called_today(subscription) && self.diff.unchanged.iter().any(is_news))
             .then(|| SendReason::Worse.since(self.now))
@@ -117,10 +95,10 @@ impl Comparison<'_> {
     }
 
     /// Returns whether a mail would report the end of what has woken the recipient.
-    pub(super) fn ends_call_for_today(self, wake: Wake) -> bool {
+    pub(crate) fn ends_call_for_today(self, wake: Wake) -> bool {
         let mut resolved = self.diff.resolved.iter();
         wake == Wake::Today
-            && (resolved.any(|it| was_woken_by(self.told, *it)) || self.is_repair_unstuck())
+            && (resolved.any(|it| self.told.was_woken_by(*it)) || self.is_repair_unstuck())
     }
 
     /// Returns whether the last mail said that Ceph does not restore copies, and that is over.

@@ -4,10 +4,10 @@ use std::collections::HashSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::deadlines::SendReason;
 use crate::monitor::memory::topology::Topology;
 use crate::monitor::problems::entity::{Entity, Name};
 use crate::monitor::problems::problem::Problem;
+use crate::notify::deadlines::SendReason;
 use crate::stored::is_default;
 
 /// If more machines than this have an OSD down, one more changes nothing for the reader.

@@ -1,117 +1,44 @@
 //! The notification log: what the last mail to each recipient reported about each topic.
 
 use std::collections::BTreeMap;
-use std::hash::{DefaultHasher, Hash as _, Hasher as _};
-use std::sync::Arc;
 
 use jiff::Timestamp;
 use lettre::Address;
 use serde::{Deserialize, Serialize};
 
-use super::backstop::Backstop;
-use super::extent::OutageExtent;
-use super::open_alerts::OpenAlerts;
+use super::compare::extent::OutageExtent;
+use super::receivers::open_alerts::OpenAlerts;
+use super::told::backstop::Backstop;
 use crate::config::Severity;
 use crate::monitor::assessment::Assessment;
 use crate::monitor::harm::{HarmKind, HarmKinds, HarmLevel, Harms, Objects};
 use crate::monitor::memory::spells::Spells;
-use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::problem::Problem;
 use crate::monitor::timing::{DROP_SUPPRESSION, FLAP_WINDOW, REST};
-use crate::monitor::{Category, Topic, age};
+use crate::monitor::{Topic, age};
 use crate::stored::is_default;
 
-mod stored;
+pub mod backstop;
+mod list;
+mod sent;
+pub(super) mod unconfirmed;
+mod wakefulness;
 
-pub(crate) use stored::StoredLists;
-
-/// The problems that a mail listed, each with its severity.
-///
-/// They are grouped by the check that found them, because recipients with different lists mostly
-/// agree on the longest part. Equal parts are [stored](stored) once.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ProblemList(BTreeMap<Category, Arc<CategoryList>>);
-
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(transparent)]
-struct CategoryList {
-    /// Identifies this list within one state file. It is a hash of `entities`.
-    key: u64,
-    /// Sorted, because [`ProblemList::contains`] uses binary search.
-    #[serde(skip)]
-    entities: Vec<(Entity, Severity)>,
-}
-
-impl CategoryList {
-    fn new(entities: Vec<(Entity, Severity)>) -> Self {
-        let mut hasher = DefaultHasher::new();
-        entities.hash(&mut hasher);
-        // Shorten the hash from 64 to 48 bits, because JSON numbers are exact only up to 53 bits.
-        let key = hasher.finish() >> 16;
-        CategoryList { key, entities }
-    }
-}
-
-impl FromIterator<(Entity, Severity)> for ProblemList {
-    /// Builds the list from problems in sorted order. [`ProblemList::contains`] relies on this
-    /// order.
-    fn from_iter<I: IntoIterator<Item = (Entity, Severity)>>(listed: I) -> Self {
-        let mut categories: BTreeMap<Category, Vec<(Entity, Severity)>> = BTreeMap::new();
-        for (entity, severity) in listed {
-            let category = categories.entry(entity.category()).or_default();
-            category.push((entity, severity));
-        }
-        let categories = categories.into_iter();
-        ProblemList(
-            categories
-                .map(|(category, entities)| (category, CategoryList::new(entities).into()))
-                .collect(),
-        )
-    }
-}
-
-impl ProblemList {
-    /// Removes the problems of other topics.
-    pub(crate) fn restrict_to(&mut self, topic: Topic) {
-        self.0.retain(|category, _| category.topic() == topic);
-    }
-
-    /// Returns all problems in sorted order.
-    pub fn iter(&self) -> impl Iterator<Item = &(Entity, Severity)> {
-        self.0.values().flat_map(|category| &category.entities)
-    }
-
-    pub(crate) fn categories(&self) -> impl Iterator<Item = Category> {
-        self.0.keys().copied()
-    }
-
-    pub(crate) fn severity(&self, entity: &Entity) -> Option<Severity> {
-        let entities = &self.0.get(&entity.category())?.entities;
-        let place = entities
-            .binary_search_by(|(other, _)| other.cmp(entity))
-            .ok()?;
-        Some(entities[place].1)
-    }
-
-    pub(crate) fn contains(&self, entity: &Entity) -> bool {
-        self.severity(entity).is_some()
-    }
-}
+pub use self::list::ProblemList;
+pub(crate) use self::list::stored::StoredLists;
+pub use self::wakefulness::Wakefulness;
 
 /// The answers of a mail that a later one must correct if they become untrue.
 #[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Claims {
-    /// Set if a mail has said "now", and this thread has yet to take that back.
-    pub is_urgent: bool,
-    /// Set if the mail said that nobody has to act now.
-    pub is_calm: bool,
+    pub wakefulness: Wakefulness,
     /// Set if the all-clear to a woken recipient named a silenced harm, and no mail has reported
     /// the end of that harm.
     pub has_silenced_harm: bool,
     pub promises_repair: bool,
-    /// Who the mail said has taken over, see [`Call::taker`](super::on_call::Call::taker).
+    /// Who the mail said has taken over, see [`Call::taker`](super::news::calls::Call::taker).
     pub taker: Option<u64>,
 }
 
@@ -162,7 +89,7 @@ pub struct SentMail {
     pub at: Timestamp,
     pub said: Report,
     /// A hash of everything that the mail reports, to notice changes. See
-    /// [`ProblemDiff::digest`](super::diff::ProblemDiff::digest).
+    /// [`ProblemDiff::digest`](super::compare::diff::ProblemDiff::digest).
     pub digest: u64,
     pub is_reminder: bool,
     /// Set for a repeat or a takeover, which leave the pauses between reminders as they are.
@@ -243,18 +170,6 @@ impl LastNotified {
         problem.changed < self.updated
     }
 
-    /// Returns whether an all-clear would end a critical thread.
-    pub(crate) fn awaits_critical_all_clear(&self) -> bool {
-        self.said.severity == Some(Severity::Critical)
-            || (self.has_open_alert() && self.was_relieved)
-    }
-
-    /// Returns whether the recipient was woken, and this pass has seen the reason end. An
-    /// acknowledgement ends nothing (promise 3).
-    pub(crate) fn is_relieved_by(&self, assessment: &Assessment) -> bool {
-        self.is_alarm_over(assessment) && assessment.unattended().has_seen_clients_work()
-    }
-
     pub(crate) fn awaits_end_of_silenced_harm(&self) -> bool {
         self.said.answers.has_silenced_harm
     }
@@ -308,33 +223,6 @@ impl LastNotified {
             let objects = self.said.alarm.objects.get(it.kind).cloned();
             Some((it.kind, objects.or(is_stated.then(Objects::default))?))
         })
-    }
-
-    pub(super) fn is_alarm_over(&self, assessment: &Assessment) -> bool {
-        self.was_urgent() && !assessment.wakes() && assessment.has_only(&self.said.alarm.beside)
-    }
-
-    /// Returns whether the last mail woke the recipient, or said who has taken over.
-    pub(crate) fn is_awake(&self) -> bool {
-        self.was_urgent() && !self.said.answers.is_calm
-    }
-
-    /// Returns whether the recipient was told to act now, and has not heard that this is over.
-    pub(crate) fn was_urgent(&self) -> bool {
-        self.has_open_alert() && self.said.answers.is_urgent
-    }
-
-    /// Records that "now" is over, although no mail says so. A harm that returns is then news.
-    pub(super) fn skip_relief(&mut self, assessment: &Assessment) {
-        let left = assessment.implied_harms();
-        self.said.harms.retain(|it| left.contains(it));
-        self.calm_down();
-    }
-
-    /// Records that nobody has to act now.
-    pub(super) fn calm_down(&mut self) {
-        self.said.harm = self.said.harm.min(HarmLevel::LastMonitor);
-        (self.said.answers.is_urgent, self.said.answers.is_calm) = (false, true);
     }
 
     /// Forgets the kinds of harm that this mail does not have, so that they are news again.

@@ -8,9 +8,7 @@ use std::fmt::Write as _;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::deadlines::SendReason;
 use super::extent::OutageExtent;
-use super::log::{LastNotified, ProblemList, recipient_key};
 use crate::config::{CheckName, Recipient, Severity, Wake};
 use crate::monitor::memory::topology::Topology;
 use crate::monitor::problems::entity::{Entity, Name};
@@ -18,6 +16,8 @@ use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::problem::{Problem, ProblemState};
 use crate::monitor::timing::SAME_FAILURE_WINDOW;
 use crate::monitor::{Category, Topic, age};
+use crate::notify::deadlines::SendReason;
+use crate::notify::told::{LastNotified, ProblemList, recipient_key};
 use crate::stored::is_default;
 use crate::text::short_hash;
 
@@ -257,7 +257,7 @@ impl<'a> ProblemDiff<'a> {
     }
 
     /// Returns a send reason if more machines are down than the recipient's mails have said.
-    pub(super) fn growth(
+    pub(crate) fn growth(
         &self,
         last_notified: &LastNotified,
         topology: &Topology,
@@ -317,7 +317,7 @@ impl<'a> ProblemDiff<'a> {
         *self.digest.get_or_init(|| self.hash())
     }
 
-    fn hash(&self) -> u64 {
+    pub(crate) fn hash(&self) -> u64 {
         let mut listed = String::new();
         for (sign, list) in [
             ('+', &self.new),

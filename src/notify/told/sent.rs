@@ -1,20 +1,19 @@
-//! Decides what a recipient knows once a mail has arrived. The [log](super::log) stores the result.
+//! Decides what a recipient knows once a mail has arrived. The [log](crate::notify::told) stores the result.
 
 use jiff::Timestamp;
 
-use super::deadlines::SendReason;
-use super::diff::ProblemDiff;
-use super::extent::OutageExtent;
-use super::log::{Claims, LastNotified, NotificationLog, Report, SentMail, recipient_key};
-use super::news::Comparison;
-use super::on_call::Call;
-use super::pages;
-use super::queue::{MailKind, QueuedMail};
+use super::{Claims, LastNotified, NotificationLog, Report, SentMail, Wakefulness, recipient_key};
 use crate::config::{Destination, Severity};
 use crate::monitor::Topic;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::{HarmKinds, HarmLevel};
 use crate::monitor::problems::incident::TopicState;
+use crate::notify::compare::extent::OutageExtent;
+use crate::notify::compare::{Comparison, Knowledge};
+use crate::notify::deadlines::SendReason;
+use crate::notify::news::calls::Call;
+use crate::notify::queue::{MailKind, QueuedMail};
+use crate::notify::receivers::pages;
 
 impl SentMail {
     /// Returns what `mail` reports at the cluster's current revision. `id` is its `Message-ID`.
@@ -45,23 +44,19 @@ impl SentMail {
             Topic::Capacity => HarmLevel::None,
             Topic::Outage => cluster.assessment().harm(),
         };
-        let diff = ProblemDiff::new(topic_state, &mail.subscription, &last_notified, mail.since);
+        let (wanted, since) = (&mail.subscription, mail.since);
+        let knowledge = Knowledge::new(cluster, topic, &last_notified, wanted, since, now);
+        let found = knowledge.confirmed();
+        let diff = found.diff;
         let incident = topic_state
             .incident
             .as_ref()
             .filter(|_| mail.to.as_ref().is_some_and(Destination::is_webhook));
         let events =
-            incident.map(|incident| last_notified.said.open_alerts.events(mail, &diff, incident));
+            incident.map(|incident| last_notified.said.open_alerts.events(mail, diff, incident));
         let harms = harms_told_after(cluster, log, mail);
-        let found = Comparison {
-            cluster,
-            topic,
-            told: &last_notified,
-            diff: &diff,
-            now,
-        };
         let answers = answers_of(found, log, mail);
-        let is_relief = last_notified.was_urgent() && answers.is_calm && !answers.is_urgent;
+        let is_relief = last_notified.was_urgent() && answers.wakefulness == Wakefulness::Calm;
         // A mail that only takes back "now" leaves the thread open for the all-clear.
         let (severity, mut listed) = match worst.max() {
             Some((false, _)) if is_relief => (Some(Severity::Warning), listed),
@@ -135,9 +130,9 @@ fn answers_of(found: Comparison<'_>, log: &NotificationLog, mail: &QueuedMail) -
     let is_unrelieved = before.was_urgent()
         && !assessment.wakes()
         && (!before.is_alarm_over(assessment) || assessment.is_attended(mail.topic()));
+    let is_calm = !(assessment.wakes() || (is_takeover && is_unrelieved));
     Claims {
-        is_urgent: wakes || is_unrelieved,
-        is_calm: !(assessment.wakes() || (is_takeover && is_unrelieved)),
+        wakefulness: Wakefulness::new(wakes || is_unrelieved, is_calm),
         has_silenced_harm: found.leaves_silenced_harm(mail.kind),
         promises_repair: assessment.promises_repair(),
         // A page does not acknowledge the earlier ones, although its text names who has.

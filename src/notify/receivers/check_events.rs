@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use super::diff::ProblemDiff;
 use super::open_alerts::OpenAlerts;
-use super::queue::{MailKind, QueuedMail};
 use crate::monitor::Category;
 use crate::monitor::problems::incident::Incident;
+use crate::notify::compare::diff::ProblemDiff;
+use crate::notify::queue::{MailKind, QueuedMail};
 
 /// What a message means for the alert of one check.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -81,7 +81,7 @@ impl OpenAlerts {
     }
 
     /// Returns the alerts that are open once a message with these events has arrived.
-    pub(super) fn after_events(&self, events: Vec<CheckEvent>) -> Self {
+    pub(crate) fn after_events(&self, events: Vec<CheckEvent>) -> Self {
         let mut open = self.clone();
         for event in events {
             if open

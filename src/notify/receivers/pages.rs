@@ -4,19 +4,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::deadlines::SendReason;
-use super::diff::ProblemRef;
-use super::log::Report;
-use super::log::{LastNotified, ProblemList};
-use super::news::Comparison;
 use super::open_alerts::{Pages, page_keys};
-use super::queue::{MailKind, QueuedMail};
 use crate::config::Severity;
 use crate::monitor::harm::HarmKind;
 use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::incident::Incident;
 use crate::monitor::timing::LONG_STANDING;
 use crate::monitor::{Category, Topic};
+use crate::notify::compare::Comparison;
+use crate::notify::compare::diff::ProblemRef;
+use crate::notify::deadlines::SendReason;
+use crate::notify::queue::{MailKind, QueuedMail};
+use crate::notify::told::{LastNotified, ProblemList, Report};
 use crate::text::sanitize_name;
 
 /// Limits the size of the state. A page about more problems stays open until the all-clear.
@@ -145,7 +144,7 @@ fn unacknowledged(found: Comparison<'_>) -> BTreeSet<u32> {
 }
 
 /// Returns whether a message with this reason only acknowledges or resolves pages.
-pub(super) fn is_silent(send_reason: Option<SendReason>) -> bool {
+pub(crate) fn is_silent(send_reason: Option<SendReason>) -> bool {
     send_reason.is_some_and(|it| {
         it.is_good_news() || matches!(it, SendReason::TakenOver | SendReason::AllClear)
     })
@@ -159,7 +158,7 @@ fn is_backlog(found: Comparison<'_>, (_, problem): &ProblemRef<'_>) -> bool {
 }
 
 /// Returns the pages that are open after a message with this reason.
-pub(super) fn after_message(found: Comparison<'_>, send_reason: Option<SendReason>) -> Pages {
+pub(crate) fn after_message(found: Comparison<'_>, send_reason: Option<SendReason>) -> Pages {
     let mut pages = found.told.said.open_alerts.pages.clone();
     let number = found.told.number.saturating_add(1);
     let harms = found.cluster.assessment().unattended().harms();
@@ -208,7 +207,7 @@ pub(super) fn after_message(found: Comparison<'_>, send_reason: Option<SendReaso
 }
 
 /// A [silent](is_silent) message tells nobody of a new problem, which so still gets its page.
-pub(super) fn without_unpaged(found: Comparison<'_>, listed: &ProblemList) -> ProblemList {
+pub(crate) fn without_unpaged(found: Comparison<'_>, listed: &ProblemList) -> ProblemList {
     let is_unpaged = |it: &&ProblemRef<'_>| it.1.is_unattended();
     let unpaged: BTreeSet<_> = found
         .diff

@@ -5,18 +5,18 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use super::deadlines::{News, SendReason, later};
-use super::diff::Subscription;
-use super::log::LastNotified;
-use super::news::Comparison;
-use super::queue::QueuedMail;
-use super::wake_today;
+use super::today;
 use crate::config::{Recipient, Shift, Turn, Wake};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::problems::incident::{Ack, Incident};
 use crate::monitor::standby::Primary;
 use crate::monitor::timing::PASS_JITTER;
 use crate::monitor::{Category, Topic};
+use crate::notify::compare::Comparison;
+use crate::notify::compare::diff::Subscription;
+use crate::notify::deadlines::{News, SendReason, later};
+use crate::notify::queue::QueuedMail;
+use crate::notify::told::LastNotified;
 use crate::text::short_hash;
 
 /// Whether a topic needs somebody now, and whether it has them.
@@ -66,7 +66,7 @@ impl<'a> Call<'a> {
     ) -> Self {
         let incident = cluster.topic(topic).and_then(|it| it.incident.as_ref());
         let last_ack = incident.and_then(Incident::last_ack);
-        if wake_today::is_needed(cluster, topic, subscription) {
+        if today::is_needed(cluster, topic, subscription) {
             let clocks = [self.open_since(), incident.and_then(|it| it.called_today)];
             return clocks
                 .into_iter()
@@ -84,7 +84,7 @@ impl<'a> Call<'a> {
         state.and(last_ack).map_or(self, Call::Acknowledged)
     }
 
-    pub(super) fn open_since(self) -> Option<Timestamp> {
+    pub(crate) fn open_since(self) -> Option<Timestamp> {
         match self {
             Call::Open(since) => Some(since),
             Call::Calm | Call::Acknowledged(_) | Call::Attended(_) => None,
@@ -99,7 +99,7 @@ impl<'a> Call<'a> {
     }
 
     /// Returns a hash of who has taken over and why. The same words twice are no news.
-    pub(super) fn taker(self) -> Option<u64> {
+    pub(crate) fn taker(self) -> Option<u64> {
         self.ack()
             .map(|it| short_hash(format!("{:?} {:?}", it.by, it.why).as_bytes()))
     }
@@ -126,7 +126,7 @@ pub(crate) struct Escalation<'a> {
 
 /// Returns the time from which the next repeat is counted. If no pass ran when the `last` mail was
 /// due, its delay would push back every later repeat. So up to a tenth of `every` is made up for.
-pub(super) fn on_schedule(
+pub(crate) fn on_schedule(
     last: Timestamp,
     previous: Option<Timestamp>,
     every: Duration,
@@ -137,7 +137,7 @@ pub(super) fn on_schedule(
 }
 
 impl Escalation<'_> {
-    pub(super) fn stands_by(self) -> bool {
+    pub(crate) fn stands_by(self) -> bool {
         self.primary == Some(Primary::Up)
     }
 
@@ -163,14 +163,14 @@ impl Escalation<'_> {
             .then(|| SendReason::CalledAgain.since(since))
     }
 
-    pub(super) fn repeat(self, last_mail: Timestamp, every: Duration) -> Option<News> {
+    pub(crate) fn repeat(self, last_mail: Timestamp, every: Duration) -> Option<News> {
         let last = self.call.open_since()?.max(last_mail);
         Some(SendReason::Repeat.since(later(last, every.saturating_sub(PASS_JITTER))))
     }
 
     /// Returns when a second person is woken. Whoever is up anyway reads in each mail that this topic
     /// is urgent too, and hears its end only in its own thread.
-    pub(super) fn second_person(
+    pub(crate) fn second_person(
         self,
         told: &LastNotified,
         turn: Turn,
@@ -188,9 +188,9 @@ impl Escalation<'_> {
     }
 
     /// Returns whether the last mail was about the call that is open now.
-    pub(super) fn has_reached(self, told: &LastNotified) -> bool {
+    pub(crate) fn has_reached(self, told: &LastNotified) -> bool {
         let is_awake = told.has_open_alert()
-            && !(told.said.answers.is_calm && self.wake == Wake::Now)
+            && !(told.said.answers.wakefulness.is_calm() && self.wake == Wake::Now)
             && told.said.answers.taker.is_none();
         is_awake
             && self
@@ -199,7 +199,7 @@ impl Escalation<'_> {
     }
 
     /// A pager keeps ringing until it is told, so it hears even of what is not urgent.
-    pub(super) fn takeover(self, found: Comparison<'_>, recipient: &Recipient) -> Option<News> {
+    pub(crate) fn takeover(self, found: Comparison<'_>, recipient: &Recipient) -> Option<News> {
         let Comparison { told, now, .. } = found;
         let ack = self.call.ack()?;
         // It covers no later alert. One of the pass that was running may have left just after it.
@@ -207,7 +207,7 @@ impl Escalation<'_> {
             told.alerted.or(told.mails.last().copied()) <= Some(later(ack.at, PASS_JITTER));
         let was_woken = matches!(self.call, Call::Acknowledged(_))
             && (self.are_several_awake || recipient.rings_until_cancelled())
-            && is_awake(found.cluster, told, self.wake);
+            && told.was_woken(found.cluster, self.wake);
         // A further cause of an acknowledged harm has paged, and is mended.
         let is_acknowledged_again =
             recipient.is_pager() && told.is_awake() && found.is_alarm_attended();
@@ -234,59 +234,14 @@ pub(crate) fn is_call(cluster: &Cluster, mail: &QueuedMail) -> bool {
 
 /// Returns whether an acknowledgement in this topic would stop a repeat, an escalation or a ringing
 /// phone, or tell somebody else.
-pub(super) fn is_ack_of_use(recipients: &[Recipient], topic: Topic) -> bool {
+pub(crate) fn is_ack_of_use(recipients: &[Recipient], topic: Topic) -> bool {
     let subscribers = || recipients.iter().filter(|it| is_subscribed(it, topic));
     let is_called_again =
         |it: &Recipient| it.repeat.is_some() || it.after.is_some() || it.rings_until_cancelled();
     subscribers().filter(|it| !it.is_program()).count() > 1 || subscribers().any(is_called_again)
 }
 
-pub(super) fn is_subscribed(recipient: &Recipient, topic: Topic) -> bool {
+pub(crate) fn is_subscribed(recipient: &Recipient, topic: Topic) -> bool {
     let mut checks = recipient.checks.iter();
     checks.any(|it| Category::from_check(*it).topic() == topic)
-}
-
-/// Returns whether a message has woken the recipient, and none has let them go back to bed.
-pub(crate) fn is_awake(cluster: &Cluster, told: &LastNotified, wake: Wake) -> bool {
-    told.is_awake() || wake_today::is_awake(cluster, told, wake)
-}
-
-/// Starts the clock of repeats and escalation with the first urgent message. Stops it once nobody
-/// `is_waiting` for that harm to end or to be acknowledged, so a short break does not.
-pub(super) fn update_clock(
-    cluster: &mut Cluster,
-    topic: Topic,
-    is_waiting: bool,
-    primary: Option<Primary>,
-    now: Timestamp,
-) {
-    let assessment = cluster.assessment();
-    let sends = primary != Some(Primary::Up);
-    let starts = sends
-        && (assessment.unattended().reasons().iter())
-            .any(|it| it.topic == topic && it.is_urgent() && cluster.is_reported(it));
-    let runs = is_waiting || (sends && assessment.wakes_for(topic));
-    if let Some(incident) = cluster.incident_mut(topic) {
-        incident.called = incident.called.filter(|_| runs).or(starts.then_some(now));
-    }
-}
-
-/// Does the same for `wake = "today"`, after the mails of this pass are planned. What can wait some
-/// hours may get its mail much later than it began, so the clock starts only once `is_told` holds.
-pub(super) fn update_clock_for_today(
-    cluster: &mut Cluster,
-    topic: Topic,
-    recipients: &[Recipient],
-    is_told: bool,
-    now: Timestamp,
-) {
-    let runs = recipients
-        .iter()
-        .any(|to| wake_today::is_needed(cluster, topic, &Subscription::for_recipient(to)));
-    if let Some(incident) = cluster.incident_mut(topic) {
-        incident.called_today = incident
-            .called_today
-            .or(is_told.then_some(now))
-            .filter(|_| runs);
-    }
 }

@@ -1,0 +1,64 @@
+//! The news of harm to clients and data.
+
+use crate::monitor::Topic;
+use crate::monitor::assessment::Reason;
+use crate::monitor::harm::HarmKind;
+use crate::monitor::memory::spells::HarmSpell;
+use crate::monitor::timing::FOLLOW_UP_HOLD;
+use crate::notify::compare::Comparison;
+use crate::notify::deadlines::{News, SendReason, later};
+use crate::notify::told::Alarm;
+
+impl<'a> Comparison<'a> {
+    /// Returns each unacknowledged harm that the last mail lacks, or that has doubled or begun again since.
+    pub(crate) fn harms(self) -> impl Iterator<Item = (News, &'a Reason)> {
+        let is_awake = self.told.has_had_mail() && !self.told.said.answers.wakefulness.is_calm();
+        let harms = self.cluster.assessment().unattended().harms();
+        harms
+            .filter(move |(_, it)| it.topic == self.topic)
+            .filter_map(move |(kind, reason)| {
+                let spell = self.cluster.spells.harm(kind);
+                let Alarm {
+                    objects, attended, ..
+                } = &self.told.said.alarm;
+                let is_another = objects
+                    .get(kind)
+                    .is_some_and(|it| it.is_other_than(&reason.objects));
+                let news = if is_another || attended.contains(&kind) {
+                    SendReason::Harm.since(self.now)
+                } else if objects
+                    .get(kind)
+                    .is_some_and(|it| it.is_doubled_by(&reason.objects))
+                {
+                    SendReason::Harm.since(later(self.last_mail(), FOLLOW_UP_HOLD))
+                } else if self.told.said.harms.contains(&kind) {
+                    let is_back = spell.is_some_and(|it| it.since > self.last_mail());
+                    let hourly = is_back.then(|| SendReason::MoreOfTheSame.since(self.last_mail()));
+                    hourly
+                        .into_iter()
+                        .chain(self.blocked_anew(kind, reason))
+                        .min()?
+                } else if kind == HarmKind::NotRestored {
+                    SendReason::NotRestored
+                        .since(self.cluster.lacks_copies_since.unwrap_or(self.now))
+                } else if let Some(relapse) =
+                    spell.and_then(HarmSpell::relapse).filter(|_| is_awake)
+                {
+                    // Otherwise two harms that take turns would each be news every time.
+                    SendReason::StaysDown.since(relapse)
+                } else {
+                    SendReason::Harm.since(self.now)
+                };
+                Some((news, reason))
+            })
+    }
+
+    /// Returns news if the last mail promised a repair of the copies that are still missing.
+    pub(super) fn broken_promise(self) -> Option<News> {
+        let is_promised = self.topic == Topic::Outage
+            && self.told.said.answers.promises_repair
+            && self.last_mail() >= self.cluster.spells.incomplete_since?;
+        let stuck = self.cluster.assessment().repair_stuck_since()?;
+        is_promised.then(|| SendReason::BrokenPromise.since(stuck))
+    }
+}
