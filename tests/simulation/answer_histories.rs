@@ -69,7 +69,7 @@ impl Series {
     }
 }
 
-/// The seeds that `tests/soak` plays by default.
+/// The seeds that `tests/run --soak` plays by default.
 const SOAK_SEEDS: Range<u64> = 200..600;
 
 /// Each history counts as this many of the number in `HISTORIES`.

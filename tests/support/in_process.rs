@@ -41,7 +41,7 @@ pub(crate) fn is_end_to_end() -> bool {
     IS_END_TO_END.get()
 }
 
-/// Adds this test to the file `$PETANOTIFY_STORY_LIST`. `tests/release` plays the listed tests once
+/// Adds this test to the file `$PETANOTIFY_STORY_LIST`. `tests/run --release` plays the listed tests once
 /// more, on the built program.
 fn list_story() {
     let Some(path) = env::var_os("PETANOTIFY_STORY_LIST") else {

@@ -1,6 +1,6 @@
 //! The stories in which petanotify is known to break its rules, and those in which the judge errs.
 //! Each must have exactly these findings, exactly so often, so a fix has to delete its entries.
-//! Among the default seeds and those of `tests/soak`, no entry excuses another story. With other
+//! Among the default seeds and those of `tests/run --soak`, no entry excuses another story. With other
 //! seeds, these kinds only have to stay rare. The explanations are model-labelled.
 
 use std::collections::BTreeSet;

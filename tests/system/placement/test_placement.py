@@ -16,7 +16,7 @@ Each host has about 2000 copies or more, so the margin of 3 points is three stan
 real cluster has fewer groups, and single OSDs that are fuller than their host.
 
 `--seed N` and `--maps N` choose other maps, and `--verbose` prints the right answers too.
-`tests/soak` tests `PETANOTIFY_MAPS`.
+`tests/run --soak` tests `PETANOTIFY_MAPS`.
 """
 
 import argparse

@@ -60,7 +60,7 @@ from .stories import NIGHTS, ROUND, Story
 # So many differences of one rule are shown for a story, unless it is replayed.
 SHOWN = 2
 
-# Promises that the last release breaks too, in the stories of tests/soak: how the one finding of a seed begins.
+# Promises that the last release breaks too, in the soak's stories: how the one finding of a seed begins.
 PINNED = {
     # A thread about crashes and a stuck recovery gets no all-clear, when the OSD returns during its own silence.
     61: "promise 4: ops has no all-clear for «[petasan] osd.11 is up again; 2 problems left»",

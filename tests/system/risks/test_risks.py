@@ -11,7 +11,7 @@ that host, and measures with the same client. A yes must block no client, a no m
 Other tests ask while the cluster heals or has no manager, let an OSD die in a cluster that is 51 %
 full, and reboot two nodes with `packaging/examples/reboot-in-turn` while a client writes.
 
-`--seed N` and `--layouts N` test only layouts. `tests/soak` tests `PETANOTIFY_LAYOUTS`
+`--seed N` and `--layouts N` test only layouts. `tests/run --soak` tests `PETANOTIFY_LAYOUTS`
 on each of Ceph 16 and 18. `--suite trixie` uses Ceph 18. Only OSDs are
 stopped here. `system/three_nodes/` stops the other daemons. No test has real iSCSI paths.
 """

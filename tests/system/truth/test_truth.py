@@ -23,7 +23,7 @@ a claim counts as untrue, the test measures again with longer limits. If the clu
 meanwhile, the story is played again on a new cluster, at most three times in all.
 
 - No option: Plays the stories in `stories.py`, and six random events.
-- `--seed N`, `--rounds N`: Plays only random stories, with so many events. `tests/soak` plays
+- `--seed N`, `--rounds N`: Plays only random stories, with so many events. `tests/run --soak` plays
   `PETANOTIFY_ROUNDS` on each of Ceph 16 and 18.
 - `--play STORY`: Plays this story. The events are the methods `on_…` in `cluster.py`.
 - `--suite trixie`: Uses Ceph 18, in a Debian root that is made once.
