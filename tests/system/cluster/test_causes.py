@@ -14,10 +14,10 @@ from datetime import timedelta
 
 from tests.system.cluster.common import MINUTE
 from tests.system.cluster.whole_mails import NOT_BLOCKED, WholeMails, has, parts_of, run_tests
+from tests.system.parts.debian_suites import run_on_suites
 from tests.system.parts.machines import into_private_network
 from tests.system.parts.petanotify import COMMAND_TIMEOUT, NO_RISKS, MailedToFiles
 from tests.system.parts.processes import end_orderly_on_signals, run
-from tests.system.parts.releases import run_on_suites
 
 SUITES = ("bullseye", "forky")
 

@@ -15,10 +15,10 @@ import time
 import unittest
 
 from tests.system.parts.ceph import Ceph
+from tests.system.parts.debian_suites import run_on_suites
 from tests.system.parts.machines import into_private_network
 from tests.system.parts.petanotify import COMMAND_TIMEOUT, NO_RISKS, MailedToFiles
 from tests.system.parts.processes import end_orderly_on_signals, private_folder, run, wait_until
-from tests.system.parts.releases import run_on_suites
 
 folder = None
 ceph = None

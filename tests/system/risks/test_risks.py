@@ -29,10 +29,10 @@ from datetime import timedelta
 from tests.system.cluster.common import PlainResult, tests_of
 from tests.system.cluster.whole_mails import SHOW_MAILS, WholeMails, create_pool
 from tests.system.parts.ceph import Administrator, Ceph
+from tests.system.parts.debian_suites import run_on_suites
 from tests.system.parts.machines import into_private_network
 from tests.system.parts.petanotify import MailedToFiles, binary
 from tests.system.parts.processes import end_orderly_on_signals, private_folder, run, wait_until
-from tests.system.parts.releases import run_on_suites
 from tests.system.risks.layouts import LayoutStage, name_of, random_layouts
 from tests.system.risks.recipe import Recipe
 from tests.system.truth import oracle

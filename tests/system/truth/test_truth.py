@@ -41,10 +41,10 @@ import sys
 import time
 from collections import Counter
 
+from tests.system.parts.debian_suites import run_on_suites
 from tests.system.parts.machines import into_private_network
 from tests.system.parts.petanotify import binary
 from tests.system.parts.processes import DaemonEnded, PartFailed, end_orderly_on_signals, private_folder, run
-from tests.system.parts.releases import run_on_suites
 from tests.system.truth.claims import TRUE
 from tests.system.truth.cluster import Stage
 from tests.system.truth.oracle import Disturbed
