@@ -105,7 +105,7 @@ fn commands_of_the_readme_and_of_daily_work_succeed() {
             }
             // tests/system/cluster runs them on a real cluster.
             "(umask" => {
-                let test = page("tests/system/cluster/test_cluster.py");
+                let test = page("tests/system/cluster/setting_up.py");
                 let lines = format!("readme_commands(\"{}\")", words[0]);
                 assert!(test.contains(&lines), "{command}: is it tried anywhere?");
             }

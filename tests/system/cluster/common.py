@@ -3,6 +3,7 @@
 import time
 import unittest
 from datetime import timedelta
+from fnmatch import fnmatchcase
 
 # By petanotify's clock, passes are a minute apart.
 MINUTE = timedelta(minutes=1)
@@ -58,6 +59,24 @@ class PlainResult(unittest.TestResult):
         """Prints the count, and returns an exit status."""
         print(f"{self.passed} passed, {len(self.failed)} failed")
         return 1 if self.failed or not self.passed else 0
+
+
+class NameLoader(unittest.TestLoader):
+    """Loads all tests, or those whose `Class.method` contains one of `names`.
+
+    `testNamePatterns` also matches the module's path, so a name such as `cluster` would choose every test.
+    """
+
+    def __init__(self, names):
+        super().__init__()
+        self.patterns = [f"*{name}*" for name in names] or ["*"]
+
+    def getTestCaseNames(self, case):
+        return [
+            method
+            for method in super().getTestCaseNames(case)
+            if any(fnmatchcase(f"{case.__name__}.{method}", pattern) for pattern in self.patterns)
+        ]
 
 
 def tests_of(cases, names):
