@@ -10,10 +10,8 @@ tests/system/packages/test_packages.py.
 import os
 import sys
 
-from tests.system.packages import test_packages, test_sick_host
-
-setUpModule = test_packages.setUpModule
-tearDownModule = test_packages.tearDownModule
+from tests.system.packages import test_sick_host
+from tests.system.packages.common import SERVICE, main
 
 STARTS = 100
 
@@ -29,7 +27,7 @@ class Healthy(test_sick_host.SickHost):
     def milliseconds_per_start(self):
         before = self.used_milliseconds()
         for _ in range(STARTS):
-            self.machine.run("systemctl", "start", test_packages.SERVICE)
+            self.machine.run("systemctl", "start", SERVICE)
         return (self.used_milliseconds() - before) / STARTS
 
     def test_cost(self):
@@ -43,4 +41,4 @@ class Healthy(test_sick_host.SickHost):
 
 
 if __name__ == "__main__":
-    sys.exit(test_packages.main(sys.argv[1:], sys.modules[__name__]))
+    sys.exit(main(sys.argv[1:], sys.modules[__name__]))

@@ -111,7 +111,7 @@ fn commands_of_the_readme_and_of_daily_work_succeed() {
             }
             // tests/system/packages runs the blocks that need an installed package.
             "apt" => {
-                let test = page("tests/system/packages/test_packages.py");
+                let test = page("tests/system/packages/installation.py");
                 let is_typed = test
                     .split("readme_block(\"")
                     .skip(1)

@@ -9,7 +9,7 @@ from tests.system.cephadm.cluster import Cluster, in_parallel
 from tests.system.cephadm.steps import commands_of, steps_of
 from tests.system.cephadm.watchers import MailServer
 from tests.system.cluster.common import run_cases
-from tests.system.packages.test_packages import deb
+from tests.system.packages.built import deb
 from tests.system.parts.processes import wait_until
 
 MAIL_WITHIN_S = 180

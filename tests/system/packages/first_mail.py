@@ -10,7 +10,7 @@ import re
 import sys
 import time
 
-from tests.system.packages.test_packages import PACKAGES, deb
+from tests.system.packages.built import PACKAGES, deb
 from tests.system.parts.machines import Machine, into_private_network, make_root
 from tests.system.parts.mail import Mail
 from tests.system.parts.petanotify import to_toml

@@ -13,9 +13,8 @@ import threading
 import tomllib
 from datetime import UTC, datetime, timedelta
 
-from tests.system.packages import test_packages
-from tests.system.packages.pve_mount import PveMount
-from tests.system.packages.test_packages import (
+from tests.system.packages.built import deb
+from tests.system.packages.common import (
     ADMIN_KEYRING,
     CONFIG,
     OWN_KEYRING,
@@ -24,15 +23,13 @@ from tests.system.packages.test_packages import (
     OnMachine,
     cluster,
     commands_of,
-    deb,
+    main,
 )
+from tests.system.packages.pve_mount import PveMount
 from tests.system.parts.docs import blocks
 from tests.system.parts.machines import make_root
 from tests.system.parts.petanotify import to_toml
 from tests.system.parts.processes import wait_until
-
-setUpModule = test_packages.setUpModule
-tearDownModule = test_packages.tearDownModule
 
 RESCUE = "petanotify-rescue.service"
 PLAIN = "petanotify-plain.service"
@@ -406,4 +403,4 @@ class Debian12(SickHost):
 
 
 if __name__ == "__main__":
-    sys.exit(test_packages.main(sys.argv[1:], sys.modules[__name__]))
+    sys.exit(main(sys.argv[1:], sys.modules[__name__]))
