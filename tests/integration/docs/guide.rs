@@ -105,13 +105,13 @@ fn commands_of_the_readme_and_of_daily_work_succeed() {
             }
             // tests/system/cluster runs them on a real cluster.
             "(umask" => {
-                let test = page("tests/system/cluster/test_cluster.py");
+                let test = page("tests/system/cluster/setting_up.py");
                 let lines = format!("readme_commands(\"{}\")", words[0]);
                 assert!(test.contains(&lines), "{command}: is it tried anywhere?");
             }
             // tests/system/packages runs the blocks that need an installed package.
             "apt" => {
-                let test = page("tests/system/packages/test_packages.py");
+                let test = page("tests/system/packages/installation.py");
                 let is_typed = test
                     .split("readme_block(\"")
                     .skip(1)

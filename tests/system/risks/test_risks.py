@@ -11,7 +11,7 @@ that host, and measures with the same client. A yes must block no client, a no m
 Other tests ask while the cluster heals or has no manager, let an OSD die in a cluster that is 51 %
 full, and reboot two nodes with `packaging/examples/reboot-in-turn` while a client writes.
 
-`--seed N` and `--layouts N` test only layouts. `tests/soak` tests `PETANOTIFY_LAYOUTS`
+`--seed N` and `--layouts N` test only layouts. `tests/run --soak` tests `PETANOTIFY_LAYOUTS`
 on each of Ceph 16 and 18. `--suite trixie` uses Ceph 18. Only OSDs are
 stopped here. `system/three_nodes/` stops the other daemons. No test has real iSCSI paths.
 """
@@ -29,10 +29,10 @@ from datetime import timedelta
 from tests.system.cluster.common import PlainResult, tests_of
 from tests.system.cluster.whole_mails import SHOW_MAILS, WholeMails, create_pool
 from tests.system.parts.ceph import Administrator, Ceph
+from tests.system.parts.debian_suites import run_on_suites
 from tests.system.parts.machines import into_private_network
 from tests.system.parts.petanotify import MailedToFiles, binary
 from tests.system.parts.processes import end_orderly_on_signals, private_folder, run, wait_until
-from tests.system.parts.releases import run_on_suites
 from tests.system.risks.layouts import LayoutStage, name_of, random_layouts
 from tests.system.risks.recipe import Recipe
 from tests.system.truth import oracle
