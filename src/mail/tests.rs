@@ -20,8 +20,9 @@ use similar_asserts::SimpleDiff;
 
 use self::play::{Play, sender};
 use self::stories::STORIES;
+use super::compose::render_parts;
 use super::render::html::look::Tone;
-use super::{Composer, Notification, SenderSettings, render_parts};
+use super::{Composer, Notification, SenderSettings};
 use crate::config::Language;
 use crate::facts::{HealthSeverity, OsdId};
 use crate::notify::queue::{MailKind, QueuedMail};

@@ -168,3 +168,140 @@ fn complete(mut state: State, Lists { lists }: Lists) -> State {
     state.cluster.reassess();
     state
 }
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+
+    use std::io::Write as _;
+
+    use flate2::Compression;
+    use flate2::write::DeflateEncoder;
+    use jiff::Timestamp;
+
+    use super::*;
+    use crate::config::{Checks, Notify, Recipient};
+    use crate::facts::{DownOsd, OsdId, OsdTree};
+    use crate::mail::tests::PLAYED;
+    use crate::monitor::Topic;
+    use crate::monitor::checks;
+    use crate::monitor::evaluation::Observations;
+    use crate::notify::plan::{MailRules, QueueExit};
+    use crate::text::fnv1a;
+
+    const MINUTE: i64 = 60;
+
+    /// 2026-11-23T02:14:00Z
+    const TODAY: i64 = 1_795_400_040;
+
+    fn at(second: i64) -> Timestamp {
+        Timestamp::from_second(second).unwrap()
+    }
+
+    #[test]
+    fn state_round_trips_after_any_event() {
+        for (name, play, _) in PLAYED.iter() {
+            let mut state = play.state.clone();
+            for mail in state.queue.clone().iter() {
+                let sent = state.record_for_sending(mail, "<1@example.org>".to_owned(), at(TODAY));
+                state.queue.set_unconfirmed(&mail.id, Some(sent));
+            }
+            let read = parse(&serialize(&state).unwrap()).unwrap();
+            assert_eq!(read.cluster, state.cluster, "{name}");
+            assert_eq!(read.notified, state.notified, "{name}");
+            assert_eq!(read.queue, state.queue, "{name}");
+        }
+    }
+
+    /// Consul accepts at most 384 KiB for the shared state. Even if 100 recipients know about 3,000
+    /// failed OSDs, the state must stay far smaller.
+    #[test]
+    fn hundred_recipients_of_thousands_of_osds_fit_into_consul() {
+        let mut scattered: Vec<i64> = (0..10_000).collect();
+        scattered.sort_by_key(|id| fnv1a(&id.to_le_bytes()));
+        let tree = |many| {
+            let (down, up) = scattered.split_at(many);
+            let osd = |id: i64| DownOsd {
+                host: Some(format!("node{}", id / 20)),
+                status: "down".to_owned(),
+                ..DownOsd::default()
+            };
+            OsdTree {
+                up: up.iter().copied().map(OsdId).collect(),
+                down: down.iter().map(|id| (OsdId(*id), osd(*id))).collect(),
+                ..OsdTree::default()
+            }
+        };
+        let checks = Checks::default();
+        let notify = Notify::default();
+        let recipients: Vec<Recipient> = (0..100)
+            .map(|n| format!("admin{n}@example.org").parse().unwrap())
+            .map(Recipient::with_all_checks)
+            .collect();
+        let mut state = State::default();
+        // In the first pass all OSDs are up, because an OSD that was never up is not reported.
+        for (minute, many) in [0, 3000].into_iter().enumerate() {
+            let now = at(TODAY + MINUTE * i64::try_from(minute).unwrap());
+            let observed = Observations {
+                osds: Some(Ok(tree(many))),
+                ..Observations::default()
+            };
+            let rules = checks::EvaluationRules {
+                checks: &checks,
+                notify: &notify,
+                nodes_prefix: "",
+            };
+            state.cluster.evaluate(observed, rules, now);
+            let of_mails = MailRules {
+                primary: None,
+                notify: &notify,
+                recipients: &recipients,
+                is_complete: true,
+                quiet_until: &|_| None,
+            };
+            state.plan_mails(&of_mails, now);
+            for mail in state.queue.clone().iter() {
+                let id = format!("<osds-20261123T021400Z.{}@petanotify.prod>", mail.id);
+                let sent = state.record_for_sending(mail, id, now);
+                state.finish_mail(&mail.id, QueueExit::Delivered(sent.into()), now);
+            }
+        }
+        let outage = state.cluster.topic(Topic::Outage).unwrap();
+        let told = state.notified.by_topic(Topic::Outage);
+        assert_eq!((outage.announced().count(), told.count()), (3000, 100));
+        let text = serialize(&state).unwrap();
+        assert_eq!(parse(&text), Ok(state));
+        let mut packer = DeflateEncoder::new(Vec::new(), Compression::fast());
+        packer.write_all(&text).unwrap();
+        let packed = packer.finish().unwrap().len();
+        assert!(packed < 60 << 10, "{packed}");
+    }
+
+    #[test]
+    fn later_version_is_known_whatever_else_it_holds() {
+        for (text, expected) in [
+            (r#"{"version": 8}"#, ParseError::Newer(8)),
+            (r#"{"queue": 7, "version": 99}"#, ParseError::Newer(99)),
+        ] {
+            assert_eq!(parse(text.as_bytes()), Err(expected), "{text}");
+        }
+        for text in [
+            "",
+            "[1, 2",
+            "\0\0",
+            "[99]",
+            r#"{"version": "one"}"#,
+            r#"{"version": 0}"#,
+            r#"{"version": 3}"#,
+            r#"{"version": 4}"#,
+            r#"{"version": 1, "queue": 7}"#,
+            r#"{"queue": 7}"#,
+        ] {
+            let read = parse(text.as_bytes());
+            assert!(
+                matches!(read, Err(ParseError::Broken(_))),
+                "{text}: {read:?}"
+            );
+        }
+    }
+}

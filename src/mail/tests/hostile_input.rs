@@ -15,10 +15,11 @@ use crate::facts::{Domain, HealthSeverity, NodeDownReason, Presence};
 use crate::i18n::message_variables;
 use crate::i18n::{Catalog, builtin_source, find_mistakes};
 use crate::mail::alert::Alert;
+use crate::mail::compose::render_parts;
 use crate::mail::render::blocks::Block;
 use crate::mail::render::html::look::Tone;
 use crate::mail::render::html::{Banner, MAX_BYTES, render_html};
-use crate::mail::{Composer, Notification, SenderSettings, render_parts};
+use crate::mail::{Composer, Notification, SenderSettings};
 use crate::monitor::{Category, Topic};
 
 struct Names(SplitMix64);

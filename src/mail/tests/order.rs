@@ -5,8 +5,8 @@ use super::{PLAYED, html};
 use crate::config::{CheckName, Language};
 use crate::facts::HealthSeverity::{Error, Warning};
 use crate::facts::{Balancer, Flag, HealthCheck, NO_KEYS, OsdId, Quota, Stop};
+use crate::mail::compose::render_parts;
 use crate::mail::render::webhook_message::WebhookMessage;
-use crate::mail::render_parts;
 use crate::tr;
 
 const LANGUAGES: [Language; 3] = [Language::English, Language::German, Language::Chinese];
