@@ -2,6 +2,7 @@
 //! finds Ceph's keyring and configuration among these credentials.
 
 mod audit;
+pub(super) mod redacted;
 
 use std::path::{Path, PathBuf};
 

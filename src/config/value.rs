@@ -3,22 +3,28 @@
 //! People write the same value in many ways, such as `yes` for `true`, or `70 %` for `70`. Every
 //! notation that has only one possible meaning is accepted.
 
+mod mailbox;
+mod network;
+
 use std::fmt::Display;
-use std::net::IpAddr;
 use std::str::FromStr;
 use std::time::Duration;
 
-use lettre::Address;
-use lettre::message::Mailbox;
 use serde_json::{Value as Json, json};
-use ureq::http::Uri;
 
 use super::admin_file::is_garbled;
 use super::hours::{Hours, ParseError};
 use super::weekly_time::WeeklyTime;
 use super::{duration, zone};
-use crate::address::{self, ATOM_MARKS};
 use crate::text::{WHY_CHARS, is_safe_to_print, one_line, quote, truncate};
+
+pub(crate) use self::mailbox::parse_recipient;
+pub(super) use self::mailbox::{normalize_address, parse_address, parse_mailbox, parse_sender};
+pub(crate) use self::network::is_loopback;
+pub(super) use self::network::{
+    is_host, is_sent_in_clear, parse_consul_address, parse_ehlo_name, parse_host, parse_link,
+    parse_node, parse_token_url, parse_url, split_port, split_scheme,
+};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum RawValue {
@@ -334,26 +340,6 @@ pub(super) fn parse_as<T: FromStr + Display>(text: &str) -> Result<String, Strin
     Ok(value.to_string())
 }
 
-/// Parses a mail address with or without a name, such as `PetaSAN <storage@example.org>`.
-pub(super) fn parse_mailbox(text: &str) -> Result<Mailbox, String> {
-    let named = text
-        .strip_suffix('>')
-        .and_then(|text| text.rsplit_once('<'));
-    let Some((name, address)) = named else {
-        return Ok(Mailbox::from(parse_address(text)?));
-    };
-    let name = Some(unquote(name.trim()).to_owned()).filter(|name| !name.is_empty());
-    Ok(Mailbox::new(name, parse_address(address)?))
-}
-
-pub(super) fn parse_sender(text: &str) -> Result<String, String> {
-    let Mailbox { name, email } = parse_mailbox(text)?;
-    Ok(match name {
-        Some(name) => format!("{name} <{email}>"),
-        None => email.to_string(),
-    })
-}
-
 /// Returns whether a secret is all a variable that a shell or a template should have replaced:
 /// `${PW}`, `$(cat pw)`, `{{ pw }}` or `$PW`.
 pub(crate) fn is_placeholder(secret: &str) -> bool {
@@ -463,36 +449,6 @@ pub(super) fn parse_weekly_time(text: &str) -> Result<String, String> {
         .map_err(|()| unusable_message(text))
 }
 
-pub(crate) fn parse_recipient(text: &str) -> Result<Address, String> {
-    parse_mailbox(text).map(|mailbox| mailbox.email)
-}
-
-pub(super) fn normalize_address(text: &str) -> Result<String, String> {
-    parse_recipient(text).map(|address| address.to_string())
-}
-
-pub(super) fn parse_address(text: &str) -> Result<Address, String> {
-    let bare = text.trim().trim_start_matches("mailto:");
-    let (user, domain) = bare.rsplit_once('@').unwrap_or_default();
-    let mut address = address::from_parts(user, domain);
-    // Some providers have assigned addresses such as taro..yamada@example.org. RFC 5321 allows them
-    // only in quotes, so add the quotes.
-    if address.is_none()
-        && !user.is_empty()
-        && user
-            .chars()
-            .all(|c| c.is_alphanumeric() || c == '.' || ATOM_MARKS.contains(c))
-    {
-        address = address::from_parts(&format!("\"{user}\""), domain);
-    }
-    // Refuse control characters, because they could not be logged. RFC 5322 allows a tab in a
-    // quoted address, but nobody uses that.
-    match address {
-        Some(address) if bare.chars().all(is_safe_to_print) => Ok(address),
-        _ => Err(format!("{} is no mail address", quote(text))),
-    }
-}
-
 /// Checks that the text is the complete name of a Ceph user, such as `client.admin`. Ceph refuses
 /// `admin` alone.
 pub(super) fn parse_ceph_name(text: &str) -> Result<String, String> {
@@ -510,114 +466,4 @@ pub(super) fn parse_health_code(text: &str) -> Result<String, String> {
 pub(super) fn parse_key_prefix(text: &str) -> Result<String, String> {
     let folder = text.trim_matches('/');
     accept_if(!folder.is_empty(), &format!("{folder}/"))
-}
-
-/// Checks that the text is a host name or an IP address. It may have a scheme and a port, as in
-/// `smtps://mail.example.org:465`.
-pub(super) fn parse_host(text: &str) -> Result<String, String> {
-    let (name, _) = split_port(split_scheme(text).1);
-    accept_if(is_host(name), text)
-}
-
-/// Splits the URL of a mail server. The scheme is empty if the text has none.
-pub(super) fn split_scheme(text: &str) -> (&str, &str) {
-    let (scheme, server) = text.split_once("://").unwrap_or(("", text));
-    (scheme, server.trim_end_matches('/'))
-}
-
-pub(super) fn split_port(text: &str) -> (&str, Option<u16>) {
-    if let Some((host, port)) = text.rsplit_once(':')
-        && (!host.contains(':') || host.ends_with(']'))
-        && let Ok(port) = port.parse()
-    {
-        return (host, Some(port));
-    }
-    (text, None)
-}
-
-pub(super) fn is_host(text: &str) -> bool {
-    // Allow `_` at the beginning, because systemd resolves the name `_gateway` to the default
-    // router.
-    let is_name = text.starts_with(|c: char| c.is_alphanumeric() || c == '_')
-        && text
-            .chars()
-            .all(|c| c.is_alphanumeric() || "-_.".contains(c));
-    is_name || text.trim_matches(['[', ']']).parse::<IpAddr>().is_ok()
-}
-
-/// Checks the name to send in EHLO. It should be a host name, or an IP address in brackets (RFC
-/// 5321, section 4.1.3), but any ASCII text without blanks is accepted.
-pub(super) fn parse_ehlo_name(text: &str) -> Result<String, String> {
-    accept_if(text.chars().all(|c| c.is_ascii_graphic()), text)
-}
-
-fn parse_http_uri(text: &str) -> Option<Uri> {
-    let uri = text.parse::<Uri>().ok()?;
-    let is_web = matches!(uri.scheme_str(), Some("http" | "https"));
-    let has_host = uri.host().is_some_and(|host| !host.is_empty());
-    (is_web && has_host).then_some(uri)
-}
-
-/// Checks that the text is an HTTP or HTTPS URL. The error message does not contain the URL,
-/// because it may be a secret.
-pub(super) fn parse_url(text: &str) -> Result<String, String> {
-    parse_http_uri(text).ok_or("what stands there cannot be used")?;
-    Ok(text.to_owned())
-}
-
-/// Checks a URL that messages show as it is, in every kind of markup.
-pub(super) fn parse_link(text: &str) -> Result<String, String> {
-    // The limit of Pushover's field `url`.
-    const MAX_BYTES: usize = 512;
-    if text.len() > MAX_BYTES {
-        return Err(format!("it is longer than {MAX_BYTES} bytes"));
-    }
-    let is_plain = !text.contains(|c: char| c.is_whitespace() || "<>\"`".contains(c));
-    accept_if(is_plain && parse_http_uri(text).is_some(), text)
-}
-
-pub(super) fn parse_node(text: &str) -> Result<String, String> {
-    accept_if(is_host(text), text)
-}
-
-/// Checks the URL of the server that issues access tokens. petanotify sends secrets to this URL, so
-/// it must use HTTPS, unless it is on this machine.
-pub(super) fn parse_token_url(text: &str) -> Result<String, String> {
-    // Messages contain this URL, so it must not contain a password.
-    let url = parse_http_uri(text)
-        .filter(|_| !text.contains('@'))
-        .ok_or_else(|| unusable_message(text))?
-        .to_string();
-    if is_sent_in_clear(&url) {
-        return Err(format!(
-            "others could read the secret on its way to {}",
-            quote(text)
-        ));
-    }
-    Ok(url)
-}
-
-/// Returns whether a request to this URL leaves the machine without TLS.
-pub(super) fn is_sent_in_clear(url: &str) -> bool {
-    parse_http_uri(url).is_some_and(|uri| {
-        uri.scheme_str() == Some("http") && !is_loopback(uri.host().unwrap_or_default())
-    })
-}
-
-pub(crate) fn is_loopback(host: &str) -> bool {
-    let address = host.trim_matches(['[', ']']).parse::<IpAddr>();
-    host.eq_ignore_ascii_case("localhost")
-        || address.is_ok_and(|address| address.to_canonical().is_loopback())
-}
-
-/// Parses the address of a Consul agent, with or without `http://`, as in `CONSUL_HTTP_ADDR`.
-/// Refuses Unix sockets. Also refuses addresses with a password, because messages contain the
-/// address.
-pub(super) fn parse_consul_address(text: &str) -> Result<String, String> {
-    let scheme = if text.contains("://") { "" } else { "http://" };
-    let address = parse_http_uri(&format!("{scheme}{text}"))
-        .filter(|_| !text.contains('@'))
-        .ok_or_else(|| unusable_message(text))?
-        .to_string();
-    Ok(address.trim_end_matches('/').to_owned())
 }
