@@ -195,7 +195,7 @@ fn certificate(name: &str, adjust: impl FnOnce(&mut rcgen::CertificateParams)) -
 /// Returns an old certificate of X.509 version 1. It comes from a file, because rcgen can't create
 /// one.
 fn of_version_1() -> Certificate {
-    let pem = include_str!("old_certificates.pem");
+    let pem = include_str!("../old_certificates.pem");
     let made = CertificateDer::from_pem_slice(pem.as_bytes()).unwrap();
     let key = PrivateKeyDer::from_pem_slice(pem.as_bytes()).unwrap();
     served(made, &key, pem)
