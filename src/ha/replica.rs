@@ -1,66 +1,22 @@
 //! Reads, merges and writes the shared state during a pass.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
+mod lead;
+mod store;
 
-use jiff::Timestamp;
+use std::collections::BTreeSet;
 
-use super::election::{
-    ConsulAccess, MEMBER_REFRESH, NodeView, Role, has_peers, hears_others, was_away,
-};
+use super::election::ConsulAccess;
 use super::merge::{adopt, merge, shared_part};
-use crate::monitor::{Topic, age};
+use crate::monitor::Topic;
 use crate::state::State;
-use crate::state::replica::{Leader, MonitorLoss, Replica};
+
+pub use self::lead::{PassResult, elect, record_pass_result};
+pub(crate) use self::lead::{awaits_confirmation, elect_with_probe, was_leader};
+pub use self::store::SharedStore;
 
 /// How many times to try to write the shared state. An attempt fails if another node has written
 /// the state in the meantime.
 const ATTEMPTS: u32 = 8;
-
-/// After this many consecutive passes in which the leader could neither check the cluster nor send
-/// mail, another node may take over.
-const MAX_FAILED_PASSES: u32 = 3;
-
-/// If two passes of this node are less than this apart, the leader may not have run in between,
-/// because it runs only once a minute. So if the leader has done nothing meanwhile, that does not
-/// mean that it is dead.
-const MIN_PASS_GAP: Duration = Duration::from_secs(30);
-
-pub trait SharedStore {
-    /// Returns the name of this node in Consul; `None` if Consul does not answer.
-    fn own_name(&self) -> Option<String>;
-
-    /// Returns the shared state, or `None` if there is none yet. Also returns its index, a number
-    /// that Consul changes with every write.
-    ///
-    /// With `stale`, any Consul server may answer, even without a quorum. The error says what this
-    /// node can still do in Consul.
-    fn read(&self, stale: bool) -> Result<Option<(State, u64)>, ConsulAccess>;
-
-    /// Returns the leader that the shared state names, even if a later release has written this
-    /// state. Returns `None` if the name can't be read.
-    fn leader_of_later_release(&self) -> Option<Leader> {
-        None
-    }
-
-    /// Replaces the shared state, and returns its new index. If the state no longer has the given
-    /// `index`, another node has written it in the meantime. In this case, changes nothing and
-    /// returns `None`. The error says what this node can still do in Consul.
-    fn write(&self, document: &State, index: u64) -> Result<Option<u64>, ConsulAccess>;
-
-    fn live_nodes(&self) -> BTreeSet<String>;
-
-    /// Returns the node that leads PetaSAN's own services.
-    fn petasan_leader(&self) -> Option<String>;
-
-    /// Sends a Consul event, which shows the other nodes that this one is alive. This is needed
-    /// only while this node can't write the shared state.
-    fn send_presence(&self, me: &str);
-
-    /// Returns the recent Consul events that nodes have sent with [`SharedStore::send_presence`],
-    /// oldest first. Each consists of the node's name and the event's id.
-    fn received_presence(&self) -> Vec<(String, String)>;
-}
 
 /// Reads the shared state and merges it into `state`. Returns what this node can do in Consul.
 pub(crate) fn pull(store: &impl SharedStore, state: &mut State) -> ConsulAccess {
@@ -96,14 +52,6 @@ pub(crate) fn merge_if_newer(state: &mut State, found: Option<(State, u64)>) {
     }
 }
 
-/// Returns whether this node was the leader in the last pass and could share the results of that
-/// pass.
-pub(crate) fn was_leader(state: &State) -> bool {
-    let leader = state.leader.as_ref();
-    state.replica.unshared_passes == 0
-        && leader.is_some_and(|leader| leader.node == state.replica.me)
-}
-
 /// Returns the recipients to whom this node has reported a problem that the other nodes cannot
 /// learn of, each with the topic.
 pub(crate) fn unshared_alerts(state: &State) -> BTreeSet<(String, Topic)> {
@@ -119,233 +67,6 @@ pub(crate) fn unshared_alerts(state: &State) -> BTreeSet<(String, Topic)> {
             .map(move |(to, _)| (to.to_owned(), topic))
     };
     Topic::all().flat_map(of_topic).collect()
-}
-
-/// Like [`elect_with_probe`], for a node that reaches the monitors.
-pub fn elect(store: &impl SharedStore, state: &mut State, now: Timestamp) -> Role {
-    elect_with_probe(store, state, now, |_| true)
-}
-
-/// Starts a pass: reads the shared state, and decides which node sends the mail. Calls
-/// `reaches_monitors` only before this node takes the lead from a leader that is at work.
-pub(crate) fn elect_with_probe(
-    store: &impl SharedStore,
-    state: &mut State,
-    now: Timestamp,
-    reaches_monitors: impl FnOnce(&State) -> bool,
-) -> Role {
-    if let Some(me) = store.own_name() {
-        state.replica.me = me;
-    }
-    state.replica.is_overtaken = false;
-    let me = state.replica.me.clone();
-    if me.is_empty() {
-        // Without a name, the other nodes could not identify this one. So share nothing, and send
-        // mail independently of the other nodes.
-        return Role::Leader;
-    }
-    let mut access = pull(store, state);
-    let leader = state.leader.clone().unwrap_or_default();
-    let is_mine = leader.node == me;
-    let is_led = !is_mine && leader.beat != state.replica.beat;
-    if access == ConsulAccess::Quorum && state.replica.is_refused && !is_led {
-        write(store, state);
-        if state.replica.is_refused {
-            access = ConsulAccess::Gossip;
-        }
-    }
-    let (mut role, needs_monitors) = choose_role(store, state, access, now);
-    if needs_monitors && !matches!(role, Role::Follow(_)) && !reaches_monitors(state) {
-        confirm_monitor_loss(state);
-        role = Role::Follow(Some(leader.node.clone()));
-    }
-    record_consul_access(&mut state.replica, access, now);
-    let leads = access == ConsulAccess::Quorum && !matches!(role, Role::Follow(_));
-    let claim = Leader {
-        node: me.clone(),
-        beat: leader.beat.saturating_add(1),
-        // An offer because of the monitors must end before this pass can find anything.
-        yields: is_mine && leader.yields && leader.monitor_loss.is_none(),
-        monitor_loss: None,
-    };
-    state.replica.claim = leads.then_some((claim, leader.node));
-    refresh_membership(state, &me, now);
-    if leads && !is_mine {
-        let revision = state.cluster.revision;
-        if !take_lead(store, state, leader.yields) {
-            return Role::Follow(state.leader.as_ref().map(|other| other.node.clone()));
-        }
-        // The leader has made a pass during the probe, and may be sending its mails.
-        if needs_monitors && state.cluster.revision != revision {
-            role = Role::Wait;
-        }
-    }
-    match role {
-        Role::Leader => {
-            state.correct_times_of_last_leader(now);
-            // This pass checks the cluster, so it must share its results afterwards.
-            state.replica.is_ahead = true;
-        }
-        Role::Wait | Role::Follow(_) => state.replica.claim = None,
-    }
-    role
-}
-
-fn confirm_monitor_loss(state: &mut State) {
-    if let Some(leader) = &mut state.leader
-        && leader.monitor_loss == Some(MonitorLoss::Unconfirmed)
-    {
-        leader.monitor_loss = Some(MonitorLoss::Confirmed);
-        state.replica.is_ahead = true;
-    }
-}
-
-/// Returns whether this node leads, reached no monitor in its last pass, and no other node has
-/// tried since.
-pub(crate) fn awaits_confirmation(state: &State) -> bool {
-    let loss = state.leader.as_ref().and_then(|it| it.monitor_loss);
-    state.replica.claim.is_some() && loss == Some(MonitorLoss::Unconfirmed)
-}
-
-fn record_consul_access(replica: &mut Replica, access: ConsulAccess, now: Timestamp) {
-    if access == ConsulAccess::Quorum {
-        replica.interval = replica
-            .last_quorum
-            .map_or(0, |then| age(then, now).as_secs());
-        replica.unshared_passes = 0;
-    } else {
-        replica.unshared_passes = replica.unshared_passes.saturating_add(1);
-    }
-    if matches!(
-        access,
-        ConsulAccess::Quorum | ConsulAccess::NewerStateFormat
-    ) {
-        replica.last_quorum = Some(now);
-    }
-}
-
-/// Takes the lead from another node. Returns `false` if a third node was faster.
-fn take_lead(store: &impl SharedStore, state: &mut State, is_yielded: bool) -> bool {
-    if is_yielded {
-        // The previous leader could not send mail, but this node may be able to. So try all queued
-        // mails again.
-        state.queue.reset_pauses();
-    }
-    write(store, state);
-    state.replica.is_overtaken = false;
-    state.replica.claim.is_some()
-}
-
-/// Records in the shared state that this node runs petanotify. Renews an existing record only once
-/// an hour.
-fn refresh_membership(state: &mut State, me: &str, now: Timestamp) {
-    let renewed = state.members.get(me);
-    if renewed.is_none_or(|renewed| age(*renewed, now) >= MEMBER_REFRESH) {
-        state.members.insert(me.to_owned(), now);
-        state.replica.is_ahead = true;
-    }
-}
-
-/// Asks Consul which nodes are alive and which one leads PetaSAN. Returns what this node does in
-/// this pass, and whether it [needs the monitors](NodeView::needs_monitors_to_lead) to lead.
-fn choose_role(
-    store: &impl SharedStore,
-    state: &mut State,
-    reach: ConsulAccess,
-    now: Timestamp,
-) -> (Role, bool) {
-    let replica = &mut state.replica;
-    let leader = state.leader.clone().unwrap_or_default();
-    let is_mine = leader.node == replica.me;
-    let knows_others = state.members.keys().any(|member| *member != replica.me);
-    // Other nodes may have joined since this one last read the shared state. They know of it, and
-    // take it for dead unless they get its events.
-    let may_be_known = knows_others || replica.last_quorum.is_some();
-    if may_be_known && matches!(reach, ConsulAccess::Gossip | ConsulAccess::NewerStateFormat) {
-        if replica.failed_passes < MAX_FAILED_PASSES {
-            store.send_presence(&replica.me);
-        }
-        record_presence(replica, store.received_presence());
-    }
-    let is_alone = !knows_others && !hears_others(replica);
-    let mut living = BTreeSet::new();
-    let mut petasans = None;
-    let leads_on = reach == ConsulAccess::Quorum && is_mine && !was_away(replica, now);
-    if !is_alone && reach != ConsulAccess::AgentDown && !leads_on {
-        living = store.live_nodes();
-        petasans = store
-            .petasan_leader()
-            .filter(|_| reach == ConsulAccess::Quorum);
-    }
-    // Count the passes in which the leader's `beat` stays the same, because a leader that is alive
-    // increases it in every pass. Usually, only the other nodes count. But if a later release has
-    // written the shared state, the leader can't increase its `beat`. Then the leader counts, too,
-    // to notice when the other nodes assume that it is dead.
-    let is_watched =
-        reach == ConsulAccess::NewerStateFormat || (reach == ConsulAccess::Quorum && !is_mine);
-    // An administrator may run several checks within seconds. The leader may have had no pass in
-    // between, so do not count these checks.
-    let is_soon = replica
-        .last_quorum
-        .is_some_and(|last| age(last, now) < MIN_PASS_GAP);
-    replica.stale_beats = if leader.beat == replica.beat && is_watched {
-        replica.stale_beats.saturating_add(u32::from(!is_soon))
-    } else {
-        0
-    };
-    replica.beat = leader.beat;
-    let view = NodeView {
-        own_name: &replica.me,
-        access: reach,
-        leader: state.leader.as_ref(),
-        members: &state.members,
-        live_nodes: &living,
-        petasan_leader: petasans.as_deref(),
-        replica,
-        now,
-    };
-    (view.role(), view.needs_monitors_to_lead())
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum PassResult {
-    Worked,
-    /// The leader could neither check the cluster nor send mail.
-    Failed,
-    /// It failed because no monitor answers, and no mail says so yet. A node that reaches one
-    /// should take over.
-    LostMonitors(MonitorLoss),
-}
-
-/// Ends the pass of a leader. Offers the lead to other nodes after `MAX_FAILED_PASSES` failed
-/// passes in a row, and at once if it has lost the monitors.
-pub fn record_pass_result(state: &mut State, result: PassResult, now: Timestamp) {
-    let has_others = has_peers(&state.members, &state.replica.me, now);
-    let replica = &mut state.replica;
-    if replica.me.is_empty() {
-        // Without a name, this node shares nothing, so it can't be the leader.
-        return;
-    }
-    replica.failed_passes = match result {
-        PassResult::Worked => 0,
-        PassResult::Failed | PassResult::LostMonitors(_) => replica.failed_passes.saturating_add(1),
-    };
-    if let Some((leader, _)) = &mut replica.claim {
-        let gives_up = replica.failed_passes >= MAX_FAILED_PASSES;
-        // One failed pass must not bar this node: a few short failures of the monitors would leave
-        // nobody to take over from a leader that is cut off.
-        if gives_up && (!leader.yields || replica.failed_passes == MAX_FAILED_PASSES) {
-            replica.yielded = Some(now);
-        }
-        leader.monitor_loss = match result {
-            PassResult::LostMonitors(loss) if has_others && !gives_up => Some(loss),
-            _ => None,
-        };
-        if leader.monitor_loss.is_some() {
-            replica.lost_monitors = Some(now);
-        }
-        leader.yields = gives_up || leader.monitor_loss.is_some();
-    }
 }
 
 fn merge_shared(state: &mut State, found: Option<(State, u64)>) {
@@ -371,19 +92,6 @@ fn merge_shared(state: &mut State, found: Option<(State, u64)>) {
         adopt(state, document);
     }
     (state.replica.index, state.replica.revision) = (index, revision);
-}
-
-fn record_presence(replica: &mut Replica, calls: Vec<(String, String)>) {
-    for (_, passes) in replica.heard.values_mut() {
-        *passes = passes.saturating_add(1);
-    }
-    // A node may have sent several events. Only its last one counts.
-    for (node, id) in BTreeMap::from_iter(calls) {
-        let is_new = replica.heard.get(&node).is_none_or(|(last, _)| *last != id);
-        if is_new {
-            replica.heard.insert(node, (id, 0));
-        }
-    }
 }
 
 /// Writes the state to Consul, merged with what other nodes have written meanwhile. Afterwards,
@@ -436,114 +144,5 @@ fn write(store: &impl SharedStore, state: &mut State) {
             state.replica.claim = None;
             state.replica.is_overtaken = true;
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use jiff::SignedDuration;
-
-    use super::*;
-
-    /// What node2 finds in Consul: the shared state, and the live nodes. The first leads PetaSAN.
-    struct Store(State, &'static [&'static str]);
-
-    impl SharedStore for Store {
-        fn own_name(&self) -> Option<String> {
-            Some("node2".to_owned())
-        }
-        fn read(&self, _: bool) -> Result<Option<(State, u64)>, ConsulAccess> {
-            Ok(Some((self.0.clone(), 1)))
-        }
-        fn write(&self, _: &State, index: u64) -> Result<Option<u64>, ConsulAccess> {
-            Ok(Some(index))
-        }
-        fn live_nodes(&self) -> BTreeSet<String> {
-            self.1.iter().map(ToString::to_string).collect()
-        }
-        fn petasan_leader(&self) -> Option<String> {
-            self.1.first().map(ToString::to_string)
-        }
-        fn send_presence(&self, _: &str) {}
-        fn received_presence(&self) -> Vec<(String, String)> {
-            Vec::new()
-        }
-    }
-
-    #[test]
-    fn node_whose_clock_is_behind_corrects_the_shared_times_only_once_it_leads() {
-        let now = Timestamp::constant(1_800_000_000, 0);
-        let ahead = now + SignedDuration::from_mins(50);
-        let mut shared = State {
-            members: [("node1".to_owned(), ahead)].into(),
-            leader: Some(Leader {
-                node: "node1".to_owned(),
-                beat: 1,
-                ..Leader::default()
-            }),
-            ..State::default()
-        };
-        shared.cluster.last_evaluated = Some(ahead);
-        let mut state = State::default();
-        let role = elect(&Store(shared.clone(), &["node1", "node2"]), &mut state, now);
-        assert_eq!(role, Role::Follow(Some("node1".to_owned())));
-        assert_eq!(state.cluster.last_evaluated, Some(ahead));
-
-        let store = Store(shared, &["node2"]);
-        assert!((0..2).any(|_| elect(&store, &mut state, now) == Role::Leader));
-        assert_eq!(state.cluster.last_evaluated, Some(now));
-    }
-
-    #[test]
-    fn leader_that_has_missed_passes_waits_only_for_live_nodes() {
-        let now = Timestamp::constant(1_800_000_000, 0);
-        let shared = State {
-            members: ["node1", "node2"].map(|it| (it.to_owned(), now)).into(),
-            leader: Some(Leader {
-                node: "node2".to_owned(),
-                ..Leader::default()
-            }),
-            ..State::default()
-        };
-        for (live, unshared_passes, role) in [
-            (&["node2"][..], 0, Role::Leader),
-            (&["node2", "node1"], 0, Role::Wait),
-            // After a split network, Consul may still call the other side dead.
-            (&["node2"], 15, Role::Wait),
-        ] {
-            let replica = Replica {
-                last_quorum: Some(now - SignedDuration::from_mins(15)),
-                interval: 60,
-                unshared_passes,
-                ..Replica::default()
-            };
-            let mut state = State {
-                replica,
-                ..State::default()
-            };
-            assert_eq!(elect(&Store(shared.clone(), live), &mut state, now), role);
-        }
-    }
-
-    #[test]
-    fn leader_that_loses_the_monitors_once_may_soon_lead_again() {
-        let now = Timestamp::constant(1_800_000_000, 0);
-        let mut state = State {
-            members: ["node1", "node2"].map(|it| (it.to_owned(), now)).into(),
-            ..State::default()
-        };
-        state.replica.me = "node1".to_owned();
-        state.replica.claim = Some((Leader::default(), String::new()));
-        let results = [
-            PassResult::LostMonitors(MonitorLoss::Unconfirmed),
-            PassResult::Failed,
-            PassResult::Failed,
-        ];
-        let seen = results.map(|result| {
-            record_pass_result(&mut state, result, now);
-            let yields = state.replica.claim.as_ref().is_some_and(|it| it.0.yields);
-            (yields, state.replica.yielded.is_some())
-        });
-        assert_eq!(seen, [(true, false), (false, false), (true, true)]);
     }
 }
