@@ -6,8 +6,8 @@ use lettre::Address;
 
 use super::alert::Alert;
 use super::notification::Notification;
-use super::render::html::look::Tone;
 use super::render::html::Banner;
+use super::render::html::look::Tone;
 use super::render::mime::{Body, Headers};
 use super::{SenderSettings, render_content};
 use crate::monitor::harm::Urgency;

@@ -1,6 +1,5 @@
 //! The ids of a mail and of its thread.
 
-
 use super::notification::Notification;
 use crate::monitor::Topic;
 use crate::monitor::harm::HarmLevel;

@@ -1,6 +1,5 @@
 //! What a mail says about itself: why it is late, and its footer.
 
-
 use super::SenderSettings;
 use super::notification::Notification;
 use super::render::blocks::Block;
