@@ -1,6 +1,5 @@
 //! Whether a person is awake, as far as their last mail tells.
 
-
 use serde::{Deserialize, Serialize};
 
 use super::LastNotified;
