@@ -25,7 +25,6 @@ pub use self::gateway::{Gateway, GatewayKind, GatewayZone};
 pub use self::service::{ServiceStart, StartFailure};
 pub use self::survey::{Closure, Part, Rank, Space, Survey, SurveyGap};
 
-use crate::stored::is_default;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
@@ -33,6 +32,8 @@ use std::time::Duration;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
+
+use crate::stored::is_default;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Usage {
@@ -533,6 +534,15 @@ pub enum NodeDownReason {
     /// PetaSAN lists the node, but Consul does not know it: it never joined, or Consul removed it
     /// 72 h after it failed.
     Missing,
+}
+
+/// The answers that every pass gets. `None` if a question was not asked or not answered.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct FirstAnswers<'a> {
+    pub health: Option<&'a Health>,
+    pub tree: Option<&'a OsdTree>,
+    pub usage: Option<Usage>,
+    pub space: Option<&'a SpaceUsage>,
 }
 
 #[cfg(test)]

@@ -21,14 +21,15 @@
 //!    still shows as up.
 //! 4. [`pass::evaluate`] has these steps. The state is saved after them, before the first mail is sent.
 //!    1. `begin_planned_silences` silences maintenance windows, and hosts in maintenance mode.
-//!    2. `correct_answers` in [`monitor::evaluation`] changes what would mislead the checks.
-//!    3. [`monitor`] turns the facts into problems and one [assessment](monitor::assessment).
-//!    4. `plan_mails` lets [`notify`] decide who gets a mail about them, and queues these mails.
+//!    2. [`monitor::evaluation`] turns the facts into problems and one [assessment](monitor::assessment).
+//!       It keeps them in the parts of the [`Cluster`](monitor::cluster::Cluster).
+//!    3. [`notify::plan`] decides who gets a mail about them, and queues these mails.
 //! 5. [`pass::deliver`] sends the queued mails through a [`transport`]. [`mail`] writes each mail
 //!    only at this point, so that it shows the current state: [`triage`] decides on its faults,
 //!    causes and steps, [`wording`] turns these into text, and `mail` lays the text out.
 //! 6. If no mail was sent, [`pass::damage`], [`pass::risks`] and [`pass::weekly_report`] send what
-//!    is due. They write from the [`history`], which steps 4 and 5 keep.
+//!    is due. They write from the [`history`], which steps 4 and 5 keep. [`foresight`] finds the
+//!    risks, and answers `ok-to-stop`.
 //! 7. The state is saved again. [`report::metrics`] are written, and [`clients::heartbeat`] reports
 //!    that the pass was complete. On every node, `pass::addresses` then renews the addresses that
 //!    stand in while no name server answers.
@@ -63,12 +64,12 @@
 //! 1. The shell: `app`, `commands`, `pass`, `runtime`, `cli`.
 //! 2. The network and other processes: `ha`, `transport`, `clients`.
 //! 3. The core: `playback`, `report`, `state`, `mail`, `wording`, `i18n`, `triage`, `history`,
-//!    `notify`, `monitor`.
+//!    `foresight`, `notify`, `monitor`, `crush`.
 //! 4. The base: `simulator`, `terminal`, `config`, `webhook`, `facts`, `error`, `logging`,
-//!    `console`, `safe_fs`, `address`, `stored`, `text`.
+//!    `console`, `safe_fs`, `address`, `stored`, `timing`, `text`.
 //!
-//! `monitor`, `notify`, `history`, `triage`, `wording`, `mail` and `report` only compute values.
-//! They use no files, processes, sockets, environment variables or clocks.
+//! `crush`, `monitor`, `notify`, `foresight`, `history`, `triage`, `wording`, `mail` and `report` only
+//! compute values. They use no files, processes, sockets, environment variables or clocks.
 //!
 //! # Other commands
 //! A command may change the state while a pass is running. [`state::admin_changes`] merges these
@@ -84,20 +85,31 @@
 //! commands in a simulation too, through [`app::run_simulated`].
 //!
 //! # Why did a recipient get a mail, or none?
-//! Three places can keep a mail back, in this order. `status`, `check --dry-run` and the log show
-//! their reason.
+//! `status`, `check --dry-run` and the log show the reason.
 //!
-//! 1. [`monitor::checks::hold`] holds a problem back for all recipients: until it has lasted, during
-//!    an upgrade, under `hold_while_noout`, or while it is [silenced](monitor::checks::silenced).
-//! 2. [`notify::decide`] decides whether a mail is due, for one recipient and one
-//!    [`Topic`](monitor::Topic).
-//! 3. [`notify::plan`] keeps a due mail in the queue during the recipient's quiet hours, unless it
-//!    may pass them.
+//! First, [`monitor::checks::hold`] holds a problem back for all recipients: until it has lasted,
+//! during an upgrade, under `hold_while_noout`, or while it is [silenced](monitor::checks::silenced).
+//! Then `plan_for` in [`notify::stages`] runs these stages for each recipient and
+//! [`Topic`](monitor::Topic):
 //!
-//! [`notify::news`] finds each difference between the recipient's last mail and this pass, and the
-//! table in [`notify::deadlines`] gives it a deadline. [`monitor::timing`] has the durations of
-//! these rules. Behind them stands the backstop in `notify::untold`, for blocked clients that no
-//! mail has reported. Time limits and retention periods are beside the code that uses them.
+//! | stage | question |
+//! | --- | --- |
+//! | [`notify::compare`] | How does this pass differ from the last mail that they were [told](notify::told)? |
+//! | [`notify::news`] | Which differences are news? [`notify::deadlines`] says how long each may wait. |
+//! | [`notify::backstop`] | Are clients blocked in a way that no mail has reported? |
+//! | [`notify::duty`] | Is it their turn? |
+//! | [`notify::decide`] | Has a deadline come? |
+//! | [`notify::quiet`] | Do quiet hours hold the mail, or does it pass them? |
+//! | [`notify::queue`] | When is it tried? |
+//!
+//! [`Wakefulness`](notify::told::Wakefulness) says whether a person is awake. [`timing`] has the
+//! durations of the rules. Time limits and retention periods are beside the code that uses them.
+//!
+//! # What may a check read?
+//! A check in [`monitor::checks`] gets the answers of this pass, and the `Cluster`. Its rules are with
+//! the part of the cluster that they keep, and take only that part. For example, those of NFS are
+//! in [`monitor::cluster::services::called`]. They see the replies and their `Circumstances`, and
+//! nothing else.
 //!
 //! # How to add something
 //! * **A warning from Ceph**: Add a row to the table in [`monitor::codes`], its texts, and if no
@@ -106,11 +118,11 @@
 //!   1. Ask: add the question and its parser to [`clients`], the answer's type to [`facts`], and a
 //!      field to [`Observations`](monitor::evaluation::Observations) that [`pass::observe`] fills.
 //!   2. Name: add an [`Entity`](monitor::problems::entity::Entity), and if no kind fits, a
-//!      [`ProblemDetail`](monitor::problems::problem::ProblemDetail) or an
+//!      [`ProblemDetail`](monitor::problems::detail::ProblemDetail) or an
 //!      [`Effect`](monitor::effect::Effect). The compiler then reports the rules that must decide
 //!      about it. For an entity, these are in `entity.rs`, its own check, `checks/hold.rs`,
 //!      `checks/silenced.rs`, `triage/groups.rs` and `triage/affected.rs`, and for one of capacity
-//!      in `cluster.rs`. Add it to `any_of!`, too. For an effect, they are in `effect.rs`.
+//!      in `cluster/space.rs`. Add it to `any_of!`, too. For an effect, they are in `effect.rs`.
 //!   3. Find: produce its problem in [`monitor::checks`].
 //!   4. Say: it is treated like the others of its [`Kind`](triage::groups::Kind). For a new kind,
 //!      the compiler asks for its cause and steps in [`triage`], and for its title and line in
@@ -133,15 +145,16 @@
 //!   its row in the table there and its [`HarmKind`](monitor::harm::HarmKind), find it in
 //!   [`monitor::rating`], name its problems in `rating/sources.rs`, and word it in
 //!   [`wording::answers`].
-//! * **A rule for when a mail leaves**: Add a [`SendReason`](notify::deadlines::SendReason), find
-//!   its news in [`notify::news`], and describe it in petanotify-alerts(7).
+//! * **A reason for a mail**: Add a [`SendReason`](notify::deadlines::SendReason) with its row in the
+//!   table there. Find its news in a file of [`notify::news`], list that in `further_news`, and
+//!   describe it in petanotify-alerts(7).
 //! * **A risk**: Add its question to [`clients::ceph::survey`]. If it is about daemons of which some
-//!   must run, add a service in [`monitor::foresight::services`]; otherwise, a
-//!   [`Danger`](monitor::foresight::risks::Danger). Word it in [`wording::risks`].
+//!   must run, add a service in [`foresight::services`]; otherwise, a
+//!   [`Danger`](foresight::risks::Danger). Word it in [`wording::risks`].
 //! * **A text in mails**: Add it to the file of each language in `src/i18n/`. To update the mails
 //!   that the tests compare with, run `UPDATE_GOLDEN=1 cargo test --lib mail`.
 //! * **A stored field or variant**: It changes the stored form, so raise the version and add a step,
-//!   see `state/migration.rs`.
+//!   see `state/migration.rs`. A time also goes into the `shift_times` of its type.
 //! * **A setting**: Add it to [`config::keys`]. Then update the manual with
 //!   `PETANOTIFY_WRITE_MANUAL=1 cargo test --test integration the_manual_describes`.
 //! * **A service that takes webhooks**: Describe it as a [`Service`](webhook::Service), and add a
@@ -157,8 +170,10 @@ pub mod clients;
 pub(crate) mod commands;
 pub mod config;
 pub(crate) mod console;
+pub(crate) mod crush;
 pub(crate) mod error;
 pub mod facts;
+pub mod foresight;
 pub mod ha;
 pub mod history;
 pub mod i18n;
@@ -176,6 +191,7 @@ pub mod state;
 pub(crate) mod stored;
 pub mod terminal;
 pub(crate) mod text;
+pub(crate) mod timing;
 pub(crate) mod transport;
 pub(crate) mod triage;
 pub(crate) mod webhook;

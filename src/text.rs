@@ -3,6 +3,7 @@
 mod columns;
 mod hash;
 mod machines;
+pub(crate) mod name;
 mod names;
 mod safe;
 mod units;

@@ -6,8 +6,10 @@ use serde_json::{Value, json};
 
 use crate::cli;
 use crate::facts::{Gateway, GatewayKind};
-use crate::monitor::cluster::Cluster;
-use crate::monitor::memory::gateways::names::{NamedGateway, find_gateway, names_to_forget};
+use crate::monitor::cluster::services::Services;
+use crate::monitor::cluster::services::gateways::names::{
+    NamedGateway, find_gateway, names_to_forget,
+};
 use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::runtime::locked_state::LockedState;
@@ -20,7 +22,7 @@ const MAX_NAMED: usize = 20;
 /// Changes nothing unless each name is that of a missing gateway.
 pub(crate) fn forget(context: &Context, options: &cli::Forget) -> Result<Completion, CommandError> {
     let mut locked = LockedState::for_change(context)?;
-    let gateways = match select(&locked.state.cluster, &options.gateways) {
+    let gateways = match select(&locked.state.cluster.services, &options.gateways) {
         Ok(gateways) => gateways,
         Err(reason) => {
             context
@@ -53,10 +55,13 @@ pub(crate) fn forget(context: &Context, options: &cli::Forget) -> Result<Complet
     Ok(Completion::Complete)
 }
 
-fn select(cluster: &Cluster, names: &[String]) -> Result<BTreeSet<(GatewayKind, Gateway)>, String> {
+fn select(
+    services: &Services,
+    names: &[String],
+) -> Result<BTreeSet<(GatewayKind, Gateway)>, String> {
     let mut selected = BTreeSet::new();
     for name in names {
-        let why = match find_gateway(&cluster.gateways, name) {
+        let why = match find_gateway(&services.gateways, name) {
             NamedGateway::Missing(gateways) => {
                 selected.extend(gateways);
                 continue;
@@ -65,7 +70,7 @@ fn select(cluster: &Cluster, names: &[String]) -> Result<BTreeSet<(GatewayKind, 
             NamedGateway::NotMissing => "was not missing in the last run",
             NamedGateway::Unknown => "is no gateway in Ceph's service map",
         };
-        let missing = names_to_forget(&cluster.gateways, |_, _| true);
+        let missing = names_to_forget(&services.gateways, |_, _| true);
         let list = if missing.is_empty() {
             "none".to_owned()
         } else {

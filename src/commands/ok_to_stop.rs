@@ -8,19 +8,19 @@ use serde_json::{Value, json};
 use crate::cli;
 use crate::clients::ceph::{Session, greeting, osd_reports};
 use crate::facts::{Part, Survey, SurveyGap};
+use crate::foresight::Layout;
+use crate::foresight::stopping::watch::sample_of_osds;
+use crate::foresight::stopping::watch::{Outcome, Watch};
+use crate::foresight::stopping::{StopObstacle, StopVerdict};
 use crate::monitor::cluster::Cluster;
-use crate::monitor::foresight::Layout;
-use crate::monitor::foresight::stopping::watch::sample_of_osds;
-use crate::monitor::foresight::stopping::watch::{Outcome, Watch};
-use crate::monitor::foresight::stopping::{StopObstacle, StopVerdict};
-use crate::monitor::memory::osd_reports::{Look, OsdReports};
-use crate::monitor::timing::LOOK_PAUSE;
+use crate::monitor::cluster::machines::osd_reports::{Look, OsdReports};
 use crate::pass::observe::survey_now;
 use crate::report::stopping::{self, describe, name_nodes};
 use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::runtime::locked_state;
 use crate::text::format_duration;
+use crate::timing::LOOK_PAUSE;
 
 /// A progress line that differs only in its figures is shown this often.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(30);
@@ -107,7 +107,7 @@ struct Liveness {
 impl Liveness {
     fn new(cluster: &Cluster) -> Self {
         Liveness {
-            reports: cluster.osd_reports.clone(),
+            reports: cluster.machines.osd_reports.clone(),
             last_read: Instant::now(),
         }
     }

@@ -8,11 +8,11 @@ use crate::cli::{self, RiskAction};
 use crate::clients::ceph::disks;
 
 use crate::facts::{Disks, Part, SurveyGap};
+use crate::foresight::Layout;
+use crate::foresight::risks::{Findings, Risk, is_meant, sort_worst_first};
 use crate::history::risk_log::RiskLog;
-use crate::monitor::foresight::Layout;
-use crate::monitor::foresight::risks::{Findings, Risk, is_meant, sort_worst_first};
-use crate::monitor::memory::smart::SmartCursor;
-use crate::monitor::memory::wear;
+use crate::monitor::cluster::machines::smart::SmartCursor;
+use crate::monitor::cluster::machines::wear;
 use crate::pass::errands::is_smart_wanted;
 use crate::pass::observe::survey_now;
 use crate::report::risks::{self, Examination};
@@ -84,7 +84,7 @@ fn examine(context: &Context, state: &State) -> Option<Examination> {
         );
         disks::ask(&session, &mut cursor, 0, time, &context.log)
     });
-    let (mut worn, mut ssds) = (state.cluster.worn_disks.clone(), 0);
+    let (mut worn, mut ssds) = (state.cluster.machines.worn_disks.clone(), 0);
     let mut damage = state.history.damage.clone();
     let doubt = match disks {
         Some(Ok(found)) => {

@@ -15,16 +15,18 @@ use super::ok_to_stop::warn_before_stop;
 use crate::cli;
 use crate::history::plans::Origin;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::problems::entity::Name;
+use crate::monitor::cluster::work::Work;
 use crate::monitor::problems::silence::times::{parse_from, parse_until};
 use crate::monitor::problems::silence::{MAX_SILENCES, OsdRange, Silence, SilenceScope};
 use crate::monitor::standby::is_on_node;
 use crate::monitor::{Category, age};
 use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
-use crate::runtime::locked_state::{self, LockedState};
+use crate::runtime::locked_state;
+use crate::runtime::locked_state::LockedState;
 use crate::state::State;
 use crate::state::admin_changes::AdminAction;
+use crate::text::name::Name;
 use crate::text::{
     format_duration, format_time, is_same_machine, list_first, machine_name, most_similar,
     natural_cmp, sanitize_name, short_hash,
@@ -67,6 +69,7 @@ pub(crate) fn add(
     locked
         .state
         .cluster
+        .work
         .silences
         .retain(|it| !it.has_expired(now));
     let mut silences = locked.state.all_silences();
@@ -234,7 +237,7 @@ pub(crate) fn list(
     format: cli::OutputFormat,
 ) -> Result<Completion, CommandError> {
     let state = locked_state::read_state(context)?;
-    let current = active_silences(&state.cluster, context.now);
+    let current = active_silences(&state.cluster.work, context.now);
     if format.json {
         context.print_json(&json!({
             "version": 1,
@@ -256,8 +259,8 @@ pub(crate) fn list(
 
 /// Returns the silences that have not ended yet, sorted by their end. The state also contains
 /// silences that have ended, until the next check removes them.
-fn active_silences(cluster: &Cluster, now: Timestamp) -> Vec<&Silence> {
-    let mut unresolved: Vec<&Silence> = cluster.silences.iter().collect();
+fn active_silences(work: &Work, now: Timestamp) -> Vec<&Silence> {
+    let mut unresolved: Vec<&Silence> = work.silences.iter().collect();
     unresolved.retain(|silence| !silence.has_expired(now));
     unresolved.sort_by_key(|silence| (silence.until, silence.id));
     unresolved
@@ -374,7 +377,7 @@ fn end_silence(state: &mut State, silence: &Silence, nodes: &[String], now: Time
 
 /// Returns the silences that have not ended yet, for `check --json` and `status --json`.
 pub(crate) fn silences_to_json(cluster: &Cluster, now: Timestamp) -> Vec<Value> {
-    active_silences(cluster, now)
+    active_silences(&cluster.work, now)
         .into_iter()
         .map(silence_to_json)
         .collect()

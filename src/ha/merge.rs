@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 
-use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::silence::add_silence;
+use crate::monitor::problems::topic_state::TopicState;
 use crate::notify::queue::QueuedMail;
 use crate::notify::told::{LastNotified, NotificationLog, recipient_key};
 use crate::state::State;
@@ -57,16 +57,16 @@ pub(crate) fn merge(own: &mut State, theirs: State) {
 pub(crate) fn merge_unshared(own: &mut State, mut other: State) {
     // Silences are replayed from the records of the last day only, and the states may have been
     // apart for weeks.
-    let silences = std::mem::take(&mut own.cluster.silences);
-    let of_other = std::mem::replace(&mut other.cluster.silences, silences.clone());
-    own.cluster.silences = silences;
+    let silences = std::mem::take(&mut own.cluster.work.silences);
+    let of_other = std::mem::replace(&mut other.cluster.work.silences, silences.clone());
+    own.cluster.work.silences = silences;
     own.history.join(other.history.clone());
     own.rename(other.name.clone());
     other.leader.clone_from(&own.leader);
     other.identity = own.identity.clone();
     merge_diverged(own, shared_part(own), other, 0);
     for silence in of_other {
-        add_silence(&mut own.cluster.silences, silence);
+        add_silence(&mut own.cluster.work.silences, silence);
     }
     own.normalize();
 }
@@ -225,7 +225,7 @@ mod tests {
         let acks = &outage.incident.as_ref().unwrap().acks;
         let is_so = |problem: &Problem| problem.acknowledged.is_some();
         assert_eq!(outage.problems.values().any(is_so), !acks.is_empty());
-        (!state.cluster.silences.is_empty(), !acks.is_empty())
+        (!state.cluster.work.silences.is_empty(), !acks.is_empty())
     }
 
     /// While the leader checks the cluster, an administrator ends a silence on another node. The
@@ -237,7 +237,7 @@ mod tests {
         let mut leaders = follower.clone();
         let looked = leaders.cluster.last_evaluated.unwrap() + SignedDuration::from_mins(1);
         leaders.cluster.last_evaluated = Some(looked);
-        let key = follower.cluster.silences[0].key;
+        let key = follower.cluster.work.silences[0].key;
         follower.record_action(AdminAction::EndSilence { key }, looked);
         merge(&mut follower, leaders);
         assert_eq!(follower.cluster.last_evaluated, Some(looked));

@@ -15,9 +15,9 @@ use serde::{Deserialize, Serialize};
 use self::roster::Roster;
 use super::retry::Retry;
 use crate::facts::{Counter, Counts, Disks, total_damage};
-use crate::monitor::foresight::risks::{Danger, Risk, Trigger};
-use crate::monitor::timing::HOURLY_RETRY;
+use crate::foresight::risks::{Danger, Risk, Trigger};
 use crate::stored::is_default;
+use crate::timing::HOURLY_RETRY;
 
 /// After its first mail, a disk gets another when a count has doubled and risen by this much.
 pub(crate) const MIN_FURTHER_GROWTH: u32 = 20;

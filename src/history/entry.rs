@@ -222,7 +222,7 @@ impl Entry {
             }
         }
         self.progress = Some(progress);
-        for silence in &cluster.silences {
+        for silence in &cluster.work.silences {
             self.record(Event::of_silence(silence));
         }
     }

@@ -3,9 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use crate::monitor::Topic;
+use crate::monitor::assessment::impact::{ClientAccess, DataRedundancy};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::HarmLevel;
-use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
 use crate::stored::is_default;
 
 /// What an incident meant for clients and data.

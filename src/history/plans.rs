@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::monitor::age;
 use crate::monitor::problems::silence::Silence;
-use crate::monitor::timing::MAX_PLANNING;
+use crate::timing::MAX_PLANNING;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]

@@ -9,9 +9,10 @@ use crate::config::Severity;
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::{HarmLevel, Urgency};
-use crate::monitor::problems::incident::{Ack, Incident, TopicState};
+use crate::monitor::problems::incident::{Ack, Incident};
 use crate::monitor::problems::problem::Problem;
 use crate::monitor::problems::silence::Holder;
+use crate::monitor::problems::topic_state::TopicState;
 use crate::monitor::{Topic, age};
 use crate::notify::compare::Comparison;
 use crate::notify::compare::diff::{ProblemDiff, ProblemRef};
@@ -136,8 +137,8 @@ impl<'a> Notification<'a> {
             .iter()
             .filter(|(it, _)| !self.last_notified.said.listed.contains(it));
         let keys: BTreeSet<u64> = new.filter_map(|(_, it)| it.held_by).collect();
-        let has_ended = |key: u64| self.cluster.silences.iter().all(|it| it.key != key);
-        let holders = self.cluster.holders.iter();
+        let has_ended = |key: u64| self.cluster.work.silences.iter().all(|it| it.key != key);
+        let holders = self.cluster.work.holders.iter();
         holders.filter(move |it| keys.contains(&it.key) && has_ended(it.key))
     }
 

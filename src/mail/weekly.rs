@@ -21,8 +21,8 @@ use crate::history::History;
 use crate::history::entry::Entry;
 use crate::i18n::Catalog;
 
-use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::problem::Problem;
+use crate::monitor::problems::topic_state::TopicState;
 use crate::monitor::{Topic, age};
 use crate::notify::compare::diff::ProblemRef;
 use crate::text::{fnv1a, format_clock_time, format_time, one_line, sanitize_name};
@@ -101,7 +101,7 @@ impl<'a> WeeklyReport<'a> {
         if self.ways.iter().any(|way| way.error.is_some()) {
             parts.push(tr!(catalog, "report-way-failing"));
         }
-        parts.extend(self.source.cluster.fullest().map(|(class, reading)| {
+        parts.extend(self.source.cluster.space.fullest().map(|(class, reading)| {
             let storage = phrases::storage_name(catalog, class);
             let percent = phrases::format_percent(catalog, reading);
             let level = tr!(catalog, "level-fine", percent);
@@ -258,7 +258,7 @@ impl<'a> WeeklyReport<'a> {
         let accepted = self.describe_problems(Problem::is_acknowledged).into_iter();
         lines.extend(accepted.map(|it| labelled(&acknowledged, it + &why)));
         let covered = self.describe_problems(|it| !it.is_announced() && it.is_silenced());
-        let silences = cluster.silences.iter();
+        let silences = cluster.work.silences.iter();
         let silences = silences
             .filter(|it| !it.has_expired(self.source.now))
             .map(|it| describe_silence(catalog, it, zone));
@@ -268,7 +268,7 @@ impl<'a> WeeklyReport<'a> {
                 .chain(silences)
                 .map(|it| labelled(&silenced, it)),
         );
-        lines.extend(describe_maintenance(catalog, cluster, zone));
+        lines.extend(describe_maintenance(catalog, &cluster.work, zone));
         self.cut(lines, "petanotify status")
     }
 
@@ -289,7 +289,7 @@ impl<'a> WeeklyReport<'a> {
 
     fn describe_unmailed(&self) -> Vec<String> {
         let mut lines = self.describe_problems(|it| !it.is_announced() && !it.is_silenced());
-        let warnings = self.source.cluster.unmailed_warnings.iter();
+        let warnings = self.source.cluster.warnings.unmailed.iter();
         lines.extend(warnings.map(|(code, summary)| {
             let (what, names) = (sanitize_name(code), one_line(summary));
             tr!(self.catalog(), "title-names", what, names)

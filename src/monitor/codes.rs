@@ -15,8 +15,9 @@ use std::time::Duration;
 pub(crate) use self::named::*;
 pub(crate) use self::step::CodeStep;
 use self::table::TABLE;
-use super::effect::{Effect, Outlook, Restriction, spare_monitors};
+use super::effect::{Effect, Restriction, spare_monitors};
 use super::harm::Urgency;
+use crate::crush::placement::Outlook;
 use crate::facts::{HealthCheck, HealthSeverity};
 
 /// What one code, or a family of codes, means.
@@ -87,7 +88,7 @@ pub(crate) enum Mailed {
     /// When copies have been missing for an hour, and Ceph does not restore them.
     OnceStuck,
     /// When the number in the summary has been higher than reported for this long. Such a check has
-    /// no all-clear, see [`crashes`](super::memory::crashes).
+    /// no all-clear, see [`crashes`](super::cluster::warnings::crashes).
     OnGrowth(Duration),
 }
 

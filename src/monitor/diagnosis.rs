@@ -5,11 +5,9 @@ pub(crate) mod latency;
 pub(crate) mod margins;
 pub(crate) mod osd_evidence;
 pub(crate) mod pg_states;
-pub(crate) mod placement;
 pub mod questions;
 pub(crate) mod repair;
 pub(crate) mod replacements;
-pub(crate) mod room;
 pub(crate) mod standstill;
 pub(crate) mod symptoms;
 pub(crate) mod writers;
@@ -23,18 +21,20 @@ use serde::{Deserialize, Serialize};
 use self::latency::SlowOsd;
 use self::margins::PoolMargins;
 use self::pg_states::UNREPORTED;
-use self::placement::Placement;
-use self::questions::{FirstAnswers, Inquiry, InquirySchedule};
-use self::room::{Room, Shortage};
+use self::questions::{Inquiry, InquirySchedule};
 use self::writers::GrowingPool;
 use super::codes::details::FailedDaemon;
-use super::problems::entity::Name;
 use super::problems::finding::MAX_DETAILS;
-use crate::facts::Closure;
-use crate::facts::{CrushMap, Deployment, Evidence, Health, OsdId, OsdMap, OsdTree};
+use crate::crush::placement::Placement;
+use crate::crush::room::{Room, Shortage};
+use crate::crush::{placement, room};
+use crate::facts::{
+    Closure, CrushMap, Deployment, Evidence, FirstAnswers, Health, OsdId, OsdMap, OsdTree,
+};
 use crate::monitor::codes::MDS_ALL_DOWN;
 use crate::monitor::problems::usage::OsdUsage;
 use crate::stored::is_default;
+use crate::text::name::Name;
 
 /// Ceph refuses writes once one OSD is this full, unless `ceph osd set-full-ratio` has changed
 /// that.

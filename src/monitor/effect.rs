@@ -183,32 +183,3 @@ impl Restriction {
         Restriction::FileSystemReadOnly,
     ];
 }
-
-/// Whether Ceph will restore missing copies by itself. The variants that begin with `Perhaps` are
-/// doubts, for when Ceph's maps could not be read.
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantNames,
-)]
-#[serde(rename_all = "snake_case")]
-pub enum Outlook {
-    /// Every pool has a place for its copies, and nothing keeps the OSDs `in`.
-    Restores,
-    /// Too few hosts, or other failure domains, are left for a pool.
-    NoPlace,
-    /// A pool with one copy may have data on an OSD that is down.
-    SingleCopy,
-    /// `noout` is set on an OSD that is down, or on its host or device class.
-    Noout,
-    /// Ceph marks no OSD `out`, because `mon_osd_down_out_interval` is 0.
-    NeverOut,
-    PerhapsNoPlace,
-    PerhapsSingleCopy,
-    PerhapsNoout,
-}
-
-impl Outlook {
-    pub(crate) fn is_certainly_stuck(self) -> bool {
-        use Outlook::{NeverOut, NoPlace, Noout, SingleCopy};
-        matches!(self, NoPlace | SingleCopy | Noout | NeverOut)
-    }
-}

@@ -11,24 +11,23 @@ use std::collections::BTreeSet;
 use jiff::Timestamp;
 
 use super::cluster::Cluster;
+use super::cluster::space::unplaced;
 use super::codes::{
-    self, CEPHADM_FAILED_DAEMON, Coverage, Mailed, RECENT_CRASH, SCRUB_CODES, Source,
-    leading_number,
+    CEPHADM_FAILED_DAEMON, Coverage, Mailed, RECENT_CRASH, SCRUB_CODES, Source, leading_number,
 };
-use super::diagnosis::pg_states::{
-    self, BACKFILLING, RECOVERING, STALE, STUCK, has_missing_copies,
-};
-use super::diagnosis::questions::{FirstAnswers, Inquiry, Questions};
+use super::diagnosis::pg_states;
+use super::diagnosis::pg_states::{BACKFILLING, RECOVERING, STALE, STUCK, has_missing_copies};
+use super::diagnosis::questions::{Inquiry, Questions};
 use super::effect::Restriction;
-use super::problems::entity::{Entity, Name};
+use super::problems::entity::Entity;
 use super::problems::osd_cause::OsdCause;
 use super::problems::usage::used_percent;
-use super::{Category, age};
+use super::{Category, age, codes};
 use crate::config::Checks;
-use crate::facts::{Health, HealthCheck, OsdId, OsdTree};
-use crate::monitor::memory::unplaced;
-use crate::monitor::timing::{LOOK_INTERVAL, REPORT_WAIT, REST};
+use crate::facts::{FirstAnswers, Health, HealthCheck, OsdId, OsdTree};
+use crate::text::name::Name;
 use crate::text::short_hash;
+use crate::timing::{LOOK_INTERVAL, REPORT_WAIT, REST};
 
 /// A pass asks for the disks of at most this many OSDs. Without librados, each takes a process.
 const METADATA_PER_PASS: usize = 4;
@@ -73,7 +72,7 @@ impl Inquiry {
         inquiry.questions.details |= has_failed_daemon
             || answers
                 .health
-                .is_some_and(|it| before.maintenance_mode.needs_details(it));
+                .is_some_and(|it| before.work.maintenance_mode.needs_details(it));
         inquiry
     }
 
@@ -88,7 +87,7 @@ impl Inquiry {
             .filter(|(code, check)| answers.needs_details(code, check, checks))
             .collect();
         let down = Subjects::new(answers.tree, before, now);
-        let mut growing_pools = before.rises.suspects();
+        let mut growing_pools = before.space.rises.suspects();
         let filling = before.active(Category::Capacity);
         growing_pools.extend(filling.filter_map(|(it, _)| it.filling_pool().cloned()));
         let is_growing = !growing_pools.is_empty();
@@ -137,37 +136,14 @@ impl Inquiry {
             ..Questions::default()
         };
         if is_due {
-            let has_crashes = answers
-                .health_checks()
-                .any(|(code, _)| code == RECENT_CRASH);
-            let is_slow = has_manager
-                && answers.health_checks().any(|(code, check)| {
-                    codes::find(code, check).is_some_and(|row| row.is_of_slow_osds)
-                });
-            let has_code = |is_it: fn(&str) -> bool| detailed.iter().any(|(code, _)| is_it(code));
-            let has_scrub_errors = has_code(|it| SCRUB_CODES.contains(&it));
-            let lacks_reason = |it: &Subject<'_>| {
-                it.is_recent && it.cause.is_none_or(|cause| cause.stop.is_none())
-            };
-            questions = Questions {
-                details: !detailed.is_empty() || answers.explaining_codes().next().is_some(),
-                log: has_scrub_errors || down.0.iter().any(lacks_reason),
-                places: has_code(codes::is_of_file_systems) || may_lack_metadata_server(answers),
-                // The checks may name only the metadata server, and do not show what administrators have set.
-                ranks: detailed
-                    .iter()
-                    .filter_map(|(code, check)| codes::find(code, check)?.restriction)
-                    .any(|it| Restriction::OF_FILE_SYSTEMS.contains(&it)),
-                crashes: questions.crashes || (has_manager && has_crashes),
-                disks: has_manager && (2..=MAX_ON_SHARED_DISKS).contains(&down.0.len()),
-                metadata: down.without_metadata(),
-                latencies: is_slow,
-                // The CRUSH map has the device class and the host of each OSD.
-                crush_map: questions.crush_map || is_slow || is_filling || has_scrub_errors,
-                osd_space: questions.osd_space || (has_manager && is_filling),
-                balancer: has_manager && is_filling,
-                ..questions
-            };
+            questions = with_scheduled(
+                questions,
+                answers,
+                &detailed,
+                &down,
+                has_manager,
+                is_filling,
+            );
         }
         Inquiry {
             situation: Some(situation),
@@ -189,14 +165,14 @@ fn is_look_due(
 ) -> bool {
     let is_recovering = pg_states::any(health, &[&[RECOVERING, BACKFILLING].concat()]);
     let interval = LOOK_INTERVAL * if is_small { 1 } else { 2 };
-    let is_time = match &before.recovery {
+    let is_time = match &before.copies.recovery {
         Some(watch) => watch.is_due(interval, now),
         // A recovery that a flag or a full OSD stops is not watched, and must not be asked about in each pass.
-        None => before.repair.is_some() || is_inquiry_due,
+        None => before.copies.repair.is_some() || is_inquiry_due,
     };
     is_time
         && health.degraded_objects > 0
-        && (is_recovering || before.repair_standstill().is_some())
+        && (is_recovering || before.copies.repair_standstill().is_some())
 }
 
 /// Returns the OSDs that have just returned after a crash. Their metadata shows whether they are new.
@@ -211,7 +187,11 @@ fn back_after_crashes(
             let osd = entity.osd()?;
             let is_in_doubt = problem.cause.crashed_at.is_some()
                 && problem.recovered_at().is_none_or(|it| age(it, now) < REST)
-                && !before.crashes.replacements.is_of_former_osd(osd, problem);
+                && !before
+                    .warnings
+                    .crashes
+                    .replacements
+                    .is_of_former_osd(osd, problem);
             (is_in_doubt && tree?.up.contains(&osd)).then_some(osd)
         })
 }
@@ -361,6 +341,47 @@ impl<'a> FirstAnswers<'a> {
         storages.any(|(used, total)| used_percent(used, total) > limits.warn_percent)
             || pools.any(|(pool, percent)| *percent >= checks.pools.threshold(pool))
             || self.has_full_osds()
+    }
+}
+
+/// Adds the questions that only a new situation or the schedule makes due.
+fn with_scheduled(
+    questions: Questions,
+    answers: FirstAnswers<'_>,
+    detailed: &[(&String, &HealthCheck)],
+    down: &Subjects<'_>,
+    has_manager: bool,
+    is_filling: bool,
+) -> Questions {
+    let has_crashes = answers
+        .health_checks()
+        .any(|(code, _)| code == RECENT_CRASH);
+    let is_slow = has_manager
+        && answers
+            .health_checks()
+            .any(|(code, check)| codes::find(code, check).is_some_and(|row| row.is_of_slow_osds));
+    let has_code = |is_it: fn(&str) -> bool| detailed.iter().any(|(code, _)| is_it(code));
+    let has_scrub_errors = has_code(|it| SCRUB_CODES.contains(&it));
+    let lacks_reason =
+        |it: &Subject<'_>| it.is_recent && it.cause.is_none_or(|cause| cause.stop.is_none());
+    Questions {
+        details: !detailed.is_empty() || answers.explaining_codes().next().is_some(),
+        log: has_scrub_errors || down.0.iter().any(lacks_reason),
+        places: has_code(codes::is_of_file_systems) || may_lack_metadata_server(answers),
+        // The checks may name only the metadata server, and do not show what administrators have set.
+        ranks: detailed
+            .iter()
+            .filter_map(|(code, check)| codes::find(code, check)?.restriction)
+            .any(|it| Restriction::OF_FILE_SYSTEMS.contains(&it)),
+        crashes: questions.crashes || (has_manager && has_crashes),
+        disks: has_manager && (2..=MAX_ON_SHARED_DISKS).contains(&down.0.len()),
+        metadata: down.without_metadata(),
+        latencies: is_slow,
+        // The CRUSH map has the device class and the host of each OSD.
+        crush_map: questions.crush_map || is_slow || is_filling || has_scrub_errors,
+        osd_space: questions.osd_space || (has_manager && is_filling),
+        balancer: has_manager && is_filling,
+        ..questions
     }
 }
 

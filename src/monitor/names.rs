@@ -9,8 +9,8 @@ use strsim::damerau_levenshtein;
 use super::checks::health::replication::REPLICATION;
 use super::checks::health::smart::SMART;
 use super::cluster::Cluster;
+use super::cluster::services::gateways::{GATEWAYS, GatewayService};
 use super::codes;
-use super::memory::gateways::{GATEWAYS, GatewayService};
 use super::problems::entity::Entity;
 use super::standby::{Primary, is_on_node};
 use crate::config::{CheckName, Hosts, PoolRules, Settings};
@@ -49,7 +49,9 @@ impl Cluster {
             .pools
             .percent_by_pool
             .keys()
-            .filter(|it| self.is_current(CheckName::Capacity) && self.missing_pools.contains(*it))
+            .filter(|it| {
+                self.is_current(CheckName::Capacity) && self.space.missing_pools.contains(*it)
+            })
             .map(|it| describe("checks.capacity.pools", "pool", it));
         let primary = settings
             .ha
@@ -79,7 +81,8 @@ impl Cluster {
 
     fn unknown_hosts(&self, hosts: &Hosts) -> BTreeSet<String> {
         let in_crush = |host: &str| {
-            self.topology
+            self.machines
+                .topology
                 .host_names
                 .iter()
                 .any(|it| it.0.to_lowercase() == host.to_lowercase())
@@ -94,7 +97,7 @@ impl Cluster {
             .0
             .values()
             .filter(|_| self.is_current(CheckName::Nodes))
-            .filter(|node| !self.machines().any(|it| is_same_machine(&it.0, node)))
+            .filter(|node| !self.machine_names().any(|it| is_same_machine(&it.0, node)))
             .map(|node| describe("checks.osds.hosts", "known node", node));
         of_crush.chain(of_consul).collect()
     }
@@ -116,16 +119,26 @@ impl Cluster {
 
     /// Returns the names that a silence can have for a node; none while the machines are unknown.
     pub(crate) fn node_names<'a>(&'a self, hosts: &'a Hosts) -> Vec<&'a str> {
-        let mut known: Vec<&str> = self.machines().map(|name| name.0.as_str()).collect();
+        let mut known: Vec<&str> = self.machine_names().map(|name| name.0.as_str()).collect();
         if known.is_empty() {
             return known;
         }
         known.extend(known.clone().into_iter().map(strip_device_class));
         known.extend(hosts.0.keys().chain(hosts.0.values()).map(String::as_str));
-        let gateways = self.gateways.values().flat_map(GatewayService::expected);
+        let gateways = self
+            .services
+            .gateways
+            .values()
+            .flat_map(GatewayService::expected);
         known.extend(gateways.filter_map(|it| it.host.as_deref()));
-        known.extend(self.nfs.hosts());
-        known.extend(self.topology.daemons.values().map(|it| it.host.0.as_str()));
+        known.extend(self.services.nfs.hosts());
+        known.extend(
+            self.machines
+                .topology
+                .daemons
+                .values()
+                .map(|it| it.host.0.as_str()),
+        );
         known
     }
 

@@ -11,17 +11,19 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use jiff::Timestamp;
 
 use super::cluster::Cluster;
-use super::codes::{self, details};
+use super::cluster::machines::Machines;
+use super::cluster::machines::topology::Topology;
+use super::cluster::services::gateways::GatewayService;
+use super::codes::details;
 use super::effect::majority;
-use super::memory::gateways::GatewayService;
-use super::memory::topology::Topology;
-use super::problems::entity::{Entity, Name};
+use super::problems::entity::Entity;
 use super::problems::problem::Problem;
-use super::timing::{MONITOR_MISSED_AFTER, SAME_FAILURE_WINDOW};
-use super::{Category, age};
+use super::{Category, age, codes};
 use crate::config::CheckName;
 use crate::facts::{Gateway, GatewayKind, Presence, Stop};
 use crate::text::is_same_machine;
+use crate::text::name::Name;
+use crate::timing::{MONITOR_MISSED_AFTER, SAME_FAILURE_WINDOW};
 
 #[derive(Clone, Copy)]
 pub(crate) struct Situation<'a> {
@@ -114,7 +116,7 @@ impl<'a> Machine<'a> {
             monitors,
             monitors_down,
             ..
-        } = &cluster.topology;
+        } = &cluster.machines.topology;
         let has_agent = nodes_up.contains(name) && cluster.is_current(CheckName::Nodes);
         let has_monitor = cluster.is_current(CheckName::Health)
             && monitors
@@ -136,7 +138,7 @@ impl<'a> Machine<'a> {
 
     /// With few hosts left, Ceph is slow to notice a dead host, so this does not prove that it runs.
     pub(crate) fn has_osds_counted_as_up(self) -> bool {
-        let mut hosts = self.cluster.topology.hosts.iter();
+        let mut hosts = self.cluster.machines.topology.hosts.iter();
         self.cluster.is_current(CheckName::Osds)
             && hosts
                 .any(|(name, host)| host.up > 0 && host.node.as_ref().unwrap_or(name) == self.name)
@@ -144,7 +146,7 @@ impl<'a> Machine<'a> {
 
     /// Returns whether the CRUSH map is known, and has no host for this node.
     pub(crate) fn is_without_osds(self) -> bool {
-        let hosts = &self.cluster.topology.hosts;
+        let hosts = &self.cluster.machines.topology.hosts;
         !hosts.is_empty() && hosts.values().all(|it| it.node.as_ref() != Some(self.name))
     }
 
@@ -186,7 +188,7 @@ impl<'a> Situation<'a> {
     }
 
     pub(crate) fn machines_without_osds_up(self) -> HashSet<&'a Name> {
-        self.cluster.topology.machines_without_osds_up()
+        self.cluster.machines.topology.machines_without_osds_up()
     }
 
     /// Returns the machines that are known to be down as a whole. Without Consul, that takes the
@@ -199,6 +201,7 @@ impl<'a> Situation<'a> {
         let others = self.machines_without_osds_up().into_iter().filter(|name| {
             let machine = self.machine(name);
             self.cluster
+                .machines
                 .topology
                 .monitors_down
                 .keys()
@@ -223,8 +226,9 @@ impl<'a> Situation<'a> {
         {
             machines.entry(node).or_default().is_node_down = true;
         }
-        for (name, host) in &cluster.topology.hosts {
-            if let Some(machine) = machines.get_mut(&cluster.topology.machine_of(&name.0)) {
+        for (name, host) in &cluster.machines.topology.hosts {
+            if let Some(machine) = machines.get_mut(&cluster.machines.topology.machine_of(&name.0))
+            {
                 machine.osds_up += host.up as usize;
             }
         }
@@ -285,7 +289,7 @@ impl<'a> Situation<'a> {
     /// A monitor is missing if Ceph says so, or if its machine is down.
     pub(crate) fn monitors(self) -> Quorum {
         let Cluster {
-            topology,
+            machines: Machines { topology, .. },
             diagnosis,
             ..
         } = self.cluster;
@@ -308,7 +312,7 @@ impl<'a> Situation<'a> {
 
     /// Consul's servers are known only while they have no leader.
     pub(crate) fn consul_servers(self) -> Quorum {
-        let servers = || self.cluster.leaderless.iter().flatten();
+        let servers = || self.cluster.machines.leaderless.iter().flatten();
         let down = servers().filter(|(_, presence)| **presence != Presence::Alive);
         Quorum {
             members: servers().map(|(name, _)| name.clone()).collect(),
@@ -317,7 +321,7 @@ impl<'a> Situation<'a> {
     }
 
     pub(crate) fn monitors_on_dead_machines(self) -> Vec<&'a Name> {
-        let monitors = self.cluster.topology.monitors.iter();
+        let monitors = self.cluster.machines.topology.monitors.iter();
         monitors
             .filter(|it| self.is_monitor_machine_down(it))
             .collect()
@@ -329,7 +333,7 @@ impl<'a> Situation<'a> {
     /// time as the monitor. Consul alone is not enough to judge this: its agent needs no disk, and
     /// may still run on a broken machine.
     pub(super) fn is_monitor_machine_down(self, monitor: &Name) -> bool {
-        let topology = &self.cluster.topology;
+        let topology = &self.cluster.machines.topology;
         let Some(since) = topology.monitors_down.get(monitor) else {
             return self.monitors_presumed_gone().contains(&monitor);
         };
@@ -366,7 +370,7 @@ impl<'a> Situation<'a> {
             monitors,
             monitors_down,
             ..
-        } = &self.cluster.topology;
+        } = &self.cluster.machines.topology;
         let now = self.cluster.last_evaluated.unwrap_or_default();
         let has_just_failed = |monitor: &&Name| {
             self.failed_nodes_of(monitor)
@@ -385,12 +389,12 @@ impl<'a> Situation<'a> {
         kind: GatewayKind,
     ) -> Vec<(&'a Gateway, Option<jiff::Timestamp>)> {
         if let Some(protocol) = kind.protocol() {
-            let missing = self.cluster.called(protocol).missing();
+            let missing = self.cluster.services.called(protocol).missing();
             return missing
                 .map(|it| (&it.gateway, Some(it.silent_since())))
                 .collect();
         }
-        let services = self.cluster.gateways.get(&kind).into_iter();
+        let services = self.cluster.services.gateways.get(&kind).into_iter();
         services
             .flat_map(|service| service.missing().map(|it| (it, service.missing_since(it))))
             .collect()
@@ -399,13 +403,13 @@ impl<'a> Situation<'a> {
     /// While some zones have no gateway at all, returns only the gateways of these zones.
     pub(crate) fn missing_gateways(self, kind: GatewayKind) -> Vec<&'a Gateway> {
         if let Some(protocol) = kind.protocol() {
-            let services = self.cluster.called(protocol).leading_problems();
+            let services = self.cluster.services.called(protocol).leading_problems();
             return services
                 .flat_map(|(_, it)| &it.missing)
                 .map(|it| &it.gateway)
                 .collect();
         }
-        let service = self.cluster.gateways.get(&kind);
+        let service = self.cluster.services.gateways.get(&kind);
         let lost = service.map(GatewayService::lost_zones).unwrap_or_default();
         if lost.is_empty() {
             service

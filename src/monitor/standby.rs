@@ -2,7 +2,8 @@
 
 use crate::config::{CheckName, Hosts};
 use crate::monitor::cluster::Cluster;
-use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::entity::Entity;
+use crate::text::name::Name;
 use crate::text::{is_same_machine, without_device_class};
 
 /// What Ceph shows of the node that a standby stands in for. The standby sends unless it is `Up`.
@@ -23,7 +24,7 @@ pub(crate) fn is_on_node(name: &str, node: &str, hosts: &Hosts) -> bool {
 
 impl Cluster {
     pub(crate) fn primary(&self, node: &str, hosts: &Hosts) -> Primary {
-        let (topology, monitors) = (&self.topology, self.situation().monitors());
+        let (topology, monitors) = (&self.machines.topology, self.situation().monitors());
         let is_its = |name: &Name| is_on_node(&name.0, node, hosts);
         let crush_hosts = topology.hosts.iter().filter(|(name, _)| is_its(name));
         // A CRUSH host may be empty.

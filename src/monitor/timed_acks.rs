@@ -6,11 +6,13 @@ use std::collections::BTreeSet;
 use jiff::Timestamp;
 
 use super::cluster::Cluster;
+use super::cluster::harm::ack_limits::AckLimit;
 use super::harm::Harms;
-use super::memory::ack_limits::AckLimit;
-use super::problems::entity::{Entity, Name};
+use super::problems::entity::Entity;
 use super::problems::incident::Ack;
 use super::{Category, Topic};
+use crate::monitor::cluster::harm::HarmRecord;
+use crate::text::name::Name;
 
 /// What `petanotify ack` has named of one check.
 #[derive(Clone, Copy)]
@@ -31,7 +33,7 @@ impl Cluster {
 
     /// Returns whether the end of this limit would change anything.
     fn is_in_force(&self, limit: &AckLimit) -> bool {
-        let acknowledged = self.acknowledged_harms();
+        let acknowledged = self.harm.acknowledged_harms();
         let is_covered_by_it_alone = |(kind, _)| {
             (acknowledged.get(kind)).is_some_and(|it| !limit.earlier_harms.contains(kind, it))
         };
@@ -48,7 +50,7 @@ impl Cluster {
 
     /// Returns when the first acknowledgement of this check runs out, or of `only` these problems.
     pub(crate) fn ack_end(&self, category: Category, only: &[Entity]) -> Option<Timestamp> {
-        let limits = self.ack_limits.iter().filter(|limit| {
+        let limits = self.harm.ack_limits.iter().filter(|limit| {
             limit.category == category
                 && self.is_in_force(limit)
                 && (only.is_empty() || self.problems_under(limit).any(|it| only.contains(it)))
@@ -56,14 +58,13 @@ impl Cluster {
         limits.map(|it| it.until).min()
     }
 
-    /// Returns the acknowledgement that ran out in the pass at this time.
-    pub(crate) fn ack_ended_at(&self, topic: Topic, time: Timestamp) -> Option<&AckLimit> {
-        (self.ack_limits.iter()).find(|it| it.topic() == topic && it.ended == Some(time))
-    }
-
     /// Returns whether an acknowledgement until this time would extend an earlier one.
     pub(crate) fn would_extend(&self, named: Named<'_>, until: Option<Timestamp>) -> bool {
-        let mut shorter = self.ack_limits.iter().filter(|it| it.ends_before(until));
+        let mut shorter = self
+            .harm
+            .ack_limits
+            .iter()
+            .filter(|it| it.ends_before(until));
         shorter.any(|limit| {
             self.problems_under(limit).any(named.is_named) || self.takes_harms(named, limit)
         })
@@ -72,7 +73,7 @@ impl Cluster {
     /// A harm keeps its end while one of the problems that were acknowledged with it does, in any check.
     /// So the acknowledgement of the disks does not extend that of the outage.
     fn takes_harms(&self, named: Named<'_>, limit: &AckLimit) -> bool {
-        let of_same_command = (self.ack_limits.iter())
+        let of_same_command = (self.harm.ack_limits.iter())
             .filter(|it| it.topic() == limit.topic() && it.until == limit.until);
         let mut problems = of_same_command.flat_map(|it| self.problems_under(it));
         limit.shares_a_kind_with(named.harms) && problems.all(named.is_named)
@@ -82,7 +83,7 @@ impl Cluster {
     /// `end` is `None` for one without an end, and for a withdrawal.
     pub(crate) fn limit_ack(&mut self, named: Named<'_>, end: Option<(&Ack, Timestamp)>) {
         let (category, until) = (named.category, end.map(|(_, time)| time));
-        let mut limits = self.ack_limits.clone();
+        let mut limits = self.harm.ack_limits.clone();
         let is_extended = |entity: &Entity| {
             (limits.iter()).any(|it| it.ends_before(until) && it.has_problem(entity))
         };
@@ -91,7 +92,7 @@ impl Cluster {
             .filter(|(entity, it)| !it.is_acknowledged_by_name() || is_extended(entity))
             .map(|(entity, _)| entity.key())
             .collect();
-        let mut earlier_harms = self.acknowledged_harms();
+        let mut earlier_harms = self.harm.acknowledged_harms();
         // The new end must also cover what has shrunk or cannot be seen, or that would never end.
         let mut harms: Vec<_> = named.harms.iter().collect();
         let incident = self
@@ -125,12 +126,12 @@ impl Cluster {
             ended: None,
         }));
         limits.retain(|it| !it.problems.is_empty() || it.harms != Harms::default());
-        self.ack_limits = limits;
+        self.harm.ack_limits = limits;
     }
 
     /// Ends the acknowledgements that have run out. Returns those that still covered something.
     pub(crate) fn end_expired_acks(&mut self, now: Timestamp) -> Vec<AckLimit> {
-        let mut limits = std::mem::take(&mut self.ack_limits);
+        let mut limits = std::mem::take(&mut self.harm.ack_limits);
         // A limit that has ended is kept while the call lasts that its end has begun.
         limits.retain(|limit| {
             let incident = self
@@ -149,7 +150,7 @@ impl Cluster {
                 limit.ended = Some(now);
             }
         }
-        self.ack_limits = limits;
+        self.harm.ack_limits = limits;
         ended
     }
 
@@ -167,8 +168,15 @@ impl Cluster {
                 incident.called_today = incident.called_today.or(is_in_force.then_some(now));
             }
         }
-        let acknowledged = &mut self.acknowledged;
+        let acknowledged = &mut self.harm.acknowledged;
         acknowledged.roll_back(&limit.harms, &limit.earlier_harms);
         self.reassess();
+    }
+}
+
+impl HarmRecord {
+    /// Returns the acknowledgement that ran out in the pass at this time.
+    pub(crate) fn ack_ended_at(&self, topic: Topic, time: Timestamp) -> Option<&AckLimit> {
+        (self.ack_limits.iter()).find(|it| it.topic() == topic && it.ended == Some(time))
     }
 }

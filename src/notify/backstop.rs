@@ -19,9 +19,9 @@ use super::told::{LastNotified, NotificationLog};
 use crate::monitor::assessment::Reason;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::{HarmKind, Harms};
-use crate::monitor::timing::{FOLLOW_UP_HOLD, FOLLOW_UP_WINDOW};
 use crate::monitor::{Topic, age};
 use crate::stored::is_default;
+use crate::timing::{FOLLOW_UP_HOLD, FOLLOW_UP_WINDOW};
 
 impl NotificationLog {
     /// Compares what is blocked in this pass with each recipient's last mail.
@@ -92,6 +92,7 @@ impl Comparison<'_> {
     fn may_have_stopped_watching(self, time: Timestamp) -> bool {
         let has_stopped = |kind: &HarmKind| {
             self.cluster
+                .harm
                 .spells
                 .harm(*kind)
                 .is_none_or(|it| it.ended.is_some() || it.last_onset() > self.last_mail())

@@ -12,8 +12,8 @@ use super::told::recipient_key;
 use crate::error::ClientError;
 use crate::monitor::age;
 use crate::monitor::problems::entity::ContactKind;
-use crate::monitor::timing::{LOGIN_PAUSE, PROBE_INTERVAL};
 use crate::stored::is_default;
+use crate::timing::{LOGIN_PAUSE, PROBE_INTERVAL};
 
 /// The servers, webhooks, commands and recipients that petanotify sends messages to. The key is a
 /// recipient's address, or a name such as `mail.example.org:587`.

@@ -11,7 +11,7 @@ use super::round::Round;
 use super::told::{LastNotified, recipient_key};
 use crate::config::{Recipient, Turn};
 use crate::monitor::Topic;
-use crate::monitor::timing::{STAND_IN_AFTER, UNDELIVERABLE_AFTER};
+use crate::timing::{STAND_IN_AFTER, UNDELIVERABLE_AFTER};
 
 mod cover;
 

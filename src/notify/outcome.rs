@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use crate::error::ClientError;
-use crate::monitor::timing::{FIRST_RETRY_PAUSE, HOURLY_RETRY, MAX_RETRY_PAUSE};
 use crate::text::truncate;
+use crate::timing::{FIRST_RETRY_PAUSE, HOURLY_RETRY, MAX_RETRY_PAUSE};
 
 /// If several servers failed, an error message quotes at most this many characters from each
 /// answer.

@@ -14,8 +14,8 @@ use super::told::LastNotified;
 use super::wait::Wait;
 use super::{backstop, decide, duty, news, quiet};
 use crate::config::Recipient;
-use crate::monitor::problems::incident::TopicState;
-use crate::monitor::timing::PASS_JITTER;
+use crate::monitor::problems::topic_state::TopicState;
+use crate::timing::PASS_JITTER;
 
 /// What one recipient needs to get about one topic.
 pub(super) enum Planned {

@@ -11,12 +11,13 @@ use super::receivers::open_alerts::OpenAlerts;
 use super::told::backstop::Backstop;
 use crate::config::Severity;
 use crate::monitor::assessment::Assessment;
+use crate::monitor::cluster::harm::spells::Spells;
 use crate::monitor::harm::{HarmKind, HarmKinds, HarmLevel, Harms, Objects};
-use crate::monitor::memory::spells::Spells;
 use crate::monitor::problems::problem::Problem;
-use crate::monitor::timing::{DROP_SUPPRESSION, FLAP_WINDOW, REST};
 use crate::monitor::{Topic, age};
 use crate::stored::is_default;
+use crate::timing::jump::ClockJump;
+use crate::timing::{DROP_SUPPRESSION, FLAP_WINDOW, REST};
 
 pub mod backstop;
 mod list;
@@ -146,6 +147,13 @@ impl LastNotified {
         let mut told = LastNotified::default();
         told.said.harms = known.flat_map(|(kind, _)| kind.with_implied()).collect();
         told
+    }
+
+    pub(crate) fn shift_times(&mut self, jump: ClockJump) {
+        jump.shift_past(&mut self.mails);
+        jump.shift_past(&mut self.alerted);
+        jump.shift_past(self.said.backstop.iter_mut().flat_map(Backstop::times_mut));
+        jump.shift_past(self.dropped.as_mut().map(|dropped| &mut dropped.at));
     }
 
     /// Keeps the times of the last three mails, each once, and the oldest first.

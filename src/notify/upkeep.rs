@@ -11,9 +11,9 @@ use super::told::{LastNotified, NotificationLog};
 use crate::config::Recipient;
 use crate::monitor::Topic;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::problems::incident::TopicState;
+use crate::monitor::problems::topic_state::TopicState;
 use crate::monitor::standby::Primary;
-use crate::monitor::timing::{EVENT_RETENTION, QUEUED_EVENT_RETENTION};
+use crate::timing::{EVENT_RETENTION, QUEUED_EVENT_RETENTION};
 
 /// What the planning of a topic has found.
 #[derive(Clone, Copy, Default)]

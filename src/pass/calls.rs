@@ -1,19 +1,20 @@
 //! Finds out which of cephadm's NFS services and virtual addresses answer, see
-//! [`crate::monitor::memory::called`].
+//! [`crate::monitor::cluster::services::called`].
 
 use std::time::{Duration, Instant};
 
 use anyhow::{anyhow, bail};
 
-use crate::clients::ceph::orchestrator::{self, Specs};
-use crate::clients::ceph::{self, Answers, Session, Wanted, calls, nfs};
+use crate::clients::ceph;
+use crate::clients::ceph::orchestrator::Specs;
+use crate::clients::ceph::{Answers, Session, Wanted, calls, nfs, orchestrator};
 use crate::facts::{
     CallReply, Calls, DaemonKind, ListedService, Listing, Part, ServiceProtocol, SpaceUsage,
     Survey, SurveyGap,
 };
-use crate::monitor::cluster::Cluster;
+use crate::monitor::cluster::services::Services;
+use crate::monitor::cluster::services::gateways::GATEWAYS;
 use crate::monitor::evaluation::answered;
-use crate::monitor::memory::gateways::GATEWAYS;
 use crate::runtime::context::Context;
 use crate::text::sanitize_name;
 
@@ -37,7 +38,7 @@ pub(crate) fn call_services(
     context: &Context,
     session: &Session,
     answers: &Answers,
-    known: &Cluster,
+    services: &Services,
     budget: Duration,
 ) -> Option<(Calls, ListingErrors)> {
     let settings = &context.settings;
@@ -61,7 +62,7 @@ pub(crate) fn call_services(
             && !health.pg_states.contains_key("unknown")
     };
     let [nfs, s3] = ServiceProtocol::ALL.map(|protocol| {
-        let kept = (!is_gone(protocol)).then(|| known.called(protocol).listing());
+        let kept = (!is_gone(protocol)).then(|| services.called(protocol).listing());
         kept.unwrap_or_default()
     });
     let mut calls = Calls {

@@ -6,9 +6,9 @@ use super::bulletins::{Round, is_outside_quiet_hours, may_be_sent_twice, readers
 use super::errands::is_smart_wanted;
 use super::routing::Routing;
 use crate::config::{CheckName, Recipient};
+use crate::foresight::risks::is_disk_silenced;
 use crate::history::damage_log::Growth;
 use crate::mail;
-use crate::monitor::foresight::risks::is_disk_silenced;
 use crate::notify::told::recipient_key;
 use crate::runtime::context::Context;
 use crate::runtime::locked_state::LockedState;
@@ -24,7 +24,7 @@ fn subscribers<'a>(
 }
 
 fn news_for(context: &Context, state: &State, to: &Recipient) -> Vec<Growth> {
-    let (silences, hosts) = (&state.cluster.silences, &context.settings.checks.hosts);
+    let (silences, hosts) = (&state.cluster.work.silences, &context.settings.checks.hosts);
     let mut news = state.history.damage.news_for(&recipient_key(&to.address));
     news.retain(|it| !is_disk_silenced(&it.place, silences, hosts));
     news

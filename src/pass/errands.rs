@@ -9,8 +9,8 @@ use crate::clients::ceph::{Session, disks, survey};
 use crate::facts::{Disks, Health, Survey};
 use crate::monitor::age;
 use crate::monitor::checks::health::smart::SMART;
+use crate::monitor::cluster::machines::smart::{SmartCursor, slots_since};
 use crate::monitor::diagnosis::pg_states;
-use crate::monitor::memory::smart::{SmartCursor, slots_since};
 use crate::runtime::context::Context;
 use crate::state::State;
 
@@ -48,10 +48,14 @@ impl Errand {
         let has_slot_begun = slots_since(cluster.last_evaluated, now) > 0;
         let is_due = |errand: &Errand| match errand {
             Errand::Disks | Errand::NextDisks => {
-                is_smart_wanted(context) && (has_slot_begun || cluster.smart.has_work())
+                is_smart_wanted(context) && (has_slot_begun || cluster.machines.smart.has_work())
             }
             Errand::Risks => {
-                let mut silences = cluster.silences.iter().filter(|it| !it.has_expired(now));
+                let mut silences = cluster
+                    .work
+                    .silences
+                    .iter()
+                    .filter(|it| !it.has_expired(now));
                 let is_time = |it: &Health| {
                     is_whole(it) && saved.history.risks.is_look_due(it.osd_epoch, now)
                 };
@@ -88,7 +92,7 @@ impl Errand {
         let has_time = !limit.is_zero();
         match self {
             Errand::Disks | Errand::NextDisks => {
-                let mut cursor = saved.cluster.smart.clone();
+                let mut cursor = saved.cluster.machines.smart.clone();
                 let slots = slots_since(saved.cluster.last_evaluated, context.now)
                     .max(usize::from(matches!(self, Errand::NextDisks)));
                 let found =

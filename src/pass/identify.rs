@@ -67,7 +67,13 @@ pub(super) fn end_old_cluster(context: &Context, state: &mut State, fsid: &str) 
         sanitize_name(fsid)
     ));
     // Other copies of the state would bring back a silence that is only deleted.
-    let keys: Vec<u64> = state.cluster.silences.iter().map(|it| it.key).collect();
+    let keys: Vec<u64> = state
+        .cluster
+        .work
+        .silences
+        .iter()
+        .map(|it| it.key)
+        .collect();
     for key in keys {
         state.record_action(AdminAction::EndSilence { key }, context.now);
     }

@@ -1,5 +1,5 @@
 //! Checks that the OSDs which Ceph shows as up are alive, see
-//! [`osd_reports`](crate::monitor::memory::osd_reports).
+//! [`osd_reports`](crate::monitor::cluster::machines::osd_reports).
 
 use std::time::{Duration, Instant};
 
@@ -7,8 +7,10 @@ use crate::clients::ceph::{self, Answers, Session, greeting};
 use crate::facts::{Health, OsdId, OsdTree};
 use crate::monitor::age;
 use crate::monitor::cluster::Cluster;
+use crate::monitor::cluster::machines::osd_reports::{
+    Look, OsdReports, SAMPLE_SIZE, may_hide_dead_osds,
+};
 use crate::monitor::evaluation::answered;
-use crate::monitor::memory::osd_reports::{Look, OsdReports, SAMPLE_SIZE, may_hide_dead_osds};
 use crate::runtime::context::Context;
 
 /// Changes `answers` so that dead OSDs are down in them. Returns `None` if Ceph has not answered.
@@ -26,7 +28,7 @@ pub(super) fn find_dead_osds(
         .min(context.settings.ceph.timeout);
     let mut reports = match &answers.health {
         Some(Ok(health)) => read_counters(context, session, before, (health, tree), limit),
-        Some(Err(_)) => before.osd_reports.clone(),
+        Some(Err(_)) => before.machines.osd_reports.clone(),
         // Only the status shows whether a manager forwards the reports.
         None => OsdReports::default(),
     };
@@ -57,7 +59,7 @@ fn read_counters(
     (health, tree): (&Health, &OsdTree),
     limit: Duration,
 ) -> OsdReports {
-    let (known, begin) = (&before.osd_reports, Instant::now());
+    let (known, begin) = (&before.machines.osd_reports, Instant::now());
     let ask = |osds| {
         ceph::osd_reports::ask(
             session,

@@ -16,9 +16,9 @@ use crate::config::petasan::FreshImport;
 use crate::error::from_anyhow;
 use crate::facts::{CheckError, CheckErrorKind, Survey};
 use crate::monitor::evaluation::Observations;
-use crate::monitor::timing::STARTUP_GRACE;
 use crate::runtime::context::Context;
 use crate::state::State;
+use crate::timing::STARTUP_GRACE;
 
 pub(super) use self::ceph::reaches_monitors;
 pub(crate) use self::ceph::{PendingAnswers, ask_ceph};

@@ -98,7 +98,7 @@ fn merge(context: &Context, separate: &StateStore) -> anyhow::Result<()> {
         end_old_cluster(context, state, seen);
     }
     state.identity.record(fsid, &context.config_file());
-    let silences = state.cluster.silences.iter();
+    let silences = state.cluster.work.silences.iter();
     for silence in silences.filter(|it| !it.has_expired(context.now)) {
         let text = describe_silence(&context.english, silence, &context.zone);
         context.log.warning(format_args!(

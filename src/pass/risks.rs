@@ -7,11 +7,11 @@ use super::errands::is_smart_wanted;
 use super::routing::Routing;
 use crate::config::Recipient;
 use crate::facts::Survey;
+use crate::foresight::Layout;
+use crate::foresight::risks::Risk;
 use crate::history::risk_log::Look;
 use crate::mail;
 use crate::monitor::codes::is_of_file_systems;
-use crate::monitor::foresight::Layout;
-use crate::monitor::foresight::risks::Risk;
 use crate::monitor::harm::Urgency;
 use crate::notify::told::recipient_key;
 use crate::runtime::context::Context;
@@ -21,19 +21,23 @@ use crate::state::State;
 /// `survey` is `None` if Ceph has not answered.
 pub(super) fn record_look(context: &Context, state: &mut State, survey: Option<&Survey>) {
     if !is_smart_wanted(context) {
-        state.cluster.worn_disks.clear();
+        state.cluster.machines.worn_disks.clear();
     }
     if let Some((survey, places)) = survey.and_then(|it| Some((it, it.places.as_ref()?))) {
         let mut codes = survey.health.checks.keys();
         let is_healthy = !survey.health.is_stale && !codes.any(|it| is_of_file_systems(it));
-        state.cluster.topology.update_daemons(places, is_healthy);
+        state
+            .cluster
+            .machines
+            .topology
+            .update_daemons(places, is_healthy);
     }
     let (cluster, log) = (&state.cluster, &mut state.history.risks);
     let Some(survey) = survey else {
         return log.record_failed_look(context.now);
     };
     let layout = Layout::new(survey, cluster, &context.settings.checks.hosts);
-    let findings = layout.risks(&cluster.worn_disks);
+    let findings = layout.risks(&cluster.machines.worn_disks);
     for why in findings.unjudged.values() {
         context.log.info(format_args!("risks, not judged: {why}"));
     }
@@ -53,7 +57,7 @@ struct News<'a> {
 
 impl<'a> News<'a> {
     fn of(context: &Context, state: &'a State, to: &Recipient) -> Self {
-        let (silences, hosts) = (&state.cluster.silences, &context.settings.checks.hosts);
+        let (silences, hosts) = (&state.cluster.work.silences, &context.settings.checks.hosts);
         let all = state.history.risks.news_for(&recipient_key(&to.address));
         let (silenced, due) = all
             .into_iter()

@@ -7,17 +7,17 @@
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
+use crate::crush::placement::Placement;
+use crate::crush::room::Shortage;
 use crate::facts::{Disk, DownOsd, Quota};
+use crate::monitor::assessment::consequences::Consequences;
+use crate::monitor::assessment::impact::Impact;
 use crate::monitor::diagnosis::margins::{PoolList, PoolMargin, PoolMargins};
-use crate::monitor::diagnosis::placement::Placement;
-use crate::monitor::diagnosis::room::Shortage;
-use crate::monitor::memory::consequences::Consequences;
-use crate::monitor::memory::impact::Impact;
+use crate::monitor::problems::detail::ProblemDetail;
 use crate::monitor::problems::filling::Filling;
 use crate::monitor::problems::finding::{Finding, Fullness, Threshold};
 use crate::monitor::problems::incident::Ack;
 use crate::monitor::problems::osd_cause::OsdCause;
-use crate::monitor::problems::problem::ProblemDetail;
 use crate::monitor::problems::usage::{OsdUsage, UsageReading};
 use crate::state::{LastPass, Rescue};
 use crate::stored::is_default;

@@ -16,9 +16,9 @@ use jiff::Timestamp;
 use self::table::Metric;
 use crate::config::{CheckName, Labels};
 use crate::monitor::Category;
+use crate::monitor::assessment::impact::{DataRedundancy, Impact};
 use crate::monitor::cluster::CheckState;
 use crate::monitor::harm::Urgency;
-use crate::monitor::memory::impact::{DataRedundancy, Impact};
 use crate::monitor::problems::problem::{Problem, Suppression};
 use crate::state::{LastPass, State};
 
@@ -157,7 +157,7 @@ fn write_problems(page: &mut Exposition<'_>, state: &State) {
             );
         }
     }
-    page.add(table::SILENCES, state.cluster.silences.len());
+    page.add(table::SILENCES, state.cluster.work.silences.len());
 }
 
 /// Writes how clients and data are affected. Leaves out what is unknown, because 0 or 1 would be a
@@ -208,14 +208,14 @@ fn write_down_counts(page: &mut Exposition<'_>, state: &State) {
 
 fn write_storage(page: &mut Exposition<'_>, state: &State, pass: &LastPass) {
     let cluster = &state.cluster;
-    for (class, reading) in cluster.storages() {
+    for (class, reading) in cluster.space.storages() {
         page.add_for_class(table::CAPACITY_USED_BYTES, class, reading.used_bytes);
     }
-    for (class, reading) in cluster.storages() {
+    for (class, reading) in cluster.space.storages() {
         page.add_for_class(table::CAPACITY_TOTAL_BYTES, class, reading.total_bytes);
     }
-    for storage @ (class, _) in cluster.storages() {
-        if let Some(growth) = cluster.growth(storage, pass.started) {
+    for storage @ (class, _) in cluster.space.storages() {
+        if let Some(growth) = cluster.space.growth(storage, pass.started) {
             page.add_for_class(
                 table::CAPACITY_GROWTH_BYTES_PER_DAY,
                 class,

@@ -1,10 +1,10 @@
 //! Draws the output of `petanotify risks`.
 
 use crate::facts::Part;
+use crate::foresight::risks::{Findings, Risk, sort_worst_first};
+use crate::foresight::services::ServiceKind;
 use crate::history::risk_log::RiskLog;
 use crate::i18n::Catalog;
-use crate::monitor::foresight::risks::{Findings, Risk, sort_worst_first};
-use crate::monitor::foresight::services::ServiceKind;
 use crate::terminal::Style;
 use crate::text::{count, sanitize_name, shell_quote};
 use crate::wording::risks::RiskGroup;

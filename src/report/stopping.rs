@@ -2,14 +2,14 @@
 
 use super::risks::name_part;
 use crate::facts::Part;
+use crate::foresight::services::ServiceKind;
+use crate::foresight::stopping::health::Complaint;
+use crate::foresight::stopping::{StopObstacle, StopVerdict};
 use crate::i18n::Catalog;
+use crate::monitor::cluster::services::gateways::GATEWAYS;
 use crate::monitor::diagnosis::margins::PoolMargin;
-use crate::monitor::foresight::services::ServiceKind;
-use crate::monitor::foresight::stopping::health::Complaint;
-use crate::monitor::foresight::stopping::{StopObstacle, StopVerdict};
-use crate::monitor::memory::gateways::GATEWAYS;
-use crate::monitor::problems::entity::Name;
 use crate::terminal::Style;
+use crate::text::name::Name;
 use crate::text::{count, format_duration, list_first, one_line, sanitize_name};
 use crate::wording::phrases::{format_osd_ids, quote_word};
 use crate::wording::risks::describe_service;

@@ -17,17 +17,18 @@ use super::obstacles;
 use super::screen::STALE_AFTER;
 use crate::config::CheckName;
 use crate::i18n::Catalog;
+use crate::monitor::cluster::warnings::Warnings;
 use crate::monitor::cluster::{CheckState, Cluster};
 use crate::monitor::harm::Urgency;
-use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::problem::{Problem, Suppression, scope};
-use crate::monitor::timing::RECOVERY_GRACE;
+use crate::monitor::problems::topic_state::TopicState;
 use crate::monitor::{Category, Topic, age};
 use crate::notify::compare::diff::ProblemRef;
 use crate::state::State;
 use crate::state::obstacle::Obstacle;
 use crate::stored::is_default;
 use crate::text::{format_duration, one_line, sanitize_name, truncate};
+use crate::timing::RECOVERY_GRACE;
 use crate::triage::silences::ProblemLabel;
 use crate::wording::answers::AnswerWriter;
 use crate::wording::summary::{describe_causes, summarize_problems};
@@ -198,7 +199,7 @@ fn is_planned_reboot(cluster: &Cluster, now: Timestamp) -> bool {
     let mut beginnings = reasons
         .filter(|it| it.statement.urgency() > Urgency::No)
         .filter_map(|it| it.since)
-        .chain(cluster.lacks_copies_since);
+        .chain(cluster.copies.lacks_copies_since);
     let down = cluster.situation().nodes_and_osds_down();
     let mut down = down.peekable();
     down.peek().is_some()
@@ -219,22 +220,22 @@ fn is_all_withheld(cluster: &Cluster) -> bool {
 }
 
 /// Returns whether a warning is back, and gets no mail because it had one lately.
-fn is_held_back(cluster: &Cluster, (entity, problem): &ProblemRef<'_>) -> bool {
+fn is_held_back(warnings: &Warnings, (entity, problem): &ProblemRef<'_>) -> bool {
     problem.suppressed == Some(Suppression::Early)
-        && scope::has_returned(&cluster.warnings_announced, entity, problem)
+        && scope::has_returned(&warnings.announced, entity, problem)
 }
 
 fn describe_held_back(catalog: &Catalog, cluster: &Cluster) -> Vec<String> {
     let mut found = Vec::new();
     for topic in Topic::all().rev() {
         let mut held_back = problems(cluster, topic, is_withheld);
-        held_back.retain(|it| is_held_back(cluster, it));
+        held_back.retain(|it| is_held_back(&cluster.warnings, it));
         if !held_back.is_empty() {
             let causes = describe_causes(catalog, cluster, &held_back);
             found.push(format!("again: {causes}"));
         }
     }
-    if cluster.crashes.is_held_back() {
+    if cluster.warnings.crashes.is_held_back() {
         found.push("again: daemons have crashed".to_owned());
     }
     found
@@ -263,7 +264,7 @@ fn remarks(catalog: &Catalog, cluster: &Cluster) -> Vec<String> {
     let mut found = Vec::new();
     for topic in Topic::all().rev() {
         let mut withheld = problems(cluster, topic, is_withheld);
-        withheld.retain(|it| !it.0.is_check() && !is_held_back(cluster, it));
+        withheld.retain(|it| !it.0.is_check() && !is_held_back(&cluster.warnings, it));
         let mut by_mark: BTreeMap<ProblemLabel, Vec<ProblemRef<'_>>> = BTreeMap::new();
         for problem in withheld {
             let mark = ProblemLabel::why_withheld(problem.1);
@@ -299,7 +300,7 @@ fn without_addresses(text: &str) -> String {
 fn performance(state: &State) -> Vec<String> {
     let cluster = &state.cluster;
     let mut data = Vec::new();
-    for (class, reading) in cluster.storages() {
+    for (class, reading) in cluster.space.storages() {
         let plain = |name: &str| name.replace(|c: char| !c.is_ascii_alphanumeric(), "_");
         let suffix = class.map(|it| format!("_{}", plain(&it.0)));
         data.push(format!(

@@ -20,10 +20,10 @@ pub const VERSION: u64 = 7;
 /// else, such as a problem, a queued mail, a silence or an acknowledgement, makes the state broken,
 /// so that its backup is used.
 const DISPENSABLE: &str = "
-    alarm backstop cause clock_gap clues consequences crashes damage diagnosis earlier entries
-    gateways harm_counts harm_hold holders impact last_seen_harm maintenance maintenance_mode
-    missing_pools mistakes nfs osd_reports recovery repair report rises risks s3_ingresses scope
-    send_reason smart spells suppressed tally unplaced urgency worn_disks";
+    alarm backstop cause clock_gap clues consequences counts crashes damage diagnosis earlier entries
+    gateways hold holders impact last_seen maintenance maintenance_mode missing_pools mistakes nfs
+    osd_reports recovery repair report rises risks s3_ingresses scope send_reason smart spells
+    suppressed tally unplaced urgency worn_disks";
 
 /// Each dropped field costs another attempt to read the whole state.
 const MAX_DROPPED: usize = 20;

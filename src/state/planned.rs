@@ -10,9 +10,9 @@ use jiff::tz::TimeZone;
 use super::State;
 use crate::config::MaintenanceWindow;
 use crate::history::plans::Origin;
-use crate::monitor::memory::maintenance_mode::Downtime;
-use crate::monitor::problems::entity::Name;
+use crate::monitor::cluster::work::maintenance_mode::Downtime;
 use crate::monitor::problems::silence::{Silence, SilenceScope, add_silence};
+use crate::text::name::Name;
 use crate::text::short_hash;
 
 impl State {
@@ -34,7 +34,7 @@ impl State {
                 self.history.plans.add(silence, Origin::Maintenance);
             }
         }
-        let mode = &self.cluster.maintenance_mode;
+        let mode = &self.cluster.work.maintenance_mode;
         for Downtime { host, time, why } in mode_limit.into_iter().flat_map(|it| mode.downtimes(it))
         {
             let (nodes, why) = ([host.clone()].into(), Some(why.to_owned()));
@@ -49,7 +49,7 @@ impl State {
 
     /// Puts the planned silences that have begun among those of the cluster, which stores none of them.
     pub(crate) fn restore_planned_silences(&mut self) {
-        let silences = &mut self.cluster.silences;
+        let silences = &mut self.cluster.work.silences;
         silences.retain(|it| !it.is_planned);
         for silence in self.history.plans.begun() {
             add_silence(silences, silence.clone());
@@ -58,7 +58,7 @@ impl State {
 
     /// Returns the current silences, and those that have not begun.
     pub(crate) fn all_silences(&self) -> Vec<Silence> {
-        let mut all = self.cluster.silences.clone();
+        let mut all = self.cluster.work.silences.clone();
         for silence in self.history.plans.waiting() {
             add_silence(&mut all, silence.clone());
         }
@@ -134,7 +134,7 @@ mod tests {
             || TimeZone::UTC,
             begin - SignedDuration::from_mins(1),
         );
-        assert_eq!(second.cluster.silences, []);
+        assert_eq!(second.cluster.work.silences, []);
         // A check with a wrong clock does not lose it either.
         second.begin_planned_silences(
             &[],
@@ -142,10 +142,10 @@ mod tests {
             || TimeZone::UTC,
             begin + SignedDuration::from_hours(24 * 14),
         );
-        assert_eq!(second.cluster.silences, []);
+        assert_eq!(second.cluster.work.silences, []);
         second.begin_planned_silences(&[], None, || TimeZone::UTC, begin);
         adopt(&mut first, share(&second));
-        assert_eq!(first.cluster.silences.len(), 1);
-        assert_eq!(first.cluster.silences, second.cluster.silences);
+        assert_eq!(first.cluster.work.silences.len(), 1);
+        assert_eq!(first.cluster.work.silences, second.cluster.work.silences);
     }
 }

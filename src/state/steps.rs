@@ -13,14 +13,15 @@ use crate::mail::{MailSource, Notification};
 use crate::monitor::checks::EvaluationRules;
 use crate::monitor::evaluation::Observations;
 use crate::monitor::names::missing_pools;
-use crate::monitor::problems::entity::{Entity, Name};
-use crate::monitor::problems::incident::TopicState;
+use crate::monitor::problems::entity::Entity;
+use crate::monitor::problems::topic_state::TopicState;
 use crate::notify::exit::QueueExit;
 use crate::notify::outcome::FailedAttempt;
 use crate::notify::plan::{Plan, Planner};
 use crate::notify::queue::{MailId, MailKind, Queue, QueuedMail};
 use crate::notify::round::MailRules;
 use crate::notify::told::{SentMail, recipient_key};
+use crate::text::name::Name;
 
 impl State {
     /// Begins the planned silences, and updates the problems with the answers of this pass.
@@ -34,10 +35,10 @@ impl State {
         now: Timestamp,
     ) {
         self.end_expired_acks(now);
-        self.cluster.observe_maintenance_mode(&observed, now);
+        self.cluster.work.observe_maintenance_mode(&observed, now);
         self.begin_planned_silences(windows, rules.notify.maintenance_mode, usual_zone, now);
         let space = observed.space.iter().flatten();
-        self.cluster.missing_pools = space
+        self.cluster.space.missing_pools = space
             .flat_map(|it| missing_pools(&rules.checks.pools, it))
             .collect();
         self.cluster.evaluate(observed, rules, now);

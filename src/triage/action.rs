@@ -4,11 +4,11 @@
 use strum::{IntoStaticStr, VariantNames};
 
 use super::shell::{self, Command, Line, Needs, QuotaKind};
+use crate::crush::room::Shortage;
 use crate::facts::{Application, DiskRole, Domain, Flag, Gateway, OsdId};
 use crate::monitor::codes::CodeStep;
 use crate::monitor::codes::details::Names;
-use crate::monitor::diagnosis::room::Shortage;
-use crate::monitor::problems::entity::Name;
+use crate::text::name::Name;
 
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Step {

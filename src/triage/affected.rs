@@ -9,10 +9,10 @@ use super::groups::{evidence_of_harm, partition_active};
 use crate::facts::OsdId;
 use crate::monitor::assessment::statement::Clients;
 use crate::monitor::cluster::Cluster;
+use crate::monitor::cluster::machines::topology::Topology;
 use crate::monitor::codes::{self, details, subjects};
 use crate::monitor::harm::{HarmKind, Objects};
-use crate::monitor::memory::topology::Topology;
-use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::finding::{Finding, Fullness};
 use crate::monitor::problems::problem::Problem;
 use crate::monitor::{Category, Topic};
@@ -20,6 +20,7 @@ use crate::notify::compare::Comparison;
 use crate::notify::compare::diff::{ProblemRef, Subscription};
 use crate::notify::queue::MailKind;
 use crate::notify::receivers::check_events::CheckEvent;
+use crate::text::name::Name;
 use crate::text::sanitize_long_name;
 
 /// The names of the fields are part of the format `json`.
@@ -91,7 +92,7 @@ impl Affected {
         if let (Entity::Full | Entity::BackfillFull | Entity::NearlyFull, Some(fullness)) =
             (entity, problem.detail.fullness())
         {
-            self.add_fullness(fullness, &cluster.topology);
+            self.add_fullness(fullness, &cluster.machines.topology);
         }
     }
 
@@ -148,7 +149,7 @@ impl Affected {
             _ if entity.health_code().is_some() => {
                 self.osds.extend(finding.disk_error.as_ref().map(|it| it.0));
                 for line in finding.details.iter().chain([summary]) {
-                    self.add_names_in(line, &cluster.topology);
+                    self.add_names_in(line, &cluster.machines.topology);
                 }
             }
             _ => {}

@@ -10,17 +10,18 @@ use super::groups::{CauseGroup, partition_active};
 use super::reader::Reader;
 use super::stages;
 use crate::facts::Deployment;
+use crate::monitor::assessment::impact::ClientAccess;
 use crate::monitor::assessment::statement::{Clients, Data};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::harm::{HarmKind, Urgency};
-use crate::monitor::memory::impact::ClientAccess;
+use crate::monitor::problems::detail::ProblemDetail;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::filling::Filling;
-use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::iscsi_fault::IscsiFault;
 use crate::monitor::problems::osd_cause::common_crash_error;
-use crate::monitor::problems::problem::{Problem, ProblemDetail};
+use crate::monitor::problems::problem::Problem;
+use crate::monitor::problems::topic_state::TopicState;
 use crate::monitor::{Category, codes};
 use crate::notify::compare::diff::ProblemRef;
 
@@ -196,7 +197,7 @@ impl<'a> Item<'a> {
             ProblemDetail::Node(_) | ProblemDetail::Osd(_) => {
                 other.is_explained_by(std::slice::from_ref(own))
                     && !other.has_cause_of_its_own()
-                    && !other.has_slow_osds(cluster)
+                    && !other.has_slow_osds(&cluster.diagnosis)
             }
             ProblemDetail::Iscsi(IscsiFault::Leaderless) => *other.entity == Entity::ConsulLeader,
             detail @ ProblemDetail::Filling(filling) if !filling.has_stopped_writes() => {
@@ -230,7 +231,8 @@ impl Purpose {
                 .is_some_and(|it| it.urgency() == Urgency::Now);
         let safeguards = if cause.entity.is_node_or_osd() {
             let is_missed = !cluster.assessment().data().eq([&Data::Complete])
-                || (assessment.has_harm(HarmKind::LastMonitor) && cause.may_have_monitor(cluster));
+                || (assessment.has_harm(HarmKind::LastMonitor)
+                    && cause.may_have_monitor(&cluster.machines));
             (is_news || is_missed) && !cause.is_silenced()
         } else {
             detail.is_of_missing_monitors()
@@ -238,7 +240,7 @@ impl Purpose {
                 || *cause.entity == Entity::ConsulLeader
         };
         let is_of_quorum = cause.is_of_silent_monitors()
-            || (cause.entity.node().is_some() && cause.may_have_monitor(cluster));
+            || (cause.entity.node().is_some() && cause.may_have_monitor(&cluster.machines));
         let is_silent = assessment.has_no_monitor();
         let purposes = [
             (Purpose::RegainQuorum, is_silent && is_of_quorum),
@@ -383,7 +385,7 @@ fn split_by_remedy<'a>(cluster: &Cluster, cause: CauseGroup<'a>) -> Vec<CauseGro
         let machine = it.machine.as_ref().filter(|_| !it.needs_new_disk());
         let remedy = if it.cause.blames_disk() {
             Remedy::CheckDisk
-        } else if machine.is_some_and(|name| cluster.maintenance_mode.covers(&name.0)) {
+        } else if machine.is_some_and(|name| cluster.work.maintenance_mode.covers(&name.0)) {
             Remedy::ExitMaintenanceMode
         } else if it.is_silenced() {
             Remedy::EndMaintenance
@@ -413,7 +415,7 @@ fn group_for_steps<'a>(
     let are_groups_blocked = symptoms.iter().any(CauseGroup::is_of_pools);
     symptoms.retain(|it| {
         let has_better_step = it.entity.is_check()
-            || it.has_slow_osds(cluster)
+            || it.has_slow_osds(&cluster.diagnosis)
             || (it.is_of_pools() && it.row().is_some_and(|row| !row.is_transient));
         (!is_any_down || has_better_step) && !causes.iter().any(|known| known.entity == it.entity)
     });

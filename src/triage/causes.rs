@@ -16,20 +16,21 @@ use super::suspects::{self, Suspect};
 use crate::facts::Closure;
 use crate::facts::{CheckError, CheckErrorKind, Domain, GatewayKind, OsdId, Quota, Stop};
 use crate::monitor::cluster::Cluster;
+use crate::monitor::cluster::space::unplaced::UnplacedPool;
 use crate::monitor::codes::CodeStep;
 use crate::monitor::diagnosis::margins::PoolMargin;
 use crate::monitor::diagnosis::symptoms::CommonSuspect;
 use crate::monitor::effect::Restriction;
 use crate::monitor::harm::HarmLevel;
-use crate::monitor::memory::unplaced::UnplacedPool;
-use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::detail::ProblemDetail;
+use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::filling::Filling;
 use crate::monitor::problems::finding::Finding;
 use crate::monitor::problems::iscsi_fault::IscsiFault;
 use crate::monitor::problems::osd_cause::DownReason;
-use crate::monitor::problems::problem::ProblemDetail;
 use crate::monitor::situation::Quorum;
 use crate::notify::compare::diff::ProblemRef;
+use crate::text::name::Name;
 
 /// The answers name at most this many faults, and count the others.
 const MAX_FAULTS: usize = 3;
@@ -272,10 +273,12 @@ fn cause_of<'a>(outline: &Outline<'a>, fault: &CauseGroup<'a>, watcher: Watcher<
             CheckErrorKind::NoManager => Cause::NoManager,
             CheckErrorKind::Other => Cause::CheckError(error),
             // These errors are long, and the title has their gist.
-            CheckErrorKind::DeafManager => match cluster.osd_reports.ports.count_silent() {
-                0 => Cause::Title,
-                number => Cause::SilentPorts(number),
-            },
+            CheckErrorKind::DeafManager => {
+                match cluster.machines.osd_reports.ports.count_silent() {
+                    0 => Cause::Title,
+                    number => Cause::SilentPorts(number),
+                }
+            }
             CheckErrorKind::NoOsdUp | CheckErrorKind::LostKeys(_) => Cause::Title,
         },
         Kind::NoConsulLeader => of_lost_leader(outline, fault),
@@ -318,7 +321,7 @@ fn of_osds<'a>(outline: &Outline<'a>, fault: &CauseGroup<'a>) -> Cause<'a> {
     }
     let of_host: Option<Vec<_>> = candidates
         .iter()
-        .map(|it| suspects::of_osds(outline.cluster, &[*it]))
+        .map(|it| suspects::of_osds(&outline.cluster.clues, &[*it]))
         .collect();
     if let Some([suspect, ..]) = of_host.as_deref() {
         return Cause::Culprit(Culprit::Common(suspect));
@@ -381,7 +384,12 @@ fn of_health_check<'a>(
     {
         return Cause::LastMonitors;
     }
-    if let Some(pool) = cluster.unplaced.with_code(&fault.entity.key().0).first() {
+    if let Some(pool) = cluster
+        .space
+        .unplaced
+        .with_code(&fault.entity.key().0)
+        .first()
+    {
         return Cause::CrushRule(pool);
     }
     if let Some((name, closure)) = closed_file_systems(cluster, finding).pop() {
@@ -394,11 +402,11 @@ fn of_health_check<'a>(
             .row()
             .is_some_and(|it| it.step == Some(CodeStep::SlowNetwork));
     let suspect = if fault.is_of_pools() || is_unexplained {
-        suspects::of_stranded_data(cluster)
+        suspects::of_stranded_data(&cluster.clues)
             .filter(|_| fault.is_of_pools())
             .or(suspects::of_symptoms(cluster).filter(|_| is_unexplained))
     } else if fault.is_found_by_scrub() {
-        suspects::of_damage(cluster, finding)
+        suspects::of_damage(&cluster.clues, finding)
     } else if fault.is_of_slow_requests() {
         suspects::of_slow_requests(cluster).into_iter().next()
     } else {

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, HashMap};
 
 use crate::facts::{Disk, DiskRole, DownOsd, Stop};
 use crate::monitor::cluster::Cluster;
-use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::osd_cause::{DownReason, OsdCause, common_crash_error};
 use crate::monitor::problems::problem::Problem;
 use crate::monitor::situation::Machine;
 use crate::notify::compare::diff::ProblemRef;
+use crate::text::name::Name;
 
 /// If more OSDs than this are down, a disk is a suspect only if it has had an error.
 const MAX_WITHOUT_ERROR: usize = 3;
@@ -82,7 +82,7 @@ pub(crate) fn osds_with_own_reason<'a>(
     osds.retain(|(entity, osd)| {
         let is_planned = matches!(osd.cause.reason(), DownReason::Stopped(_))
             && !osd.needs_new_disk()
-            && (osd.machine.as_ref()).is_some_and(|it| cluster.maintenance_mode.covers(&it.0));
+            && (osd.machine.as_ref()).is_some_and(|it| cluster.work.maintenance_mode.covers(&it.0));
         entity.osd().is_some()
             && !is_planned
             && !(osd.cause.reason() == DownReason::Stopped(Stop::Silent)

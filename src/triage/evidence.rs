@@ -3,9 +3,9 @@
 use super::groups::{CauseGroup, evidence_of_harm};
 use super::outline::Outline;
 use crate::monitor::Topic;
+use crate::monitor::assessment::impact::ClientAccess;
 use crate::monitor::codes::{self, Concern, PG_AVAILABILITY, RECENT_CRASH};
 use crate::monitor::effect::Restriction;
-use crate::monitor::memory::impact::ClientAccess;
 use crate::monitor::problems::entity::Entity;
 use crate::notify::compare::diff::ProblemRef;
 
@@ -117,7 +117,7 @@ pub(super) fn explanatory_warnings<'a>(outline: &Outline<'a>) -> Vec<Warning<'a>
         .map(|(_, it)| it.cause.equal_crashes.unwrap_or(1))
         .sum();
     let mut warnings = Vec::new();
-    for (code, summary) in &cluster.explanatory_checks {
+    for (code, summary) in &cluster.warnings.explanatory {
         let is_of_crashes = code == RECENT_CRASH;
         let explains = codes::explained_by(code).any(|it| concerns.contains(&it))
             || (is_of_crashes && has_osds_back);

@@ -12,19 +12,23 @@ use crate::facts::{CheckError, Domain, OsdId};
 use crate::monitor::assessment::statement::{Clients, Data, Other, Statement};
 use crate::monitor::assessment::{Assessment, Reason};
 use crate::monitor::cluster::Cluster;
+use crate::monitor::cluster::machines::Machines;
+use crate::monitor::diagnosis::Diagnosis;
 use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::harm::HarmLevel;
-use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::detail::ProblemDetail;
+use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::filling::Filling;
 use crate::monitor::problems::finding::Finding;
-use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::iscsi_fault::IscsiFault;
 use crate::monitor::problems::own_fault::OwnFault;
-use crate::monitor::problems::problem::{Problem, ProblemDetail};
-use crate::monitor::timing::SAME_FAILURE_WINDOW;
+use crate::monitor::problems::problem::Problem;
+use crate::monitor::problems::topic_state::TopicState;
 use crate::monitor::{Category, age, codes};
 use crate::notify::compare::diff::ProblemRef;
 use crate::text::is_same_machine;
+use crate::text::name::Name;
+use crate::timing::SAME_FAILURE_WINDOW;
 
 /// Problems that a mail describes together, because they have the same cause or are of the same
 /// kind.
@@ -281,13 +285,13 @@ impl<'a> CauseGroup<'a> {
     }
 
     /// Returns whether this is about slow requests, and Ceph's figures show which OSDs are slow.
-    pub(super) fn has_slow_osds(&self, cluster: &Cluster) -> bool {
-        self.is_of_slow_requests() && cluster.diagnosis.has_slow_osds()
+    pub(super) fn has_slow_osds(&self, diagnosis: &Diagnosis) -> bool {
+        self.is_of_slow_requests() && diagnosis.has_slow_osds()
     }
 
     /// Returns `false` only if all monitors are known to be on other machines than these.
-    pub(super) fn may_have_monitor(&self, cluster: &Cluster) -> bool {
-        let topology = &cluster.topology;
+    pub(super) fn may_have_monitor(&self, machines: &Machines) -> bool {
+        let topology = &machines.topology;
         let own: BTreeSet<&Name> = self
             .entities
             .iter()
@@ -309,7 +313,7 @@ impl<'a> CauseGroup<'a> {
             .iter()
             .filter_map(|(entity, _)| entity.node())
             .collect();
-        let domains = cluster.topology.domains_down(|host| {
+        let domains = cluster.machines.topology.domains_down(|host| {
             if nodes.is_empty() {
                 host.up == 0
             } else {
@@ -414,7 +418,7 @@ impl<'a> CauseGroup<'a> {
         };
         match harm {
             Clients::Paused | Clients::WritesPaused | Clients::PoolsFull => false,
-            Clients::NoMonitor { .. } => self.may_have_monitor(cluster),
+            Clients::NoMonitor { .. } => self.may_have_monitor(&cluster.machines),
             // The recovery after the loss of a machine can make a sound OSD slow.
             Clients::Waiting if cluster.diagnosis.has_slow_osds() => {
                 self.entities.iter().any(is_earlier_loss)
@@ -433,7 +437,7 @@ impl<'a> CauseGroup<'a> {
                 self.entities.iter().any(is_earlier_loss)
             }
             Clients::FileSystem(_) => {
-                let servers = cluster.topology.daemons_of("mds");
+                let servers = cluster.machines.topology.daemons_of("mds");
                 has_ended_service(servers.map(|(_, it)| it.host.clone()).collect())
             }
             Clients::NoGateway { kind, .. } => {
@@ -523,7 +527,7 @@ impl<'a> CauseGroup<'a> {
             return false;
         };
         let is_there = |(_, osd): &ProblemRef<'_>| osd.detail.host() == Some(host);
-        let known = cluster.topology.hosts.get(&Name::from(host));
+        let known = cluster.machines.topology.hosts.get(&Name::from(host));
         self.entities.len() > 1
             && self.entities.iter().all(is_there)
             && cluster.active(Category::Osds).filter(is_there).count() == self.entities.len()

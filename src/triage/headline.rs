@@ -10,9 +10,10 @@ use crate::monitor::assessment::statement::Clients;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::harm::{HarmKind, HarmLevel, Urgency};
-use crate::monitor::problems::entity::{Entity, Name};
-use crate::monitor::timing::FOLLOW_UP_HOLD;
+use crate::monitor::problems::entity::Entity;
 use crate::monitor::{Category, Topic, age};
+use crate::text::name::Name;
+use crate::timing::FOLLOW_UP_HOLD;
 
 pub(crate) struct Headline<'a> {
     /// The first fault of the agenda, or the reason to get up if no fault accounts for that.

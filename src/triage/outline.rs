@@ -102,7 +102,7 @@ impl<'a> Outline<'a> {
 
     /// Returns the OSDs that run again, without those that were replaced.
     pub(super) fn osds_back(&self) -> impl Iterator<Item = ProblemRef<'a>> {
-        let replacements = &self.cluster.crashes.replacements;
+        let replacements = &self.cluster.warnings.crashes.replacements;
         self.ended.iter().copied().filter(|(entity, problem)| {
             !problem.is_removed()
                 && entity

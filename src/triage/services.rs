@@ -5,19 +5,21 @@ use std::collections::BTreeSet;
 use super::groups::CauseGroup;
 use super::outline::Outline;
 use super::suspects::may_have_lost_network;
-use crate::facts::Closure;
-use crate::facts::{Gateway, GatewayKind};
+use crate::facts::{Closure, Gateway, GatewayKind};
 use crate::monitor::Category;
 use crate::monitor::cluster::Cluster;
+use crate::monitor::cluster::work::Work;
 use crate::monitor::codes::{CodeStep, details};
+use crate::monitor::diagnosis::Diagnosis;
 use crate::monitor::effect::Restriction;
-use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::finding::Finding;
 use crate::text::is_same_machine;
+use crate::text::name::Name;
 
 /// Takes the name of a node, a CRUSH host or a monitor.
-pub(super) fn may_start_daemons_on(cluster: &Cluster, host: &str) -> bool {
-    !cluster.maintenance_mode.covers(host)
+pub(super) fn may_start_daemons_on(work: &Work, host: &str) -> bool {
+    !work.maintenance_mode.covers(host)
 }
 
 /// The hosts on which to start a service. One that runs is quicker than one that must boot.
@@ -30,7 +32,7 @@ pub(super) struct StartHosts {
 impl StartHosts {
     /// Leaves out the hosts in maintenance mode.
     pub(super) fn among(cluster: &Cluster, mut hosts: BTreeSet<Name>) -> Self {
-        hosts.retain(|it| may_start_daemons_on(cluster, &it.0));
+        hosts.retain(|it| may_start_daemons_on(&cluster.work, &it.0));
         let (off, running): (Vec<_>, Vec<_>) = hosts
             .into_iter()
             .partition(|it| cluster.situation().machine(it).seems_switched_off());
@@ -48,7 +50,13 @@ impl StartHosts {
 
 /// While the file systems work, only the servers count that Ceph no longer lists.
 pub(super) fn needed_metadata_hosts(cluster: &Cluster) -> BTreeSet<Name> {
-    let servers = || cluster.topology.daemons_of("mds").map(|(_, it)| it);
+    let servers = || {
+        cluster
+            .machines
+            .topology
+            .daemons_of("mds")
+            .map(|(_, it)| it)
+    };
     let are_all_needed = cluster.assessment().consequences.file_system().is_some()
         || !servers().any(|it| it.is_missing);
     let needed = servers().filter(|it| are_all_needed || it.is_missing);
@@ -69,7 +77,9 @@ impl<'a> MissingGateways<'a> {
         let (off, startable): (Vec<_>, _) = situation
             .missing_gateways(kind)
             .into_iter()
-            .filter(|it| host_of(it).is_none_or(|host| may_start_daemons_on(cluster, &host.0)))
+            .filter(|it| {
+                host_of(it).is_none_or(|host| may_start_daemons_on(&cluster.work, &host.0))
+            })
             .partition(|gateway| {
                 host_of(gateway).is_some_and(|host| situation.machine(&host).seems_switched_off())
             });
@@ -123,12 +133,12 @@ pub(super) fn hosts_to_power_on(
 }
 
 /// Returns the file systems that a finding names, and those whose metadata servers it names.
-pub(crate) fn file_systems_of(cluster: &Cluster, finding: &Finding) -> BTreeSet<Name> {
+pub(crate) fn file_systems_of(diagnosis: &Diagnosis, finding: &Finding) -> BTreeSet<Name> {
     let lines = || finding.details.iter().map(String::as_str);
     let served = lines()
         .filter_map(details::metadata_server)
         .chain(finding.laggy_servers.iter().map(String::as_str))
-        .filter_map(|it| cluster.diagnosis.file_systems.get(&Name::from(it)));
+        .filter_map(|it| diagnosis.file_systems.get(&Name::from(it)));
     let named = lines().filter_map(details::file_system).map(Name::from);
     named.chain(served.cloned()).collect()
 }
@@ -141,13 +151,13 @@ pub(crate) fn file_systems_in(cluster: &Cluster, state: Restriction) -> BTreeSet
             (finding.row(entity)?.restriction == Some(state)).then_some(finding)
         });
     findings
-        .flat_map(|it| file_systems_of(cluster, it))
+        .flat_map(|it| file_systems_of(&cluster.diagnosis, it))
         .collect()
 }
 
 /// Returns those file systems of a finding that an administrator has taken out of service.
 pub(super) fn closed_file_systems(cluster: &Cluster, finding: &Finding) -> Vec<(Name, Closure)> {
-    let names = file_systems_of(cluster, finding).into_iter();
+    let names = file_systems_of(&cluster.diagnosis, finding).into_iter();
     let closed: Vec<_> = names
         .filter_map(|name| cluster.diagnosis.closures.get(&name).map(|it| (name, *it)))
         .collect();

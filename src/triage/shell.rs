@@ -15,7 +15,7 @@ use crate::facts::Application;
 use crate::monitor::codes::CodeStep;
 use crate::monitor::codes::details::Names;
 use crate::monitor::diagnosis::writers::GrowingPool;
-use crate::monitor::problems::entity::Name;
+use crate::text::name::Name;
 
 /// The [`Names`] of a health check as words of a command. A word in capitals stands for a name that
 /// is unknown, and that the reader must fill in.

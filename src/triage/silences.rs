@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use strum::{IntoStaticStr, VariantNames};
 
 use crate::monitor::cluster::Cluster;
-use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::problem::{MaintenanceStage, Problem};
 use crate::monitor::problems::silence::Silence;
 use crate::text::is_same_machine;
+use crate::text::name::Name;
 
 /// What sets a problem apart from those that the reader has already been told of.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr, VariantNames)]
@@ -65,6 +65,7 @@ impl<'a> SilencedFailure<'a> {
     pub(super) fn find(cluster: &'a Cluster) -> Option<Self> {
         let situation = cluster.situation();
         let monitors = cluster
+            .machines
             .topology
             .monitors_down
             .keys()
@@ -74,7 +75,7 @@ impl<'a> SilencedFailure<'a> {
             .filter_map(|(_, it)| it.machine.as_ref())
             .chain(monitors)
             .collect();
-        let silence = cluster.silences.iter().find(|Silence { scope, .. }| {
+        let silence = cluster.work.silences.iter().find(|Silence { scope, .. }| {
             let mut osds = situation
                 .nodes_and_osds_down()
                 .filter_map(|(it, _)| it.osd());

@@ -1,9 +1,9 @@
 //! A pool that grows fast passes many limits, which a mail need not name as further faults.
 
 use crate::monitor::cluster::Cluster;
+use crate::monitor::problems::detail::ProblemDetail;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::filling::Limit;
-use crate::monitor::problems::problem::ProblemDetail;
 
 type Lack<'a> = (&'a Entity, &'a ProblemDetail);
 
@@ -26,7 +26,7 @@ pub(super) fn covers(cluster: &Cluster, growth: Lack<'_>, limit: Lack<'_>) -> bo
         }
         // With several classes, the pool or OSD may be of another one.
         (Entity::Storage | Entity::BackfillFull | Entity::Pool(_) | Entity::NearlyFull, _) => {
-            fills_osds && cluster.classes.is_empty()
+            fills_osds && cluster.space.classes.is_empty()
         }
         _ => false,
     }

@@ -47,7 +47,7 @@ pub(super) fn plan(outline: &Outline<'_>, watcher: Watcher<'_>) -> Vec<Step> {
 
     // Bring back what has failed.
     add_pressing_faults(context, pressing, &mut steps);
-    steps.extend(of_stranded_data(cluster).map(|it| suspects::step(context, &it)));
+    steps.extend(of_stranded_data(&cluster.clues).map(|it| suspects::step(context, &it)));
     steps.extend(called::check_hosts_after_boot(cluster, &steps));
     if !outline.is_all_clear() && cluster.situation().has_no_manager() {
         steps.insert_before_need_of(Needs::Manager, daemons::start_manager(context));
@@ -78,13 +78,13 @@ pub(super) fn plan(outline: &Outline<'_>, watcher: Watcher<'_>) -> Vec<Step> {
     if may_have_lost_network(cluster) {
         steps.remove_those_that_need(Needs::Monitors);
         // An earlier step starts these monitors, because the exit needs a quorum.
-        let monitors = cluster.topology.monitors.iter();
-        let hosts = monitors.filter_map(|it| cluster.maintenance_mode.host_of(&it.0));
+        let monitors = cluster.machines.topology.monitors.iter();
+        let hosts = monitors.filter_map(|it| cluster.work.maintenance_mode.host_of(&it.0));
         steps.extend(hosts.map(|it| machines::exit_maintenance_mode(context, it)));
     } else if cluster.assessment().has_harm(HarmKind::LastMonitor) && !outline.is_all_clear() {
         steps.push(daemons::keep_monitors_up(cluster));
     }
-    if !cluster.iscsi.running.is_empty() {
+    if !cluster.services.iscsi.running.is_empty() {
         steps.stagger_starts();
     }
     steps.finish()
@@ -152,7 +152,9 @@ fn add_by_kind(context: Context<'_>, item: &Item<'_>, steps: &mut StepList) {
         Kind::Nodes => machines::add_steps_for_nodes(context, item, steps),
         Kind::Osds => machines::add_steps_for_osds(context, fault, steps),
         Kind::Space => space::add_steps(context.cluster, fault, steps),
-        Kind::Growth(_) => steps.extend(space::stop_writer(context.cluster, fault.entity)),
+        Kind::Growth(_) => {
+            steps.extend(space::stop_writer(&context.cluster.diagnosis, fault.entity))
+        }
         Kind::Finding(finding) => findings::add_steps(context, fault, finding, steps),
         Kind::FailedCheck(error) => steps.extend(for_failed_check(context, error)),
         Kind::NoConsulLeader => steps.extend(consul::start_servers(context)),

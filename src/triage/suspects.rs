@@ -1,24 +1,23 @@
 //! Ranks what may be to blame for a trouble that Ceph names without its cause. It draws on all that
-//! is known: Ceph's answers, Consul, silences, and the [clues](crate::monitor::memory::clues) of the
+//! is known: Ceph's answers, Consul, silences, and the [clues](crate::monitor::cluster::clues) of the
 //! incident. The answer "Cause" names the first suspect, and the steps follow this order.
 
 use std::collections::BTreeSet;
 
 use crate::config::CheckName;
-use crate::facts::OsdId;
-use crate::facts::Stop;
-use crate::monitor::Category;
+use crate::facts::{OsdId, Stop};
+use crate::monitor::assessment::impact::ClientAccess;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::codes::{self, CodeStep, details};
+use crate::monitor::cluster::clues::{Clues, ReadError};
+use crate::monitor::codes::{CodeStep, details};
 use crate::monitor::diagnosis::latency::SlowOsd;
 use crate::monitor::diagnosis::margins::PoolMargin;
 use crate::monitor::diagnosis::symptoms::{CommonSuspect, Sign};
-use crate::monitor::memory::clues::ReadError;
-use crate::monitor::memory::impact::ClientAccess;
-use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::finding::Finding;
+use crate::monitor::{Category, codes};
 use crate::notify::compare::diff::ProblemRef;
 use crate::text::is_same_machine;
+use crate::text::name::Name;
 
 #[derive(Debug, Clone, PartialEq)]
 pub(super) enum Suspect<'a> {
@@ -41,7 +40,7 @@ pub(super) enum Suspect<'a> {
 /// Returns whether the other nodes may only seem to be down, because this node has lost its
 /// network.
 pub(crate) fn may_be_isolated(cluster: &Cluster) -> bool {
-    cluster.leaderless.is_some() && may_have_lost_network(cluster)
+    cluster.machines.leaderless.is_some() && may_have_lost_network(cluster)
 }
 
 /// Returns whether this node may have lost its network. The signs are that it reaches no monitor,
@@ -51,7 +50,7 @@ pub(crate) fn may_have_lost_network(cluster: &Cluster) -> bool {
         ClientAccess::NoMonitor => true,
         // Only a monitor can have said that there is no manager.
         ClientAccess::Unknown => {
-            cluster.leaderless.is_some() && !cluster.situation().has_no_manager()
+            cluster.machines.leaderless.is_some() && !cluster.situation().has_no_manager()
         }
         _ => false,
     }
@@ -62,7 +61,7 @@ pub(super) fn of_silent_monitors(cluster: &Cluster) -> Vec<Suspect<'_>> {
     if !may_have_lost_network(cluster) {
         return Vec::new();
     }
-    let (topology, silenced) = (&cluster.topology, &cluster.clues.silenced_monitors);
+    let (topology, silenced) = (&cluster.machines.topology, &cluster.clues.silenced_monitors);
     // Nodes that are down have their own step, unless they are silenced. Other machines need one here.
     let mut dead = cluster.situation().monitors_on_dead_machines();
     dead.retain(|it| cluster.situation().failed_nodes_of(it).next().is_some());
@@ -77,7 +76,7 @@ pub(super) fn of_silent_monitors(cluster: &Cluster) -> Vec<Suspect<'_>> {
     let has_no_majority =
         !gone.is_empty() && !cluster.situation().monitors().survives_loss_of(gone.len());
     let reaches_others = cluster.is_current(CheckName::Nodes)
-        && cluster.leaderless.is_none()
+        && cluster.machines.leaderless.is_none()
         && topology.nodes_up.len() > 1;
     let mut ranked = Vec::new();
     ranked.extend(
@@ -122,7 +121,7 @@ pub(super) fn of_slow_requests(cluster: &Cluster) -> Vec<Suspect<'_>> {
     if let Some(common) = of_symptoms(cluster) {
         return vec![common];
     }
-    let mut warnings = cluster.explanatory_checks.keys();
+    let mut warnings = cluster.warnings.explanatory.keys();
     let network = warnings
         .any(|it| codes::prescribes(it, CodeStep::SlowNetwork))
         .then_some(Suspect::Network);
@@ -142,12 +141,8 @@ pub(super) fn of_slow_requests(cluster: &Cluster) -> Vec<Suspect<'_>> {
 
 /// Returns the host whose network explains that one of these OSDs is down. No network ends a process,
 /// and a host whose monitor is down too may be off.
-pub(super) fn of_osds<'a>(
-    cluster: &'a Cluster,
-    osds: &[ProblemRef<'_>],
-) -> Option<&'a CommonSuspect> {
-    let suspect = cluster
-        .clues
+pub(super) fn of_osds<'a>(clues: &'a Clues, osds: &[ProblemRef<'_>]) -> Option<&'a CommonSuspect> {
+    let suspect = clues
         .suspect
         .as_ref()
         .filter(|it| it.is_network_of_host())?;
@@ -197,17 +192,17 @@ fn damaged_groups(finding: &Finding) -> Vec<&str> {
         .collect()
 }
 
-pub(super) fn of_damage<'a>(cluster: &'a Cluster, finding: &Finding) -> Option<Suspect<'a>> {
+pub(super) fn of_damage<'a>(clues: &'a Clues, finding: &Finding) -> Option<Suspect<'a>> {
     let groups = damaged_groups(finding);
-    let errors = cluster.clues.read_errors.iter();
+    let errors = clues.read_errors.iter();
     let errors: Vec<&ReadError> = errors
         .filter(|it| groups.is_empty() || groups.contains(&&*it.group))
         .collect();
     (!errors.is_empty()).then_some(Suspect::UnreadableCopies(errors))
 }
 
-pub(super) fn of_stranded_data(cluster: &Cluster) -> Option<Suspect<'_>> {
-    let stranded = &cluster.clues.stranded;
+pub(super) fn of_stranded_data(clues: &Clues) -> Option<Suspect<'_>> {
+    let stranded = &clues.stranded;
     stranded
         .waits_for_removed_osds()
         .then_some(Suspect::RemovedOsds(&stranded.removed))
@@ -215,6 +210,7 @@ pub(super) fn of_stranded_data(cluster: &Cluster) -> Option<Suspect<'_>> {
 
 pub(super) fn unsilenced_monitors(cluster: &Cluster) -> Vec<Name> {
     cluster
+        .machines
         .topology
         .monitors
         .difference(&cluster.clues.silenced_monitors)

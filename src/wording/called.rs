@@ -6,8 +6,9 @@ use super::selector::Selector as _;
 use crate::facts::{GatewayKind, ServiceProtocol};
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::memory::called::{CallStatus, MissingPart};
-use crate::monitor::problems::entity::Name;
+use crate::monitor::cluster::services::Services;
+use crate::monitor::cluster::services::called::{CallStatus, MissingPart};
+use crate::text::name::Name;
 use crate::tr;
 
 /// Returns, for example, `NFS services backup and homes`, or `S3 ingress rgw.s3`.
@@ -37,7 +38,7 @@ pub(super) fn describe_services(
     cluster: &Cluster,
     protocol: ServiceProtocol,
 ) -> String {
-    let called = cluster.called(protocol);
+    let called = cluster.services.called(protocol);
     let Some(status) = called.worst_status() else {
         return describe_silence(catalog, protocol);
     };
@@ -73,7 +74,7 @@ pub(super) fn describe_cause(
     cluster: &Cluster,
     protocol: ServiceProtocol,
 ) -> Option<String> {
-    let called = cluster.called(protocol);
+    let called = cluster.services.called(protocol);
     let missing = cluster
         .situation()
         .missing_gateways(protocol.gateway_kind());
@@ -107,9 +108,9 @@ pub(super) fn describe_end(
 /// Returns the protocol and a sentence for each one whose silence another outage may explain.
 pub(crate) fn describe_explained_silences(
     catalog: &Catalog,
-    cluster: &Cluster,
+    services: &Services,
 ) -> Vec<(&'static str, String)> {
-    let lines = cluster.all_called().filter_map(|(protocol, called)| {
+    let lines = services.all_called().filter_map(|(protocol, called)| {
         let silent: Vec<_> = called.silent_behind_block().collect();
         let names = (!silent.is_empty()).then(|| list_gateways(catalog, silent))?;
         Some(match protocol {

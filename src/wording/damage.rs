@@ -5,9 +5,9 @@ use std::cmp::Reverse;
 use super::phrases::list;
 use super::selector::Selector as _;
 use crate::facts::{Counter, total_damage};
+use crate::foresight::risks::{Danger, Risk};
 use crate::history::damage_log::Growth;
 use crate::i18n::Catalog;
-use crate::monitor::foresight::risks::{Danger, Risk};
 use crate::text::{one_line, sanitize_name};
 use crate::tr;
 

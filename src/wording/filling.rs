@@ -11,9 +11,9 @@ use crate::i18n::Catalog;
 use crate::monitor::age;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::Urgency;
-use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::filling::{Filling, Limit};
 use crate::text::format_clock_time;
+use crate::text::name::Name;
 use crate::tr;
 
 /// A prediction is not more exact than this many minutes.

@@ -8,14 +8,16 @@ use super::phrases::{
 use super::selector::Selector as _;
 use crate::config::CheckName;
 use crate::facts::GatewayKind;
+use crate::foresight::services::GatewaySubject;
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
+use crate::monitor::cluster::machines::Machines;
+use crate::monitor::cluster::services::gateways::GatewayService;
 use crate::monitor::codes::{is_of_disks, subjects};
 use crate::monitor::effect::{Effect, Restriction, spare_monitors};
-use crate::monitor::foresight::services::GatewaySubject;
-use crate::monitor::memory::gateways::GatewayService;
-use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::finding::Finding;
+use crate::text::name::Name;
 use crate::text::{one_line, sanitize_name};
 use crate::tr;
 use crate::triage::services::{file_systems_in, file_systems_of};
@@ -54,8 +56,13 @@ pub(crate) fn meaning(
     let row = finding.row(entity);
     let restriction = row.and_then(|row| row.restriction);
     let of_file_system = restriction.filter(|it| Restriction::OF_FILE_SYSTEMS.contains(it));
-    let named = of_file_system
-        .and_then(|state| named_file_systems(catalog, &file_systems_of(cluster, finding), state));
+    let named = of_file_system.and_then(|state| {
+        named_file_systems(
+            catalog,
+            &file_systems_of(&cluster.diagnosis, finding),
+            state,
+        )
+    });
     let found = &cluster.assessment().consequences;
     let is_total = restriction == Some(Restriction::Pools)
         && (found.has(Restriction::Everything) || found.are_all_groups_idle);
@@ -135,7 +142,7 @@ pub(super) fn finding_titles(
     let failed = finding.failed_daemons();
     let daemons: Vec<String> = failed.iter().map(|it| sanitize_name(it.name)).collect();
     let is_enough = finding.row(entity).is_some_and(|row| row.is_title_enough);
-    let disks = name_osds_with_disks(catalog, cluster, entity, finding);
+    let disks = name_osds_with_disks(catalog, &cluster.machines, entity, finding);
     let has_meaning = meaning(catalog, cluster, entity, finding).is_some();
     let detailed = match entity {
         _ if entity.is_client_secret() => return vec![summary],
@@ -174,7 +181,7 @@ pub(super) fn finding_titles(
 /// If a health check is about the disks of one or two OSDs, names them with and without their hosts.
 fn name_osds_with_disks(
     catalog: &Catalog,
-    cluster: &Cluster,
+    machines: &Machines,
     entity: &Entity,
     finding: &Finding,
 ) -> Vec<String> {
@@ -186,7 +193,7 @@ fn name_osds_with_disks(
     {
         return Vec::new();
     }
-    let with_host = |osd: &_| (*osd, cluster.topology.host_of_named_osd(*osd).cloned());
+    let with_host = |osd: &_| (*osd, machines.topology.host_of_named_osd(*osd).cloned());
     let located: Vec<_> = osds.iter().map(with_host).collect();
     vec![
         list_osds_on_hosts(catalog, &located),
@@ -208,7 +215,7 @@ pub(super) fn describe_gateways(catalog: &Catalog, cluster: &Cluster, kind: Gate
     if let Some(protocol) = kind.protocol() {
         return super::called::describe_services(catalog, cluster, protocol);
     }
-    let service = cluster.gateways.get(&kind);
+    let service = cluster.services.gateways.get(&kind);
     let lost = service.map(GatewayService::lost_zones).unwrap_or_default();
     let mut thinned = service.map(GatewayService::zones).unwrap_or_default();
     thinned.retain(|it| it.lacking() > 0);

@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 use super::phrases::{describe_osd_usage, format_threshold, list, quote_word};
 use crate::i18n::Catalog;
 use crate::monitor::codes::{details, leading_number};
-use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::finding::Fullness;
 use crate::monitor::problems::problem::Problem;
+use crate::text::name::Name;
 use crate::tr;
 
 /// More OSDs or pools than this are only counted.

@@ -10,8 +10,8 @@ use super::titles::{cause_titles, iscsi_disk_lists, outage_titles};
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::HarmLevel;
+use crate::monitor::problems::detail::ProblemDetail;
 use crate::monitor::problems::finding::Fullness;
-use crate::monitor::problems::problem::ProblemDetail;
 use crate::tr;
 use crate::triage::headline::{Clause, Consequence, Headline};
 

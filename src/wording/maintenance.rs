@@ -3,28 +3,25 @@
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
-use super::phrases::{self, MAX_LISTED};
+use super::phrases;
+use super::phrases::MAX_LISTED;
 use crate::config::CheckName;
 use crate::facts::Flag;
 use crate::i18n::Catalog;
-use crate::monitor::cluster::Cluster;
-use crate::monitor::problems::entity::Name;
+use crate::monitor::cluster::work::Work;
 use crate::monitor::problems::silence::{Holder, OsdRange, Silence, SilenceScope};
+use crate::text::name::Name;
 use crate::text::{format_clock_time, format_time, one_line, sanitize_name};
 use crate::tr;
 use crate::triage::silences::{SilencedFailure, SilencedOutage};
 
-pub(crate) fn describe_maintenance(
-    catalog: &Catalog,
-    cluster: &Cluster,
-    zone: &TimeZone,
-) -> Vec<String> {
-    let seen = &cluster.maintenance;
+pub(crate) fn describe_maintenance(catalog: &Catalog, work: &Work, zone: &TimeZone) -> Vec<String> {
+    let seen = &work.maintenance;
     let mut lines = Vec::new();
     let flags: Vec<String> = seen
         .flags
         .iter()
-        .map(|flag| match cluster.noout_since {
+        .map(|flag| match work.noout_since {
             Some(since) if *flag == Flag::Noout => {
                 let since = tr!(
                     catalog,

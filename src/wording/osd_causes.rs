@@ -11,11 +11,11 @@ use super::selector::Selector as _;
 use crate::facts::{Disk, DiskRole, OsdId, Stop};
 use crate::i18n::Catalog;
 use crate::monitor::Category;
+use crate::monitor::assessment::impact::DataRedundancy;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::memory::impact::DataRedundancy;
-use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::osd_cause::{DownReason, OsdCause, common_crash_error};
 use crate::notify::compare::diff::ProblemRef;
+use crate::text::name::Name;
 use crate::text::{format_clock_time, one_line, sanitize_name};
 use crate::tr;
 use crate::triage::disks::{SuspectDisk, is_retired, was_stopped_while_out};
@@ -99,8 +99,9 @@ pub(crate) fn describe_reason(
         {
             let hosts = list_hosts(catalog, &hosts_of(catalog, group), 2);
             // Each cause has the latest crash of its OSD.
-            let listed = (group.iter())
-                .filter_map(|(it, problem)| cluster.crashes.first_during(it.osd()?, problem));
+            let listed = (group.iter()).filter_map(|(it, problem)| {
+                cluster.warnings.crashes.first_during(it.osd()?, problem)
+            });
             let since = (listed.chain(first).min()).map(|at| format_clock_time(at, now, zone));
             tr!(
                 catalog,

@@ -13,12 +13,13 @@ use crate::facts::Gateway;
 use crate::facts::{Domain, DownOsd, OsdId, Quota};
 use crate::i18n::Catalog;
 use crate::monitor::age;
-use crate::monitor::cluster::{Cluster, Storage};
-use crate::monitor::memory::forecast::UsageGrowth;
-use crate::monitor::problems::entity::Name;
+use crate::monitor::cluster::Cluster;
+use crate::monitor::cluster::space::Storage;
+use crate::monitor::cluster::space::forecast::UsageGrowth;
 use crate::monitor::problems::usage::OsdUsage;
 use crate::monitor::problems::usage::{UsageLevel, UsageReading};
 use crate::notify::compare::diff::ProblemRef;
+use crate::text::name::Name;
 use crate::text::sanitize_name;
 use crate::triage::groups::osd_ids;
 use crate::{text, tr};
@@ -159,7 +160,7 @@ pub(crate) fn describe_space(catalog: &Catalog, cluster: &Cluster, storage: Stor
     }
     let growth = cluster
         .last_evaluated
-        .and_then(|now| cluster.growth(storage, now));
+        .and_then(|now| cluster.space.growth(storage, now));
     match growth.and_then(|growth| describe_forecast(catalog, &growth, storage, cluster)) {
         Some(growth) => space + &tr!(catalog, "note-separator") + &growth,
         None => space,
@@ -173,8 +174,8 @@ pub(crate) fn describe_missing_forecast(
     storage: Storage<'_>,
 ) -> Option<String> {
     let now = cluster.last_evaluated?;
-    let number = cluster.samples_of(storage.0)?.missing_days(now);
-    match cluster.growth(storage, now) {
+    let number = cluster.space.samples_of(storage.0)?.missing_days(now);
+    match cluster.space.growth(storage, now) {
         None if number > 0 => Some(tr!(catalog, "growth-too-few-days", number)),
         None => Some(tr!(catalog, "growth-uncertain")),
         Some(growth) if describe_forecast(catalog, &growth, storage, cluster).is_some() => None,

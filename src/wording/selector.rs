@@ -2,11 +2,12 @@
 //! of enum variants. Administrators' own catalogs use them, so a variant that is renamed must keep
 //! its name with `#[strum(serialize)]`. A test of the catalogs fails otherwise.
 
+use crate::crush::placement::Outlook;
 use crate::facts::{Application, Closure, DiskRole, HealthSeverity, StartFailure, Stop};
+use crate::monitor::assessment::impact::{ClientAccess, DataRedundancy};
 use crate::monitor::diagnosis::symptoms::Sign;
-use crate::monitor::effect::{Effect, Outlook, Restriction};
+use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::harm::{HarmLevel, Urgency};
-use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
 use crate::triage::action::{ExitCase, StartCase};
 use crate::triage::causes::Shortfall;
 use crate::triage::silences::ProblemLabel;

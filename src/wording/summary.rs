@@ -9,9 +9,9 @@ use super::titles::cause_titles;
 use crate::history::impact::{ClientEffect, DataEffect, PastImpact};
 use crate::i18n::Catalog;
 use crate::monitor::cluster::{CheckState, Cluster};
+use crate::monitor::problems::detail::ProblemDetail;
 use crate::monitor::problems::entity::Entity;
-use crate::monitor::problems::incident::TopicState;
-use crate::monitor::problems::problem::ProblemDetail;
+use crate::monitor::problems::topic_state::TopicState;
 use crate::monitor::{Category, Topic, codes};
 use crate::notify::compare::diff::ProblemRef;
 use crate::text::sanitize_name;
@@ -44,7 +44,7 @@ pub fn summarize_check(catalog: &Catalog, cluster: &Cluster, category: Category)
 /// Returns, for example, `osd.4`, or `gateways nfs (nfs.backup, nfs.homes)`.
 pub(crate) fn name_problem(cluster: &Cluster, entity: &Entity) -> String {
     let names = entity.protocol().into_iter().flat_map(|protocol| {
-        let services = cluster.called(protocol).with_confirmed_problem();
+        let services = cluster.services.called(protocol).with_confirmed_problem();
         services.map(move |it| format!("{}{it}", protocol.prefix()))
     });
     let names: Vec<String> = names.collect();
@@ -186,6 +186,7 @@ fn summarize_storage(catalog: &Catalog, cluster: &Cluster) -> String {
             _ => None,
         });
     let storages = cluster
+        .space
         .storages()
         .into_iter()
         .map(|storage| phrases::describe_space(catalog, cluster, storage));

@@ -12,15 +12,16 @@ use strum::{IntoEnumIterator as _, VariantNames as _};
 
 use super::steps::sentence;
 use crate::config::Language;
+use crate::crush::placement::Outlook;
 use crate::facts::Closure;
 use crate::facts::{Application, DiskRole, GatewayKind, HealthSeverity, StartFailure, Stop};
 use crate::i18n::tests::source;
 use crate::i18n::{Catalog, builtin_source, find_mistakes, known_variables};
+use crate::monitor::assessment::impact::{ClientAccess, DataRedundancy};
 use crate::monitor::codes::CodeStep;
 use crate::monitor::diagnosis::symptoms::Sign;
-use crate::monitor::effect::{Effect, Outlook, Restriction};
+use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::harm::{HarmLevel, Urgency};
-use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
 use crate::triage::action::{ExitCase, StartCase, Step};
 use crate::triage::causes::Shortfall;
 use crate::triage::silences::ProblemLabel;

@@ -11,9 +11,11 @@ use crate::config::CheckName;
 use crate::facts::{CheckError, CheckErrorKind};
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
+use crate::monitor::cluster::space::Space;
+use crate::monitor::problems::detail::ProblemDetail;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::iscsi_fault::IscsiFault;
-use crate::monitor::problems::problem::{MaintenanceStage, ProblemDetail};
+use crate::monitor::problems::problem::MaintenanceStage;
 use crate::notify::compare::diff::ProblemRef;
 use crate::tr;
 use crate::triage::groups::{CauseGroup, Kind};
@@ -40,7 +42,7 @@ pub(crate) fn cause_titles(
             let titles = with_names(catalog, title, cause).into_iter();
             titles.map(|it| with_cause(catalog, cause, it)).collect()
         }
-        Kind::Space => full_titles(catalog, cluster, cause),
+        Kind::Space => full_titles(catalog, &cluster.space, cause),
         Kind::Growth(filling) => {
             let pool = cause.entity.filling_pool();
             pool.map_or(Vec::new(), |it| {
@@ -52,6 +54,7 @@ pub(crate) fn cause_titles(
             let title = tr!(catalog, "no-leader-title");
             let gone = cluster.situation().consul_servers().missing.len();
             cluster
+                .machines
                 .leaderless
                 .as_ref()
                 .map(|all| {
@@ -64,7 +67,7 @@ pub(crate) fn cause_titles(
         }
         Kind::NoConsulWrites(_) => {
             let title = tr!(catalog, "no-writes-title");
-            let has_disks = !cluster.iscsi.running.is_empty();
+            let has_disks = !cluster.services.iscsi.running.is_empty();
             let then = tr!(catalog, "paths-cannot-move");
             let longer = has_disks.then(|| tr!(catalog, "clauses", first = title.as_str(), then));
             longer.into_iter().chain([title]).collect()
@@ -261,7 +264,7 @@ fn osds_down_titles(catalog: &Catalog, cluster: &Cluster, cause: &CauseGroup<'_>
     named.into_iter().chain([on_hosts, shortest]).collect()
 }
 
-fn full_titles(catalog: &Catalog, cluster: &Cluster, cause: &CauseGroup<'_>) -> Vec<String> {
+fn full_titles(catalog: &Catalog, space: &Space, cause: &CauseGroup<'_>) -> Vec<String> {
     let mut worst_first = cause.entities.clone();
     worst_first
         .sort_by_key(|(entity, it)| Reverse((**entity == Entity::Full, it.detail.severity())));
@@ -274,7 +277,7 @@ fn full_titles(catalog: &Catalog, cluster: &Cluster, cause: &CauseGroup<'_>) -> 
         .filter_map(|(entity, problem)| match &problem.detail {
             ProblemDetail::Full(fullness) => Some(describe_fullness(catalog, entity, fullness)),
             ProblemDetail::Storage(reading) => {
-                let class = cluster.storage_of(entity).and_then(|(class, _)| class);
+                let class = space.storage_of(entity).and_then(|(class, _)| class);
                 Some(phrases::storage_title(catalog, class, reading))
             }
             _ => None,
@@ -289,7 +292,7 @@ fn full_titles(catalog: &Catalog, cluster: &Cluster, cause: &CauseGroup<'_>) -> 
             }
             ProblemDetail::Full(it) => Some(describe_fullness(catalog, entity, it)),
             ProblemDetail::Storage(reading) => {
-                let class = cluster.storage_of(entity).and_then(|(class, _)| class);
+                let class = space.storage_of(entity).and_then(|(class, _)| class);
                 let percent = phrases::format_percent(catalog, reading);
                 let (storage, level) = (
                     phrases::storage_name(catalog, class),

@@ -9,7 +9,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use petanotify::monitor::Topic;
-use petanotify::monitor::problems::incident::TopicState;
+use petanotify::monitor::problems::topic_state::TopicState;
 use petanotify::state::Clock;
 use petanotify::state::file::StateStore;
 use serde_json::Value;

@@ -19,7 +19,7 @@ use petanotify::mail::{Composer, MailSource, Notification, SenderSettings};
 use petanotify::monitor::Category;
 use petanotify::monitor::evaluation::Observations;
 use petanotify::monitor::problems::entity::Entity;
-use petanotify::monitor::problems::problem::ProblemDetail;
+use petanotify::monitor::problems::detail::ProblemDetail;
 use petanotify::notify::queue::QueuedMail;
 use petanotify::playback::{Attempt, PlayedPass};
 use petanotify::report::metrics::{self, Counters};

@@ -15,7 +15,7 @@ use serde_json::Value;
 use super::{Error, ErrorKind, Question, Reply, Session, answer, evidence, parse};
 use crate::facts::{Counts, DiskLocation, Disks, OsdId};
 use crate::logging::Log;
-use crate::monitor::memory::smart::SmartCursor;
+use crate::monitor::cluster::machines::smart::SmartCursor;
 
 /// The time limit for all questions about disks in one pass. It is short, because mails wait for
 /// the answers.

@@ -18,7 +18,7 @@ use crate::facts::{
     ClusterFlags, Domain, DownOsd, Flag, HealthCheck, HealthSeverity, Host, OsdId, OsdTree, Usage,
 };
 use crate::logging::{Log, Priority};
-use crate::monitor::memory::smart::SmartCursor;
+use crate::monitor::cluster::machines::smart::SmartCursor;
 
 fn log() -> Log {
     Log::new(Priority::Error, false)
@@ -106,7 +106,7 @@ fn recorded_states(question: &str) -> BTreeSet<(String, String)> {
 /// means that one copy is missing.
 #[test]
 fn status_says_what_it_means_for_clients_and_data() {
-    use crate::monitor::memory::impact::{ClientAccess, DataRedundancy, Impact};
+    use crate::monitor::assessment::impact::{ClientAccess, DataRedundancy, Impact};
     for release in RELEASES {
         for (state, clients, data, percent) in [
             ("whole", ClientAccess::Fine, DataRedundancy::Complete, None),

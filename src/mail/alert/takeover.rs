@@ -45,7 +45,7 @@ fn describe_expiry(notification: &Notification<'_>, sender: &SenderSettings) -> 
     let mut calls = [incident.called, incident.called_today]
         .into_iter()
         .flatten();
-    let limit = calls.find_map(|it| cluster.ack_ended_at(queued.topic(), it))?;
+    let limit = calls.find_map(|it| cluster.harm.ack_ended_at(queued.topic(), it))?;
     let who = name_taker(&sender.catalog, &limit.ack);
     let time = format_clock_time(limit.until, *now, &sender.zone);
     (notification.rings()).then(|| tr!(sender.catalog, "ack-ran-out", who, time))

@@ -6,8 +6,8 @@ use crate::config::CheckName;
 use crate::i18n::Catalog;
 use crate::monitor::Category;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::problems::entity::Name;
 use crate::monitor::situation::AffectedMachine;
+use crate::text::name::Name;
 use crate::tr;
 use crate::wording::down::{DownTable, OsdCells};
 use crate::wording::summary::headline;
@@ -49,7 +49,7 @@ fn totals(
     let osds = (number > 0).then(|| {
         let down = cluster.active(Category::Osds).count();
         let osds = tr!(catalog, "known-osds", down, total);
-        let all = cluster.topology.hosts.len().max(number);
+        let all = cluster.machines.topology.hosts.len().max(number);
         tr!(catalog, "map-title", osds, number, all)
     });
     let parts: Vec<String> = nodes.into_iter().chain(osds).collect();

@@ -7,9 +7,10 @@ use crate::config::CheckName;
 use crate::i18n::Catalog;
 use crate::mail::render::blocks::{Block, Chart};
 use crate::monitor::Category;
-use crate::monitor::cluster::{Cluster, Storage};
+use crate::monitor::cluster::Cluster;
+use crate::monitor::cluster::space::Storage;
+use crate::monitor::problems::detail::ProblemDetail;
 use crate::monitor::problems::entity::Entity;
-use crate::monitor::problems::problem::ProblemDetail;
 use crate::tr;
 use crate::wording::phrases;
 
@@ -45,11 +46,11 @@ pub(crate) fn pictures(
 
 fn chart(catalog: &Catalog, cluster: &Cluster, storage: Storage<'_>, now: Timestamp) -> Chart {
     let (class, reading) = storage;
-    let samples = cluster.samples_of(class);
+    let samples = cluster.space.samples_of(class);
     let past = (1..=PAST_DAYS / STEP_DAYS).rev();
     let past = past.map(|step| samples?.percent_before(step * STEP_DAYS, now));
     let full_percent = cluster.diagnosis.full_percent();
-    let growth = cluster.growth(storage, now);
+    let growth = cluster.space.growth(storage, now);
     let forecast = (1..=FUTURE_DAYS / STEP_DAYS).filter_map(|step| {
         let bytes = growth?.bytes_per_day as f64 * (step * STEP_DAYS) as f64;
         let percent = reading.percent + 100.0 * bytes / reading.total_bytes.max(1) as f64;
@@ -91,7 +92,7 @@ mod tests {
         let play = play.pass("02:15");
         let cluster = &play.state.cluster;
         let catalog = Catalog::builtin(Language::English);
-        let blocks = pictures(&catalog, cluster, cluster.storages(), play.now).into_iter();
+        let blocks = pictures(&catalog, cluster, cluster.space.storages(), play.now).into_iter();
         let title = |block| match block {
             Block::Chart(chart) => Some(chart.title),
             _ => None,

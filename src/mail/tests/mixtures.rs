@@ -63,6 +63,7 @@ fn healthy_cluster(dice: &mut Dice) -> Play {
         .map(|&(daemon, host)| (daemon.to_owned(), host.to_owned()));
     play.state
         .cluster
+        .machines
         .topology
         .update_daemons(&known.collect(), true);
     match dice.below(3) {

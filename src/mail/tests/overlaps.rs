@@ -132,6 +132,7 @@ fn metadata_server_is_restarted_on_its_host_and_not_started_on_a_dead_one() {
             .map(|(it, host)| (it.to_owned(), host.to_owned()));
         play.state
             .cluster
+            .machines
             .topology
             .update_daemons(&places.into(), true);
         play

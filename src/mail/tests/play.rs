@@ -13,6 +13,7 @@ use lettre::Address;
 use crate::config::{
     CheckName, Checks, HealthRules, HealthScope, Hold, Language, Notify, Recipient,
 };
+use crate::facts::FirstAnswers;
 use crate::facts::{
     Bucket, CheckError, Choice, ClusterFlags, Crash, CrushMap, Disk, DiskRole, Disks, Domain,
     DownOsd, Evidence, FailedReplication, Flag, Health, HealthCheck, HealthSeverity, Host, Iscsi,
@@ -22,17 +23,17 @@ use crate::facts::{
 use crate::i18n::Catalog;
 use crate::mail::{Composer, MailSource, Notification, SenderSettings};
 use crate::monitor::codes::laggy;
-use crate::monitor::diagnosis::questions::{FirstAnswers, Inquiry};
+use crate::monitor::diagnosis::questions::Inquiry;
 use crate::monitor::evaluation::Observations;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::incident::Ack;
 use crate::monitor::problems::silence::{self, Silence};
-use crate::monitor::timing::REST;
 use crate::monitor::{Category, age};
 use crate::notify::queue::QueuedMail;
 use crate::playback::{Attempt, PlayedPass};
 use crate::state::{LastPass, State};
 use crate::text::strip_device_class;
+use crate::timing::REST;
 
 const UP: &str = "up";
 
@@ -262,7 +263,7 @@ impl Play {
                 (None, None) => _ = scope.nodes.insert(name.into()),
             }
         }
-        let silences = &mut self.state.cluster.silences;
+        let silences = &mut self.state.cluster.work.silences;
         let mut silence = Silence {
             is_planned: false,
             id: u32::try_from(silences.len()).unwrap() + 1,

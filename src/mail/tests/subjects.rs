@@ -180,7 +180,13 @@ fn all_osds_of_a_host_include_its_old_dead_disk() {
 fn host_is_not_called_down_without_consul() {
     let with_daemon = |name: &str| {
         let places = [(name.to_owned(), "node5".to_owned())].into();
-        without_consul().with(|it| it.state.cluster.topology.update_daemons(&places, true))
+        without_consul().with(|it| {
+            it.state
+                .cluster
+                .machines
+                .topology
+                .update_daemons(&places, true)
+        })
     };
     let gateway = with_gateway(Play::small().with(|it| it.checks.nodes = None)).told("02:00");
     let one_left = without_consul()

@@ -209,6 +209,7 @@ fn metadata_servers_are_started_where_they_ran() {
     let places = places.map(|(name, host)| (name.to_owned(), host.to_owned()));
     play.state
         .cluster
+        .machines
         .topology
         .update_daemons(&places.into(), true);
     let play = play.with(|it| it.evidence.places = Some([].into()));

@@ -5,13 +5,14 @@ use jiff::Timestamp;
 use crate::i18n::Catalog;
 use crate::mail::pictures::storage_chart;
 use crate::mail::render::blocks::Block;
-use crate::monitor::cluster::{Cluster, Storage};
+use crate::monitor::cluster::Cluster;
+use crate::monitor::cluster::space::Storage;
 use crate::text::sanitize_name;
 use crate::tr;
 use crate::wording::phrases;
 
 pub(super) fn blocks(catalog: &Catalog, cluster: &Cluster, now: Timestamp) -> Vec<Block> {
-    let mut storages = cluster.storages();
+    let mut storages = cluster.space.storages();
     storages.sort_by(|(_, a), (_, b)| b.percent.total_cmp(&a.percent));
     let describe = |storage: &Storage<'_>| {
         let mut parts = vec![phrases::describe_space(catalog, cluster, *storage)];
@@ -21,8 +22,8 @@ pub(super) fn blocks(catalog: &Catalog, cluster: &Cluster, now: Timestamp) -> Ve
         parts.join(&tr!(catalog, "note-separator"))
     };
     let mut lines: Vec<String> = storages.iter().map(describe).collect();
-    if !cluster.fullest_pools.is_empty() {
-        let pools = cluster.fullest_pools.iter();
+    if !cluster.space.fullest_pools.is_empty() {
+        let pools = cluster.space.fullest_pools.iter();
         let pools = pools.map(|(name, percent)| format!("{} {percent} %", sanitize_name(name)));
         let pools = phrases::list(catalog, pools);
         lines.push(tr!(catalog, "report-pools", pools));

@@ -7,15 +7,16 @@ use std::time::Duration;
 use jiff::Timestamp;
 use serde::Serialize;
 
+use super::impact::{ClientAccess, DataRedundancy};
+use crate::crush::placement::Placement;
+use crate::crush::room::Shortage;
 use crate::facts::{Flag, GatewayKind, ServiceProtocol};
 use crate::monitor::Topic;
 use crate::monitor::diagnosis::margins::{PoolList, PoolMargin};
-use crate::monitor::diagnosis::placement::Placement;
-use crate::monitor::diagnosis::room::Shortage;
 use crate::monitor::effect::Restriction;
 use crate::monitor::harm::{HarmKind, HarmLevel, Urgency};
-use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
-use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::entity::Entity;
+use crate::text::name::Name;
 use crate::text::short_hash;
 
 /// The line at the top of a mail that shows a statement.

@@ -8,9 +8,10 @@ use crate::facts::{CheckError, CheckErrorKind, Membership, NO_KEYS, NodeDownReas
 use crate::monitor::Category;
 use crate::monitor::cluster::CheckResult;
 use crate::monitor::effect::spare_monitors;
-use crate::monitor::problems::entity::{Entity, Name};
-use crate::monitor::problems::incident::CategoryObservation;
-use crate::monitor::problems::problem::ProblemDetail;
+use crate::monitor::problems::detail::ProblemDetail;
+use crate::monitor::problems::entity::Entity;
+use crate::monitor::problems::topic_state::CategoryObservation;
+use crate::text::name::Name;
 use crate::text::{count, is_same_machine, list_first, natural_cmp, sanitize_name};
 
 impl Evaluation<'_> {
@@ -68,7 +69,7 @@ impl Evaluation<'_> {
             is_removed: &|entity| entity.node().is_none_or(|node| !up.contains(node)),
         };
         self.update_problems(Category::Nodes, seen);
-        self.cluster.topology.nodes_up = up;
+        self.cluster.machines.topology.nodes_up = up;
         Ok(CheckResult {
             total,
             error,
@@ -85,7 +86,7 @@ impl Evaluation<'_> {
         let down = self.cluster.active(Category::Nodes);
         let known: BTreeMap<String, Presence> = down
             .filter_map(|(entity, _)| entity.node())
-            .chain(&self.cluster.topology.nodes_up)
+            .chain(&self.cluster.machines.topology.nodes_up)
             .map(|node| {
                 let member = members.get_key_value(&node.0).or_else(|| {
                     members
@@ -101,13 +102,13 @@ impl Evaluation<'_> {
     }
 
     fn update_consul_leader(&mut self, leaderless: Option<BTreeMap<String, Presence>>) {
-        self.cluster.leaderless = leaderless.map(|servers| {
+        self.cluster.machines.leaderless = leaderless.map(|servers| {
             servers
                 .into_iter()
                 .map(|(name, is)| (Name(name), is))
                 .collect()
         });
-        if let Some(servers) = &self.cluster.leaderless {
+        if let Some(servers) = &self.cluster.machines.leaderless {
             let gone = servers.values().filter(|is| **is != Presence::Alive);
             let cause = format!("{} of {} servers are gone", gone.count(), servers.len());
             self.other_problems.insert(
@@ -137,7 +138,7 @@ impl Evaluation<'_> {
 
     /// Returns whether so many monitors are down that the quorum needs the one on this node.
     fn has_last_monitor(&self, node: &Name) -> bool {
-        let topology = &self.cluster.topology;
+        let topology = &self.cluster.machines.topology;
         let (all, down) = (&topology.monitors, &topology.monitors_down);
         let mut running = all.iter().filter(|it| !down.contains_key(it));
         !down.is_empty()

@@ -4,14 +4,15 @@ mod causes;
 mod maintenance;
 
 use super::Evaluation;
+use crate::crush::placement::osds_under_noout;
 use crate::facts::{CheckError, Evidence, OsdTree};
 use crate::monitor::Category;
 use crate::monitor::cluster::CheckResult;
 use crate::monitor::diagnosis::osd_evidence::OsdEvidence;
-use crate::monitor::diagnosis::placement::osds_under_noout;
+use crate::monitor::problems::detail::ProblemDetail;
 use crate::monitor::problems::entity::Entity;
-use crate::monitor::problems::incident::CategoryObservation;
-use crate::monitor::problems::problem::{ProblemDetail, Suppression};
+use crate::monitor::problems::problem::Suppression;
+use crate::monitor::problems::topic_state::CategoryObservation;
 
 impl Evaluation<'_> {
     pub(crate) fn evaluate_osds(
@@ -19,7 +20,7 @@ impl Evaluation<'_> {
         tree: OsdTree,
         evidence: &Evidence,
     ) -> Result<CheckResult, CheckError> {
-        let mut nodes = self.cluster.topology.nodes_up.clone();
+        let mut nodes = self.cluster.machines.topology.nodes_up.clone();
         for (entity, node) in self.cluster.active(Category::Nodes) {
             nodes.extend(entity.node().cloned());
             if node.suppressed == Some(Suppression::Early) {
@@ -36,7 +37,7 @@ impl Evaluation<'_> {
             });
         self.returned_nodes = returned.collect();
         let hosts = &self.rules.checks.hosts;
-        let topology = &mut self.cluster.topology;
+        let topology = &mut self.cluster.machines.topology;
         self.new_osds = topology.update(&tree, nodes.iter(), hosts);
         let maps = evidence.osd_map.as_ref().zip(evidence.crush_map.as_ref());
         self.flagged_osds = maps.map(|(map, crush)| osds_under_noout(map, crush));

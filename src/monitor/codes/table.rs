@@ -9,9 +9,10 @@ use std::time::Duration;
 use super::Concern::{self, Clients, Copies, FileSystem, Monitors, Osds, Space};
 use super::Source::{self, OsdFindings, OsdReports};
 use super::{CodeStep as Step, Coverage, Form, Mailed, Row};
-use crate::monitor::effect::{Effect, Outlook, Restriction};
+use crate::crush::placement::Outlook;
+use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::harm::Urgency::{self, No, Now, Today};
-use crate::monitor::timing::{CEPHADM_LAG, MDS_HANG, REBOOT, STARTUP_GRACE, hours, minutes};
+use crate::timing::{CEPHADM_LAG, MDS_HANG, REBOOT, STARTUP_GRACE, hours, minutes};
 
 /// Stands for the numbers in the summary.
 const MONITORS_DOWN: Effect = Effect::Monitors { down: 0, all: 0 };

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use crate::facts::{Evidence, OsdTree};
-use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::usage::OsdUsage;
+use crate::text::name::Name;
 
 /// Ceph warns of an OSD from this usage on.
 const MAX_PERMILLE_AFTER_MOVE: u16 = 850;

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::facts::{CrushMap, Evidence, OsdId, OsdTree};
-use crate::monitor::problems::entity::Name;
+use crate::text::name::Name;
 
 /// An OSD stands out if it takes this many times as long as the median of its class.
 const FACTOR: u64 = 3;

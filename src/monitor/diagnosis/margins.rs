@@ -6,11 +6,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::pg_states::{self, NO_USABLE_COPY, RECOVERING, STALE, STUCK, UNREPORTED};
-use super::placement::{self, DomainOsds};
+use crate::crush::placement;
+use crate::crush::placement::DomainOsds;
 use crate::facts::DownOsd;
 use crate::facts::{CrushMap, OsdId, OsdMap, OsdTree, PlacementGroup, Pool};
-use crate::monitor::problems::entity::Name;
 use crate::stored::is_default;
+use crate::text::name::Name;
 
 /// At most this many pools are stored by name.
 const MAX_NAMED: usize = 10;

@@ -5,19 +5,10 @@ use std::collections::BTreeSet;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::facts::{Health, OsdId, OsdTree, SpaceUsage, Usage};
+use crate::facts::OsdId;
 use crate::monitor::age;
-use crate::monitor::problems::entity::Name;
-use crate::monitor::timing::{MAX_QUESTION_INTERVAL, MIN_QUESTION_INTERVAL};
-
-/// The answers that every pass gets. `None` if a question was not asked or not answered.
-#[derive(Debug, Clone, Copy, Default)]
-pub struct FirstAnswers<'a> {
-    pub health: Option<&'a Health>,
-    pub tree: Option<&'a OsdTree>,
-    pub usage: Option<Usage>,
-    pub space: Option<&'a SpaceUsage>,
-}
+use crate::text::name::Name;
+use crate::timing::{MAX_QUESTION_INTERVAL, MIN_QUESTION_INTERVAL};
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Inquiry {

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::facts::{DownOsd, OsdId, OsdMetadata};
 use crate::monitor::age;
 use crate::monitor::problems::problem::Problem;
-use crate::monitor::timing::DAY;
+use crate::timing::DAY;
 
 /// By default, Ceph calls a crash recent for this long.
 const RETENTION: Duration = DAY.saturating_mul(14);

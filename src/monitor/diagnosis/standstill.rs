@@ -16,8 +16,8 @@ use serde::{Deserialize, Serialize};
 use super::pg_states::{UNKNOWN, has_any};
 use crate::facts::{Evidence, OsdId, PlacementGroup};
 use crate::monitor::age;
-use crate::monitor::timing::{MAX_LOOK_GAP, PASS_JITTER, STANDSTILL};
 use crate::stored::is_default;
+use crate::timing::{MAX_LOOK_GAP, PASS_JITTER, STANDSTILL};
 
 const LACKING: [&str; 2] = ["degraded", "undersized"];
 /// Groups in these states have had their turn. Those that hang keep the state.

@@ -8,7 +8,7 @@ use super::{Diagnosis, pg_states};
 use crate::facts::{Health, OsdId, OsdTree};
 use crate::monitor::codes::details::Names;
 use crate::monitor::codes::{self, CodeStep, subjects};
-use crate::monitor::problems::entity::Name;
+use crate::text::name::Name;
 
 /// From the least to the most telling.
 #[derive(

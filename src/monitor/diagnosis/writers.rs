@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::placement::osds_of_rule;
+use crate::crush::placement::osds_of_rule;
 use crate::facts::{Application, Evidence, OsdId, Pool};
-use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::usage::used_percent;
+use crate::text::name::Name;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]

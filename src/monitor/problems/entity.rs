@@ -4,12 +4,12 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-pub use super::name::Name;
 use crate::config::CheckName;
 use crate::facts::{GatewayKind, OsdId, ServiceProtocol};
 use crate::monitor::codes::{OSD_NEVER_STARTED, RECENT_CRASH};
 use crate::monitor::problems::own_fault::OwnFault;
 use crate::monitor::{Category, Topic};
+use crate::text::name::Name;
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

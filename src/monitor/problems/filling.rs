@@ -4,6 +4,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::monitor::harm::Urgency;
+use crate::timing::jump::ClockJump;
 
 /// What a pool grows towards.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,5 +30,10 @@ pub struct Filling {
 impl Filling {
     pub(crate) fn has_stopped_writes(&self) -> bool {
         self.stop.is_none()
+    }
+
+    pub(crate) fn shift_times(&mut self, jump: ClockJump) {
+        jump.shift_past([&mut self.since]);
+        jump.shift_planned(&mut self.stop);
     }
 }

@@ -14,11 +14,12 @@ use std::str::FromStr;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize, Serializer};
 
-use super::entity::Name;
 use crate::config::{CheckName, Hosts};
 use crate::facts::OsdId;
 use crate::stored::is_default;
+use crate::text::name::Name;
 use crate::text::{is_same_machine, short_hash, without_device_class};
+use crate::timing::jump::ClockJump;
 
 /// The maximum number of silences at one time, so that the state stays small.
 pub(crate) const MAX_SILENCES: usize = 50;
@@ -279,6 +280,14 @@ impl Silence {
 
     pub(crate) fn has_expired(&self, now: Timestamp) -> bool {
         self.until <= now
+    }
+
+    pub(crate) fn shift_times(&mut self, jump: ClockJump) {
+        let length = self.until.duration_since(self.since);
+        // Another node, whose clock was right, may have added the self. It must not last longer
+        // than planned, so its end follows its beginning.
+        jump.shift_past([&mut self.since]);
+        self.until = (self.since.saturating_add(length)).unwrap_or(self.until);
     }
 }
 

@@ -8,9 +8,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::entity::Name;
 use crate::config::Limits;
 use crate::facts::{CheckError, CheckErrorKind, NO_MANAGER, NO_SIZE, OsdId, Usage};
+use crate::text::name::Name;
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]

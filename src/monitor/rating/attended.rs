@@ -10,18 +10,15 @@ use crate::monitor::age;
 use crate::monitor::assessment::statement::Answer;
 use crate::monitor::assessment::{Assessment, Reason};
 use crate::monitor::cluster::Cluster;
+use crate::monitor::cluster::harm::HarmRecord;
 use crate::monitor::effect::Effect;
 use crate::monitor::harm::{HarmKind, Harms, Witness};
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::incident::Ack;
 use crate::monitor::problems::problem::{Bearing, Problem};
-use crate::monitor::timing::LONG_STANDING;
+use crate::timing::LONG_STANDING;
 
 impl Cluster {
-    pub(crate) fn acknowledged_harms(&self) -> Harms {
-        self.acknowledged.harms()
-    }
-
     fn problems_of<'a>(
         &'a self,
         entities: &'a BTreeSet<Entity>,
@@ -31,7 +28,7 @@ impl Cluster {
 
     /// Completes an assessment with what administrators have attended to.
     pub(super) fn mark_attended(&self, assessment: &mut Assessment) {
-        let acknowledged = self.acknowledged_harms();
+        let acknowledged = self.harm.acknowledged_harms();
         for reason in &mut assessment.reasons {
             reason.is_attended = self.is_attended(reason, &acknowledged);
         }
@@ -90,7 +87,7 @@ impl Cluster {
                 .map(Problem::last_onset)
                 .max();
             (further.is_none() || reason.is_urgent())
-                && self.acknowledged.has_covered(kind, further)
+                && self.harm.acknowledged.has_covered(kind, further)
         };
         // Requests for blocked data hang at once. A hang that begins much later has another cause.
         let is_late_hang = |it: &Problem| {
@@ -107,12 +104,17 @@ impl Cluster {
                 false
             }
             Some(kind) if reason.is_urgent() && self.witness() == Witness::Manager => {
-                reason.is_among(acknowledged) && !self.acknowledged.is_outgrown(kind)
+                reason.is_among(acknowledged) && !self.harm.acknowledged.is_outgrown(kind)
             }
             // The pass is blind, or the harm can wait.
             Some(kind) => is_as_it_was(kind),
             None if reason.statement.repeats_last_seen() => {
-                let lasting = self.spells.harms.iter().filter(|it| it.ended.is_none());
+                let lasting = self
+                    .harm
+                    .spells
+                    .harms
+                    .iter()
+                    .filter(|it| it.ended.is_none());
                 let mut kinds = lasting
                     .map(|it| it.kind)
                     .filter(|it| it.stops_clients())
@@ -178,5 +180,11 @@ impl Cluster {
             };
             problem.bearing = bearings.get(entity).copied().unwrap_or(by_age);
         }
+    }
+}
+
+impl HarmRecord {
+    pub(crate) fn acknowledged_harms(&self) -> Harms {
+        self.acknowledged.harms()
     }
 }

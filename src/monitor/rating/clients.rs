@@ -5,27 +5,30 @@ use std::collections::BTreeMap;
 
 use crate::config::Severity;
 use crate::monitor::Category;
+use crate::monitor::assessment::impact::{ClientAccess, DataRedundancy};
 use crate::monitor::assessment::statement::{Clients, LostZone};
 use crate::monitor::cluster::Cluster;
+use crate::monitor::cluster::services::called::CallStatus;
 use crate::monitor::codes::{self, Source};
 use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::harm::{HarmLevel, Urgency};
-use crate::monitor::memory::called::CallStatus;
-use crate::monitor::memory::impact::{ClientAccess, DataRedundancy};
-use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::problem::Problem;
 use crate::text::is_same_machine;
+use crate::text::name::Name;
 
 /// Returns nothing if Ceph is not asked, and no iSCSI disk is in trouble.
 pub(super) fn statements(cluster: &Cluster) -> Vec<Clients> {
     let access = pool_access(cluster);
     let mut services = services_out_of_reach(cluster, access);
     let of_pools = cluster
+        .harm
         .impact
         .map(|_| of_pools(cluster, access))
         .unwrap_or_default();
     let is_urgent = of_pools.iter().any(Clients::is_urgent);
-    let is_ending = cluster.leaderless.is_some() && !cluster.iscsi.running.is_empty();
+    let is_ending =
+        cluster.machines.leaderless.is_some() && !cluster.services.iscsi.running.is_empty();
     let is_said = |it: &Clients| {
         it.harm() == HarmLevel::Unreachable
             && !matches!(it, Clients::FileSystem(_) | Clients::NoGateway { .. })
@@ -45,6 +48,7 @@ pub(super) fn statements(cluster: &Cluster) -> Vec<Clients> {
 /// Returns whether clients can read and write, according to Ceph alone.
 pub(super) fn pool_access(cluster: &Cluster) -> ClientAccess {
     let shown = cluster
+        .harm
         .impact
         .map_or(ClientAccess::Unknown, |it| it.clients);
     // A first timeout may be due to an election, unless too few monitors are left for one.
@@ -71,6 +75,7 @@ fn lasting_harms(cluster: &Cluster) -> impl Iterator<Item = (&str, HarmLevel)> {
 /// Leaves out the checks that Ceph no longer updates.
 fn current_harms(cluster: &Cluster) -> impl Iterator<Item = HarmLevel> {
     let has_figures = cluster
+        .harm
         .impact
         .is_some_and(|it| it.data != DataRedundancy::Unknown);
     lasting_harms(cluster)
@@ -79,7 +84,7 @@ fn current_harms(cluster: &Cluster) -> impl Iterator<Item = HarmLevel> {
 }
 
 fn of_pools(cluster: &Cluster, access: ClientAccess) -> Vec<Clients> {
-    let found = &cluster.consequences;
+    let found = &cluster.harm.consequences;
     vec![match access {
         ClientAccess::Fine => of_working_pools(cluster),
         // A manager has just taken over, and hears nothing of some groups.
@@ -104,7 +109,7 @@ fn of_pools(cluster: &Cluster, access: ClientAccess) -> Vec<Clients> {
 /// Names each way in which clients suffer, and not only the worst, which is `access`. Returns
 /// nothing if that is only due to a file system.
 fn of_harmed_pools(cluster: &Cluster, access: ClientAccess) -> Vec<Clients> {
-    let found = &cluster.consequences;
+    let found = &cluster.harm.consequences;
     let is_worst = |it: ClientAccess| access == it && found.file_system().is_none();
     let is_blocked = is_worst(ClientAccess::Unreachable)
         || (access == ClientAccess::Unreachable && found.has(Restriction::Pools));
@@ -117,7 +122,7 @@ fn of_harmed_pools(cluster: &Cluster, access: ClientAccess) -> Vec<Clients> {
         || current_harms(cluster).any(|it| it == HarmLevel::Waiting);
     // The acknowledged OSDs behind an outage explain a hang anywhere, because their recovery loads
     // the others.
-    let is_hang_unexplained = cluster.harm_counts.is_hang_wider_than_blocked_data()
+    let is_hang_unexplained = cluster.harm.counts.is_hang_wider_than_blocked_data()
         && !cluster
             .active(Category::Osds)
             .any(|(_, it)| it.is_acknowledged_cause);
@@ -145,14 +150,14 @@ fn is_monitor_outage_confirmed(cluster: &Cluster) -> bool {
 fn last_seen_harm(cluster: &Cluster) -> Option<HarmLevel> {
     let harms = lasting_harms(cluster).map(|(_, harm)| harm);
     harms
-        .chain(cluster.last_seen_harm)
+        .chain(cluster.harm.last_seen)
         .max()
         .filter(|it| *it >= HarmLevel::Waiting)
 }
 
 /// Not knowing never lowers an urgency that was known. That old harm must not hide what the maps show.
 fn of_unknown_pools(cluster: &Cluster) -> Vec<Clients> {
-    let found = &cluster.consequences;
+    let found = &cluster.harm.consequences;
     let in_doubt = &found.pools.in_doubt;
     let mut harms = Vec::from_iter(last_seen_harm(cluster).map(Clients::WereBlocked));
     harms.extend((in_doubt.count > 0).then(|| Clients::InDoubt(in_doubt.clone())));
@@ -164,27 +169,30 @@ fn of_unknown_pools(cluster: &Cluster) -> Vec<Clients> {
     } else if found.has(Restriction::Unverified) {
         Clients::Unverified
     } else {
-        let were_fine = cluster.clients_were_fine;
+        let were_fine = cluster.harm.clients_were_fine;
         Clients::Unknown { were_fine }
     }]
 }
 
 /// Says that Ceph serves the pools, and what that does not cover.
 fn of_working_pools(cluster: &Cluster) -> Clients {
-    let found = &cluster.consequences;
-    let mut gateways = cluster.gateways.iter();
+    let found = &cluster.harm.consequences;
+    let mut gateways = cluster.services.gateways.iter();
     let thinned = gateways
         .find(|(kind, it)| kind.serves_clients() && it.missing().next().is_some())
         .map(|(kind, _)| *kind)
         .or_else(|| {
-            let mut called = cluster.all_called();
+            let mut called = cluster.services.all_called();
             called.find_map(|(protocol, it)| it.worst_status().map(|_| protocol.gateway_kind()))
         });
-    let in_doubt = cluster.all_called().find_map(|(protocol, services)| {
-        let silent = services.with_status(CallStatus::InDoubt);
-        let names: Vec<Name> = silent.into_iter().cloned().collect();
-        (!names.is_empty()).then_some(Clients::ServicesInDoubt(protocol, names))
-    });
+    let in_doubt = cluster
+        .services
+        .all_called()
+        .find_map(|(protocol, services)| {
+            let silent = services.with_status(CallStatus::InDoubt);
+            let names: Vec<Name> = silent.into_iter().cloned().collect();
+            (!names.is_empty()).then_some(Clients::ServicesInDoubt(protocol, names))
+        });
     let has_failed_daemon = cluster.active(Category::Health).any(|(entity, problem)| {
         entity.health_code().is_some()
             && problem.detail.effect() == Some(Effect::Daemon)
@@ -215,10 +223,10 @@ fn of_working_pools(cluster: &Cluster) -> Clients {
         statement
     } else if let Some(machine) = failed_host_of_metadata_server(cluster) {
         Clients::MetadataServerInDoubt(machine.clone())
-    } else if cluster.iscsi.is_unknown {
+    } else if cluster.services.iscsi.is_unknown {
         Clients::IscsiUnknown
     } else {
-        let again_since = cluster.spells.clients_back;
+        let again_since = cluster.harm.spells.clients_back;
         Clients::Fine { again_since }
     }
 }
@@ -229,7 +237,7 @@ fn of_gateway_on_dead_node(cluster: &Cluster) -> Option<Clients> {
         .active(Category::Nodes)
         .filter_map(|(it, _)| it.node());
     nodes.find_map(|node| {
-        let (kind, _) = cluster.gateways.iter().find(|(kind, service)| {
+        let (kind, _) = cluster.services.gateways.iter().find(|(kind, service)| {
             kind.serves_clients() && service.hosts().any(|it| is_same_machine(it, &node.0))
         })?;
         Some(Clients::GatewayOnDeadNode(*kind, node.clone()))
@@ -239,7 +247,7 @@ fn of_gateway_on_dead_node(cluster: &Cluster) -> Option<Clients> {
 /// Returns a machine on which nothing answers, and on which an active metadata server may be. After
 /// a power failure, Ceph 16 lists such a server as active for another 80 s.
 fn failed_host_of_metadata_server(cluster: &Cluster) -> Option<&Name> {
-    let topology = &cluster.topology;
+    let topology = &cluster.machines.topology;
     let hosts: BTreeMap<_, _> = topology.daemons_of("mds").collect();
     let mut machines = cluster.situation().affected_machines();
     machines.retain(|name, it| {
@@ -255,7 +263,7 @@ fn failed_host_of_metadata_server(cluster: &Cluster) -> Option<&Name> {
 
 /// Returns the file systems, kinds of gateways, zones and iSCSI disks that clients cannot use.
 fn services_out_of_reach(cluster: &Cluster, access: ClientAccess) -> Vec<Clients> {
-    let found = &cluster.consequences;
+    let found = &cluster.harm.consequences;
     let is_all_said = found.has(Restriction::Paused) || found.has(Restriction::Everything);
     // Another metadata server usually takes over within seconds.
     let may_be_takeover = access == ClientAccess::Pausing
@@ -267,6 +275,7 @@ fn services_out_of_reach(cluster: &Cluster, access: ClientAccess) -> Vec<Clients
     let read_only = Some(Restriction::FileSystemReadOnly)
         .filter(|it| found.has(*it) && file_system.is_some_and(|worst| worst != *it));
     let lost = cluster
+        .services
         .gateways
         .iter()
         .filter(|(kind, it)| it.is_lost(**kind));
@@ -288,17 +297,20 @@ fn services_out_of_reach(cluster: &Cluster, access: ClientAccess) -> Vec<Clients
             is_confirmed,
         })
     });
-    let called = cluster.all_called().flat_map(|(protocol, services)| {
-        let silent = services.with_status(CallStatus::Lost).into_iter();
-        silent.map(move |name| Clients::NoGateway {
-            kind: protocol.gateway_kind(),
-            zone: Some(LostZone {
-                id: [protocol.prefix(), &name.0].concat(),
-                name: name.clone(),
-            }),
-            is_confirmed: true,
-        })
-    });
+    let called = cluster
+        .services
+        .all_called()
+        .flat_map(|(protocol, services)| {
+            let silent = services.with_status(CallStatus::Lost).into_iter();
+            silent.map(move |name| Clients::NoGateway {
+                kind: protocol.gateway_kind(),
+                zone: Some(LostZone {
+                    id: [protocol.prefix(), &name.0].concat(),
+                    name: name.clone(),
+                }),
+                is_confirmed: true,
+            })
+        });
     let disks = Some(unserved_disks(cluster, true)).filter(|it| !it.is_empty());
     (file_system
         .into_iter()

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use crate::monitor::Category;
+use crate::monitor::assessment::impact::{ClientAccess, DataRedundancy, Impact};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::codes::Concern;
 use crate::monitor::effect::Restriction;
 use crate::monitor::harm::{HarmLevel, Urgency};
-use crate::monitor::memory::impact::{ClientAccess, DataRedundancy, Impact};
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::problem::Problem;
 
@@ -17,15 +17,16 @@ impl Cluster {
     pub(in crate::monitor) fn have_clients_suffered(&self) -> bool {
         let is_attended = self.assessment.urgency() == Urgency::Now && !self.assessment.wakes();
         let harm = self
+            .harm
             .impact
             .filter(|_| !is_attended)
             .map_or(HarmLevel::None, Impact::harm);
-        harm.max(self.harm_hold.harm) >= HarmLevel::Waiting
+        harm.max(self.harm.hold.harm) >= HarmLevel::Waiting
     }
 
     pub(in crate::monitor) fn concerns(&self) -> BTreeSet<Concern> {
         let is_any = |category| self.active(category).next().is_some();
-        let impact = self.impact.unwrap_or(Impact::UNKNOWN);
+        let impact = self.harm.impact.unwrap_or(Impact::UNKNOWN);
         let is_of_monitors = |(_, problem): (&Entity, &Problem)| {
             problem
                 .detail
@@ -45,19 +46,19 @@ impl Cluster {
             ),
             (
                 Concern::Monitors,
-                !self.topology.monitors_down.is_empty()
+                !self.machines.topology.monitors_down.is_empty()
                     || impact.clients == ClientAccess::NoMonitor
                     || self.active(Category::Health).any(is_of_monitors),
             ),
             (
                 Concern::Clients,
                 impact.harm() >= HarmLevel::Waiting
-                    || self.consequences.has(Restriction::SlowRequests)
+                    || self.harm.consequences.has(Restriction::SlowRequests)
                     || self.active(Category::Health).any(is_waiting),
             ),
             (
                 Concern::FileSystem,
-                self.consequences.file_system().is_some(),
+                self.harm.consequences.file_system().is_some(),
             ),
             (
                 Concern::Copies,

@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
+use crate::crush::placement::Outlook;
 use crate::facts::Flag;
+use crate::monitor::assessment::impact::{DataRedundancy, Impact};
 use crate::monitor::assessment::statement::{Data, Repair};
 use crate::monitor::cluster::Cluster;
-use crate::monitor::effect::Outlook;
-use crate::monitor::memory::impact::{DataRedundancy, Impact};
-use crate::monitor::timing::OUT_OVERDUE;
 use crate::monitor::{Category, age};
+use crate::timing::OUT_OVERDUE;
 
 pub(super) fn statements(cluster: &Cluster) -> Vec<Data> {
-    let impact = cluster.impact.unwrap_or(Impact::UNKNOWN);
-    let found = &cluster.consequences;
+    let impact = cluster.harm.impact.unwrap_or(Impact::UNKNOWN);
+    let found = &cluster.harm.consequences;
     let counted = |number: u64, statement: fn(u64) -> Data| (number > 0).then(|| statement(number));
     let dangers = [
         counted(found.stranded_groups, Data::Stranded),
@@ -36,7 +36,7 @@ pub(super) fn statements(cluster: &Cluster) -> Vec<Data> {
 }
 
 fn of_copies(cluster: &Cluster, impact: Impact) -> Data {
-    let found = &cluster.consequences;
+    let found = &cluster.harm.consequences;
     let repair = match impact.data {
         DataRedundancy::Complete | DataRedundancy::Awaited | DataRedundancy::Restoring
             if found.may_be_stranded =>
@@ -66,13 +66,16 @@ fn of_copies(cluster: &Cluster, impact: Impact) -> Data {
 
 /// A known obstacle says more than groups that make no progress.
 fn stuck_repair(cluster: &Cluster, impact: Impact) -> Repair {
-    let placement = cluster.consequences.placement.clone();
+    let placement = cluster.harm.consequences.placement.clone();
     let obstacle = placement.filter(|it| it.outlook.is_certainly_stuck());
-    let flags: Vec<Flag> = cluster.maintenance.flags_blocking_recovery().collect();
+    let flags: Vec<Flag> = cluster.work.maintenance.flags_blocking_recovery().collect();
     let is_in_the_way = |flag: &Flag| *flag != Flag::Noout || impact.awaited_osds > 0;
     let is_unexplained = obstacle.is_none() && !flags.iter().any(is_in_the_way);
     match (
-        cluster.repair_standstill().filter(|_| is_unexplained),
+        cluster
+            .copies
+            .repair_standstill()
+            .filter(|_| is_unexplained),
         &cluster.clues.lack_of_room,
     ) {
         (Some(_), Some(lack)) => Repair::WillNotFit(lack.shortage.clone()),
@@ -83,7 +86,7 @@ fn stuck_repair(cluster: &Cluster, impact: Impact) -> Repair {
 
 /// Promises a repair only if nothing known is in its way, and until its time has passed.
 fn awaited_repair(cluster: &Cluster) -> Repair {
-    let found = &cluster.consequences;
+    let found = &cluster.harm.consequences;
     let awaited = cluster
         .active(Category::Osds)
         .filter(|(_, it)| it.detail.osd().is_some_and(|osd| !osd.out));

@@ -2,6 +2,7 @@
 //! the data there?
 
 use crate::facts::{CheckError, CheckErrorKind, Health};
+use crate::monitor::assessment::impact::{ClientAccess, DataRedundancy, Impact};
 use crate::monitor::codes::{self, PG_AVAILABILITY, Row, Source};
 use crate::monitor::diagnosis::pg_states::{
     self, BACKFILLING, INCOMPLETE, NO_ROOM, PAUSED, RECOVERING, STALE, STUCK, UNKNOWN,
@@ -9,7 +10,6 @@ use crate::monitor::diagnosis::pg_states::{
 };
 use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::harm::HarmLevel;
-use crate::monitor::memory::impact::{ClientAccess, DataRedundancy, Impact};
 
 impl Impact {
     /// Judges Ceph's health. `ignores` returns whether administrators ignore a health check, and

@@ -7,12 +7,14 @@ use crate::monitor::assessment::statement::Other;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::effect::{Effect, spare_monitors};
 use crate::monitor::harm::{HarmLevel, Urgency};
-use crate::monitor::problems::entity::{Entity, Name};
-use crate::monitor::problems::incident::TopicState;
-use crate::monitor::problems::problem::{Problem, ProblemDetail};
+use crate::monitor::problems::detail::ProblemDetail;
+use crate::monitor::problems::entity::Entity;
+use crate::monitor::problems::problem::Problem;
+use crate::monitor::problems::topic_state::TopicState;
 use crate::monitor::problems::usage::UsageLevel;
 use crate::monitor::situation::HostCondition;
 use crate::monitor::{Category, Topic};
+use crate::text::name::Name;
 
 /// Storage that will be full within this many days cannot wait for the next working day.
 const FULL_SOON_DAYS: f64 = 0.5;
@@ -36,7 +38,8 @@ pub(super) fn statements(cluster: &Cluster) -> Vec<Other> {
         });
     }
     let gone = cluster.situation().monitors_on_dead_machines().len();
-    let is_last_monitor = gone > 0 && spare_monitors(gone, cluster.topology.monitors.len()) == 0;
+    let is_last_monitor =
+        gone > 0 && spare_monitors(gone, cluster.machines.topology.monitors.len()) == 0;
     let is_said = (found.iter()).any(|it| {
         matches!(
             it,
@@ -116,7 +119,10 @@ fn of_problem(cluster: &Cluster, entity: &Entity, problem: &Problem) -> Option<O
             Urgency::Now
         }
         ProblemDetail::Storage(_) if is_full_soon(cluster, entity) => {
-            let class = cluster.storage_of(entity).and_then(|(class, _)| class);
+            let class = cluster
+                .space
+                .storage_of(entity)
+                .and_then(|(class, _)| class);
             return Some(Other::FullSoon(class.cloned()));
         }
         ProblemDetail::Storage(reading) if reading.level == UsageLevel::Critical => Urgency::Today,
@@ -134,8 +140,8 @@ fn of_problem(cluster: &Cluster, entity: &Entity, problem: &Problem) -> Option<O
 }
 
 fn is_full_soon(cluster: &Cluster, entity: &Entity) -> bool {
-    let storage = cluster.storage_of(entity);
-    let growth = storage.and_then(|storage| cluster.growth(storage, cluster.last_evaluated?));
+    let storage = cluster.space.storage_of(entity);
+    let growth = storage.and_then(|storage| cluster.space.growth(storage, cluster.last_evaluated?));
     let full_percent = cluster.diagnosis.full_percent();
     storage.zip(growth).is_some_and(|(storage, growth)| {
         let mut limits = cluster.limits_ahead(storage, growth).into_iter();

@@ -1,11 +1,11 @@
 //! Counts how large each harm is in this pass.
 
 use crate::facts::Health;
+use crate::monitor::assessment::consequences::Consequences;
+use crate::monitor::cluster::harm::counts::Sighting;
 use crate::monitor::codes::{self, leading_number, subjects};
 use crate::monitor::diagnosis::pg_states::{self, NO_USABLE_COPY, STUCK, UNREPORTED};
 use crate::monitor::harm::Measure;
-use crate::monitor::memory::consequences::Consequences;
-use crate::monitor::memory::counts::Sighting;
 
 /// Leaves out what Ceph cannot tell.
 pub(super) fn count(health: &Health, found: &Consequences) -> Vec<Sighting> {

@@ -10,16 +10,17 @@ use serde::{Deserialize, Serialize};
 
 use super::extent::OutageExtent;
 use crate::config::{CheckName, Recipient, Severity, Wake};
-use crate::monitor::memory::topology::Topology;
-use crate::monitor::problems::entity::{Entity, Name};
-use crate::monitor::problems::incident::TopicState;
+use crate::monitor::cluster::machines::topology::Topology;
+use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::problem::{Problem, ProblemState};
-use crate::monitor::timing::SAME_FAILURE_WINDOW;
+use crate::monitor::problems::topic_state::TopicState;
 use crate::monitor::{Category, Topic, age};
 use crate::notify::deadlines::SendReason;
 use crate::notify::told::{LastNotified, ProblemList, recipient_key};
 use crate::stored::is_default;
+use crate::text::name::Name;
 use crate::text::short_hash;
+use crate::timing::SAME_FAILURE_WINDOW;
 
 pub type ProblemRef<'a> = (&'a Entity, &'a Problem);
 

@@ -4,11 +4,12 @@ use std::collections::HashSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::monitor::memory::topology::Topology;
-use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::cluster::machines::topology::Topology;
+use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::problem::Problem;
 use crate::notify::deadlines::SendReason;
 use crate::stored::is_default;
+use crate::text::name::Name;
 
 /// If more machines than this have an OSD down, one more changes nothing for the reader.
 const FEW_MACHINES: usize = 5;

@@ -10,7 +10,6 @@ use crate::config::{Recipient, Shift, Turn, Wake};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::problems::incident::{Ack, Incident};
 use crate::monitor::standby::Primary;
-use crate::monitor::timing::PASS_JITTER;
 use crate::monitor::{Category, Topic};
 use crate::notify::compare::Comparison;
 use crate::notify::compare::diff::Subscription;
@@ -18,6 +17,7 @@ use crate::notify::deadlines::{News, SendReason, later};
 use crate::notify::queue::QueuedMail;
 use crate::notify::told::LastNotified;
 use crate::text::short_hash;
+use crate::timing::PASS_JITTER;
 
 /// Whether a topic needs somebody now, and whether it has them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -158,7 +158,11 @@ impl Escalation<'_> {
     pub(super) fn called_again(self, found: Comparison<'_>) -> Option<News> {
         let (called, since) = self.call.open_since().zip(self.open_in_shift_since())?;
         let is_handover = since > called && !self.is_off();
-        let has_ack_ended = found.cluster.ack_ended_at(found.topic, called).is_some();
+        let has_ack_ended = found
+            .cluster
+            .harm
+            .ack_ended_at(found.topic, called)
+            .is_some();
         ((is_handover || has_ack_ended) && found.told.mails.last() < Some(&since))
             .then(|| SendReason::CalledAgain.since(since))
     }

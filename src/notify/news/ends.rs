@@ -3,22 +3,22 @@
 use jiff::Timestamp;
 
 use crate::config::{Severity, Turn};
+use crate::monitor::assessment::impact::DataRedundancy;
 use crate::monitor::effect::Effect;
 use crate::monitor::harm::{HarmLevel, Urgency};
-use crate::monitor::memory::impact::DataRedundancy;
-use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::problem::Suppression;
-use crate::monitor::timing::{ALL_CLEAR_WAIT, LONG_REST, REST};
+use crate::monitor::problems::topic_state::TopicState;
 use crate::monitor::{Category, Topic};
 use crate::notify::case::Case;
 use crate::notify::compare::Comparison;
 use crate::notify::compare::diff::ProblemRef;
 use crate::notify::deadlines::{News, SendReason, later};
 use crate::notify::queue::MailKind;
+use crate::timing::{ALL_CLEAR_WAIT, LONG_REST, REST};
 
 impl<'a> Comparison<'a> {
     pub(super) fn relief(self, damps_flapping: bool) -> Option<News> {
-        let spells = &self.cluster.spells;
+        let spells = &self.cluster.harm.spells;
         let ended = spells.urgent_ended.unwrap_or(Timestamp::MIN);
         let clients_back = (spells.clients_back).filter(|_| self.has_silenced_harm_ended());
         let ended = clients_back.map_or(ended, |it| it.max(ended));
@@ -52,7 +52,7 @@ impl<'a> Comparison<'a> {
         };
         let fallen = self.diff.active().filter(has_fallen);
         let since = fallen.filter_map(|(_, it)| it.eased_from).max()?;
-        let calm = self.cluster.spells.urgent_ended;
+        let calm = self.cluster.harm.spells.urgent_ended;
         let since = calm.map_or(since, |it| since.max(later(it, LONG_REST)));
         let is_any_critical = (self.diff.active()).any(|(_, it)| it.severity == Severity::Critical);
         let assessment = self.cluster.assessment();
@@ -167,7 +167,7 @@ impl<'a> Comparison<'a> {
         let in_doubt_since = doubts.map(|it| it.since.unwrap_or(well)).max();
         if self.topic == Topic::Capacity || self.is_harm_silenced() {
             Some(self.now)
-        } else if self.cluster.harm_hold.harm >= HarmLevel::Waiting {
+        } else if self.cluster.harm.hold.harm >= HarmLevel::Waiting {
             None
         } else if self.lacks_copies() || self.is_repair_undecided() || in_doubt_since.is_some() {
             // After an hour, missing copies and a failed check are problems of their own.
@@ -201,7 +201,7 @@ impl<'a> Comparison<'a> {
 
     /// Returns news if `ended` has a reported problem, while others remain.
     pub(super) fn partial_end(self, ended: impl Iterator<Item = ProblemRef<'a>>) -> Option<News> {
-        let do_clients_suffer = self.cluster.harm_hold.harm >= HarmLevel::Waiting;
+        let do_clients_suffer = self.cluster.harm.hold.harm >= HarmLevel::Waiting;
         // A mail about harm may leave before the health check has lasted long enough to be listed.
         let reported = ended.filter(|(entity, it)| {
             let is_reported = self.told.said.listed.contains(entity)
@@ -245,7 +245,7 @@ impl Case<'_> {
             .filter(|_| !diff.eased.is_empty())
             .map(|it| it.deadline);
         let well = self.ended().filter_map(|(_, it)| it.recovered_at()).max();
-        let well = well.or(cluster.spells.urgent_ended).unwrap_or(now);
+        let well = well.or(cluster.harm.spells.urgent_ended).unwrap_or(now);
         let since = eased.or_else(|| self.comparison.settled(well))?;
         (self.has_ended() && self.wants_all_clear() && !self.comparison.is_alarm_attended())
             .then(|| SendReason::AllClear.since(since))

@@ -2,12 +2,12 @@
 
 use crate::monitor::Topic;
 use crate::monitor::assessment::Reason;
+use crate::monitor::cluster::harm::spells::HarmSpell;
 use crate::monitor::harm::HarmKind;
-use crate::monitor::memory::spells::HarmSpell;
-use crate::monitor::timing::FOLLOW_UP_HOLD;
 use crate::notify::compare::Comparison;
 use crate::notify::deadlines::{News, SendReason, later};
 use crate::notify::told::Alarm;
+use crate::timing::FOLLOW_UP_HOLD;
 
 impl<'a> Comparison<'a> {
     /// Returns each unacknowledged harm that the last mail lacks, or that has doubled or begun again since.
@@ -17,7 +17,7 @@ impl<'a> Comparison<'a> {
         harms
             .filter(move |(_, it)| it.topic == self.topic)
             .filter_map(move |(kind, reason)| {
-                let spell = self.cluster.spells.harm(kind);
+                let spell = self.cluster.harm.spells.harm(kind);
                 let Alarm {
                     objects, attended, ..
                 } = &self.told.said.alarm;
@@ -40,7 +40,7 @@ impl<'a> Comparison<'a> {
                         .min()?
                 } else if kind == HarmKind::NotRestored {
                     SendReason::NotRestored
-                        .since(self.cluster.lacks_copies_since.unwrap_or(self.now))
+                        .since(self.cluster.copies.lacks_copies_since.unwrap_or(self.now))
                 } else if let Some(relapse) =
                     spell.and_then(HarmSpell::relapse).filter(|_| is_awake)
                 {
@@ -57,7 +57,7 @@ impl<'a> Comparison<'a> {
     pub(super) fn broken_promise(self) -> Option<News> {
         let is_promised = self.topic == Topic::Outage
             && self.told.said.answers.promises_repair
-            && self.last_mail() >= self.cluster.spells.incomplete_since?;
+            && self.last_mail() >= self.cluster.harm.spells.incomplete_since?;
         let stuck = self.cluster.assessment().repair_stuck_since()?;
         is_promised.then(|| SendReason::BrokenPromise.since(stuck))
     }

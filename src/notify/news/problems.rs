@@ -6,13 +6,14 @@ use std::collections::HashMap;
 use jiff::Timestamp;
 
 use crate::config::Severity;
-use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::problem::Problem;
-use crate::monitor::timing::{DAY, FOLLOW_UP_WINDOW, REST, SAME_FAILURE_WINDOW};
 use crate::monitor::{Topic, age};
 use crate::notify::compare::Comparison;
 use crate::notify::compare::diff::ProblemRef;
 use crate::notify::deadlines::{News, SendReason, later};
+use crate::text::name::Name;
+use crate::timing::{DAY, FOLLOW_UP_WINDOW, REST, SAME_FAILURE_WINDOW};
 
 /// The latest failure on each machine that the recipient knows to be down as a whole.
 type DeadMachines<'a> = HashMap<&'a Name, Timestamp>;
@@ -122,7 +123,7 @@ impl<'a> Comparison<'a> {
 
     fn dead_machines(self) -> DeadMachines<'a> {
         // Without the OSDs that are new, these machines were down as a whole at the last mail.
-        let mut dead = self.cluster.topology.machines_without_osds_up();
+        let mut dead = self.cluster.machines.topology.machines_without_osds_up();
         let new_osds = self.diff.new.iter().filter(|(it, _)| it.osd().is_some());
         for machine in new_osds.filter_map(|(_, osd)| osd.machine.as_ref()) {
             dead.remove(machine);
@@ -154,7 +155,9 @@ impl<'a> Comparison<'a> {
     }
 
     pub(super) fn growth(self) -> Option<News> {
-        let send_reason = self.diff.growth(self.told, &self.cluster.topology)?;
+        let send_reason = self
+            .diff
+            .growth(self.told, &self.cluster.machines.topology)?;
         Some(send_reason.since(self.last_alert()))
     }
 }

@@ -1,11 +1,11 @@
 //! The news that nothing in the cluster causes: a queued mail, a takeover, a repeat or a reminder.
 
 use super::calls::on_schedule;
-use crate::monitor::timing::MAX_REMINDER_PAUSE;
 use crate::notify::case::Case;
 use crate::notify::compare::Comparison;
 use crate::notify::deadlines::{News, SendReason, later};
 use crate::notify::wait::WaitReason;
+use crate::timing::MAX_REMINDER_PAUSE;
 
 impl Case<'_> {
     /// Returns news if a mail that is already in the queue still has something to report.

@@ -5,15 +5,15 @@
 
 use crate::config::Wake;
 use crate::monitor::assessment::Reason;
+use crate::monitor::assessment::impact::DataRedundancy::{Complete, Restoring};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::{HarmKind, HarmLevel};
-use crate::monitor::memory::impact::DataRedundancy::{Complete, Restoring};
 use crate::monitor::problems::problem::Problem;
-use crate::monitor::timing::REST;
 use crate::monitor::{Topic, age};
 use crate::notify::compare::Comparison;
 use crate::notify::compare::diff::{ProblemRef, Subscription};
 use crate::notify::deadlines::{News, SendReason};
+use crate::timing::REST;
 
 fn is_unacknowledged(problem: &Problem) -> bool {
     problem.is_active() && problem.is_unattended() && !problem.is_acknowledged()
@@ -60,7 +60,7 @@ impl Comparison<'_> {
         let has_rest = || self.diff.active().next().is_some() && !self.diff.is_failure_over();
         let mut doubts = self.cluster.assessment().unattended().doubts();
         let do_clients_work =
-            doubts.next().is_none() && self.cluster.harm_hold.harm < HarmLevel::Waiting;
+            doubts.next().is_none() && self.cluster.harm.hold.harm < HarmLevel::Waiting;
         (is_over && has_rest() && do_clients_work).then(|| SendReason::FailureOver.since(self.now))
     }
 
@@ -88,7 +88,7 @@ impl Comparison<'_> {
         // Without monitors, no mail could list what was down.
         let was_blind = self.told.said.harms.contains(&HarmKind::NoMonitor);
         let is_left_over = |(entity, problem): ProblemRef<'_>| {
-            Some(problem.last_onset()) <= self.cluster.spells.urgent_ended
+            Some(problem.last_onset()) <= self.cluster.harm.spells.urgent_ended
                 && (was_blind || self.told.said.listed.contains(entity))
         };
         self.is_relief() && self.diff.active().all(is_left_over)
@@ -104,7 +104,7 @@ impl Comparison<'_> {
     /// Returns whether the last mail said that Ceph does not restore copies, and that is over.
     /// Beside a dead OSD, no problem ends then.
     pub(crate) fn is_repair_unstuck(self) -> bool {
-        let spell = self.cluster.spells.harm(HarmKind::NotRestored);
+        let spell = self.cluster.harm.spells.harm(HarmKind::NotRestored);
         // OSDs that have returned get their all-clear.
         let known = self.diff.unchanged.iter();
         let mut osds = known.filter(|(it, _)| it.osd().is_some()).peekable();

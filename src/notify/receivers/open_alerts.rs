@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use crate::monitor::Category;
-use crate::monitor::problems::entity::Name;
 use crate::stored::is_default;
+use crate::text::name::Name;
 
 /// The keys of the problems that were new in each open page, by its number. A page without any is
 /// about a harm, and ends when that does.

@@ -7,16 +7,16 @@ use std::time::Duration;
 use super::open_alerts::{Pages, page_keys};
 use crate::config::Severity;
 use crate::monitor::harm::HarmKind;
-use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::incident::Incident;
-use crate::monitor::timing::LONG_STANDING;
 use crate::monitor::{Category, Topic};
 use crate::notify::compare::Comparison;
 use crate::notify::compare::diff::ProblemRef;
 use crate::notify::deadlines::SendReason;
 use crate::notify::queue::{MailKind, QueuedMail};
 use crate::notify::told::{LastNotified, ProblemList, Report};
+use crate::text::name::Name;
 use crate::text::sanitize_name;
+use crate::timing::LONG_STANDING;
 
 /// Limits the size of the state. A page about more problems stays open until the all-clear.
 const MAX_PROBLEMS: usize = 200;
@@ -90,6 +90,7 @@ pub(super) fn ended(found: Comparison<'_>) -> BTreeSet<u32> {
     );
     let harms = found
         .cluster
+        .harm
         .spells
         .harms
         .iter()

@@ -1,4 +1,5 @@
-//! What the backstop remembers for one recipient and topic. [`untold`](crate::notify::backstop) has its rules.
+//! What the backstop remembers for one recipient and topic.
+//! Its [stage](crate::notify::backstop) has the rules.
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -6,9 +7,9 @@ use serde::{Deserialize, Serialize};
 use crate::monitor::age;
 use crate::monitor::assessment::Assessment;
 use crate::monitor::harm::{HarmKind, Harms, Objects};
-use crate::monitor::timing::{FLAP_WINDOW, LONG_REST};
 use crate::notify::deadlines::SendReason;
 use crate::stored::is_default;
+use crate::timing::{FLAP_WINDOW, LONG_REST};
 
 /// Compares what is blocked with a recipient's last mail, even if that was an update.
 #[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]

@@ -7,7 +7,7 @@ use crate::config::{Destination, Severity};
 use crate::monitor::Topic;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::{HarmKinds, HarmLevel};
-use crate::monitor::problems::incident::TopicState;
+use crate::monitor::problems::topic_state::TopicState;
 use crate::notify::compare::extent::OutageExtent;
 use crate::notify::compare::{Comparison, Knowledge};
 use crate::notify::deadlines::SendReason;
@@ -84,7 +84,7 @@ impl SentMail {
             harms,
             alarm: last_notified.alarm_after_mail(topic, cluster.assessment()),
             answers,
-            extent: OutageExtent::measure(diff.active(), &cluster.topology),
+            extent: OutageExtent::measure(diff.active(), &cluster.machines.topology),
             backstop: last_notified.backstop_after_mail(blocked, mail.send_reason, now),
             open_alerts,
         };
@@ -109,7 +109,7 @@ fn harms_told_after(cluster: &Cluster, log: &NotificationLog, mail: &QueuedMail)
     let unseen = earlier
         .flatten()
         .copied()
-        .filter(|it| !assessment.can_see(*it) && cluster.spells.has_harm(*it));
+        .filter(|it| !assessment.can_see(*it) && cluster.harm.spells.has_harm(*it));
     unseen.chain(assessment.implied_harms()).collect()
 }
 

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use super::{Alarm, LastNotified, Report, SentMail};
 use crate::config::Severity;
 use crate::monitor::problems::entity::Entity;
-use crate::monitor::problems::incident::TopicState;
 use crate::monitor::problems::problem::Problem;
+use crate::monitor::problems::topic_state::TopicState;
 use crate::notify::compare::diff::ProblemDiff;
 
 /// Returns whether a mail would now report something else than `sent`. The digest does not show

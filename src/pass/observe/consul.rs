@@ -51,7 +51,7 @@ pub(super) fn ask_consul(context: &Context, saved: Option<&Cluster>) -> PassInpu
         if let Some(Ok(_)) = &seen.observed.nodes {
             seen.observed.iscsi = ask_iscsi(&agent, saved, context);
         }
-        let saved = saved.map(|saved| &saved.failed_jobs);
+        let saved = saved.map(|saved| &saved.services.failed_jobs);
         seen.observed.jobs = ask_failed_jobs(&agent, saved, context);
     }
     seen.import = settings
@@ -94,7 +94,7 @@ pub(super) fn ask_iscsi(
             return Some(Err(invalid.into()));
         }
     };
-    let were_running = saved.is_some_and(|saved| !saved.iscsi.running.is_empty());
+    let were_running = saved.is_some_and(|saved| !saved.services.iscsi.running.is_empty());
     if were_running || (saved.is_some() && !found.disks.is_empty()) {
         found.uptimes = iscsi::parse_uptimes(&keys(iscsi::UPTIMES)?);
         let switches = agent

@@ -8,8 +8,9 @@ use super::consul::ask_nodes;
 use super::survey::add_consul;
 use super::{Mode, PassInput};
 use crate::clients::ceph::{Answers, Session, evidence, quotas};
+use crate::facts::FirstAnswers;
 use crate::facts::{Evidence, Quota};
-use crate::monitor::diagnosis::questions::{FirstAnswers, Inquiry};
+use crate::monitor::diagnosis::questions::Inquiry;
 use crate::monitor::evaluation::{Observations, answered};
 use crate::pass::calls::call_services;
 use crate::pass::errands::{self, Errand, Found};
@@ -112,7 +113,8 @@ impl SecondRound<'_> {
     fn add_calls(self, answers: &Answers, observed: &mut Observations) {
         let (context, before) = (self.context, &self.state.cluster);
         let budget = self.time_left();
-        if let Some((calls, errors)) = call_services(context, self.session, answers, before, budget)
+        if let Some((calls, errors)) =
+            call_services(context, self.session, answers, &before.services, budget)
         {
             for (_, error) in errors {
                 context.log.info(format_args!("{error:#}"));

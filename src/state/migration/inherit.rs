@@ -26,9 +26,9 @@ pub(in crate::state) fn fill_in(state: &mut State, document: &Value) {
         AdminAction::Silence(silence) => Some(silence),
         _ => None,
     });
-    let silences = state.cluster.silences.iter_mut().chain(recorded);
+    let silences = state.cluster.work.silences.iter_mut().chain(recorded);
     silences.filter(|it| it.key == 0).for_each(Silence::set_key);
-    if document["cluster"]["acknowledged"].is_null() {
+    if document["cluster"]["harm"]["acknowledged"].is_null() {
         acknowledge_harms(&mut state.cluster);
     }
     forget_gateways(
@@ -143,6 +143,7 @@ fn harms_before(cluster: &Cluster, topic: Topic, ack: &Ack) -> Harms {
     let harms = cluster.harms_caused_by(topic, |it| cluster.problem(it).is_some_and(is_named));
     let was_there = |kind| {
         cluster
+            .harm
             .spells
             .harm(kind)
             .is_none_or(|it| it.since <= ack.at)
@@ -163,7 +164,7 @@ fn forget_gateways(cluster: &mut Cluster, problems: &Value) {
             && cluster
                 .problem(&entity)
                 .is_some_and(Problem::is_acknowledged_by_name)
-            && let Some(service) = cluster.gateways.get_mut(&kind)
+            && let Some(service) = cluster.services.gateways.get_mut(&kind)
         {
             for gateway in service.missing().cloned().collect::<Vec<_>>() {
                 service.forget(&gateway, jiff::Timestamp::MAX);

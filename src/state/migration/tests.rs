@@ -97,7 +97,7 @@ fn both_releases_migrate_to_the_same_state() {
             (mail.category, mail.kind, mail.attempts),
             (Category::Osds, MailKind::Updated, 3)
         );
-        let silence = &state.cluster.silences[0];
+        let silence = &state.cluster.work.silences[0];
         assert_eq!(silence.why.as_deref(), Some("more memory"));
         assert_eq!(state.name.as_deref(), Some("lab"));
     }

@@ -11,10 +11,10 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 
 pub(super) use self::mails::{is_webhook, keys_by_severity};
-use super::json::{Object, members, objects_at, put, take, text, time, values_at, walk};
+use super::json::{Object, group, members, objects_at, put, take, text, time, values_at, walk};
 use crate::monitor::age;
-use crate::monitor::timing::STANDSTILL;
 use crate::text::short_hash;
+use crate::timing::STANDSTILL;
 
 /// The path of an object, and the old and new names of its fields.
 #[rustfmt::skip]
@@ -22,8 +22,10 @@ const RENAMED_FIELDS: &[(&str, &[(&str, &str)])] = &[
     ("changes/*", &[("deed", "action")]),
     ("clock_gap/incidents/*/events/*/what/mail", &[("fate", "outcome")]),
     ("cluster", &[
-        ("explains", "explanatory_checks"), ("felt", "harm_hold"), ("last_known_harm", "last_seen_harm"),
-        ("looked", "last_evaluated"), ("shrunk", "shrinkage"), ("were_fine", "clients_were_fine"),
+        ("explains", "explanatory"), ("felt", "hold"), ("harm_counts", "counts"),
+        ("last_known_harm", "last_seen"), ("looked", "last_evaluated"), ("shrunk", "shrinkage"),
+        ("unmailed_warnings", "unmailed"), ("warnings_announced", "announced"),
+        ("were_fine", "clients_were_fine"),
     ]),
     ("contacts/*", &[("fault", "failure")]),
     ("contacts/*/failure/cause", &[("words", "message")]),
@@ -54,6 +56,18 @@ const RENAMED_VARIANTS: &[(&str, &[(&str, &str)])] = &[
     ]),
 ];
 
+/// The parts of the cluster, and their fields.
+#[rustfmt::skip]
+const PARTS: &[(&str, &str)] = &[
+    ("space", "storage class classes size shrinkage samples rises fullest_pools missing_pools unplaced"),
+    ("machines", "topology leaderless osd_reports outdated_slow_osds smart worn_disks"),
+    ("services", "gateways nfs s3_ingresses iscsi failed_jobs"),
+    ("warnings", "unmailed announced explanatory quoted_since crashes"),
+    ("copies", "lacks_copies_since repair recovery"),
+    ("harm", "impact consequences clients_were_fine last_seen hold counts spells acknowledged ack_limits"),
+    ("work", "maintenance noout_since flagged_since maintenance_mode silences holders"),
+];
+
 pub(super) fn upgrade(mut document: Value) -> serde_json::Result<Value> {
     for (path, names) in RENAMED_FIELDS {
         objects_at(&mut document, path).for_each(|it| rename_fields(it, names));
@@ -69,7 +83,7 @@ pub(super) fn upgrade(mut document: Value) -> serde_json::Result<Value> {
         *topics = problems::join_categories(topics.take())?;
     }
     mails::upgrade(&mut document)?;
-    for warnings in values_at(&mut document, "cluster/warnings_announced") {
+    for warnings in values_at(&mut document, "cluster/announced") {
         *warnings = group_announcements(warnings);
     }
     for path in [
@@ -103,7 +117,12 @@ pub(super) fn upgrade(mut document: Value) -> serde_json::Result<Value> {
         }
     }
     name_harms_of_nfs(&mut document);
-    objects_at(&mut document, "cluster").for_each(keep_standstill);
+    for cluster in objects_at(&mut document, "cluster") {
+        keep_standstill(cluster);
+        for (part, fields) in PARTS {
+            group(cluster, part, fields);
+        }
+    }
     Ok(document)
 }
 

@@ -13,9 +13,9 @@ use crate::clients::certificates::{TlsFault, classify_tls_error};
 use crate::clients::resolver::STAND_IN_ADVICE;
 use crate::config::{Login, Relay, Security, TrustPolicy};
 use crate::error::ClientError;
-use crate::monitor::timing::LOGIN_PAUSE;
 use crate::notify::outcome::DeliveryOutcome;
 use crate::text::truncate;
+use crate::timing::LOGIN_PAUSE;
 
 const MAX_MESSAGE_CHARS: usize = 400;
 

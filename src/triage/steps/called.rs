@@ -7,9 +7,11 @@ use std::net::SocketAddr;
 use super::list::{Context, StepList};
 use crate::facts::{Gateway, ServiceProtocol, ServiceSpec};
 use crate::monitor::cluster::Cluster;
-use crate::monitor::memory::called::{CallStatus, CalledService, CalledServices, MissingPart};
-use crate::monitor::problems::entity::Name;
+use crate::monitor::cluster::services::called::{
+    CallStatus, CalledService, CalledServices, MissingPart,
+};
 use crate::text::is_same_machine;
+use crate::text::name::Name;
 use crate::triage::action::{Action, Step};
 use crate::triage::services::{MissingGateways, may_start_daemons_on};
 use crate::triage::shell::{self, Command, Word};
@@ -33,7 +35,11 @@ impl<'a> Faults<'a> {
     fn find(cluster: &'a Cluster, protocol: ServiceProtocol) -> Self {
         let startable = MissingGateways::of(cluster, protocol.gateway_kind()).startable;
         let is_blocked = |since| cluster.assessment().is_storage_blocked_at(protocol, since);
-        let mut services: Vec<_> = cluster.called(protocol).leading_problems().collect();
+        let mut services: Vec<_> = cluster
+            .services
+            .called(protocol)
+            .leading_problems()
+            .collect();
         // No restart helps a server that waits for its storage.
         services.retain(|(_, it)| !it.last_failure().is_some_and(is_blocked));
         services.sort_by_key(|(_, it)| Reverse(it.last_failure()));
@@ -89,7 +95,10 @@ impl<'a> Faults<'a> {
 
 pub(super) fn add_steps(context: Context<'_>, protocol: ServiceProtocol, steps: &mut StepList) {
     let cluster = context.cluster;
-    let (services, faults) = (cluster.called(protocol), Faults::find(cluster, protocol));
+    let (services, faults) = (
+        cluster.services.called(protocol),
+        Faults::find(cluster, protocol),
+    );
     steps.extend(check(&faults.returned_hosts, Action::CheckReturnedNfsHosts));
     restart_servers(services, &faults.servers, steps);
     let specs = |names: &[&Name]| -> Vec<&ServiceSpec> {
@@ -176,7 +185,7 @@ fn restart<'a>(
 
 /// The mail that powers a host on may leave before NFS has an alert, and the next an hour later.
 pub(super) fn check_hosts_after_boot(cluster: &Cluster, steps: &StepList) -> Option<Step> {
-    let off = hosts_off(cluster, &cluster.nfs);
+    let off = hosts_off(cluster, &cluster.services.nfs);
     let is_booted = steps
         .nodes_to_start()
         .flatten()
@@ -191,7 +200,7 @@ fn hosts_off(cluster: &Cluster, services: &CalledServices) -> BTreeSet<Name> {
         let host = Name::from(daemon.gateway.host.as_ref()?);
         let is_off = (daemon.is_unreachable && daemon.is_host_offline)
             || cluster.situation().machine(&host).seems_switched_off();
-        (is_off && may_start_daemons_on(cluster, &host.0)).then_some(host)
+        (is_off && may_start_daemons_on(&cluster.work, &host.0)).then_some(host)
     });
     hosts.collect()
 }

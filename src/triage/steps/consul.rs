@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use super::list::Context;
-use crate::monitor::problems::entity::Name;
+use crate::monitor::problems::detail::ProblemDetail;
 use crate::monitor::problems::iscsi_fault::IscsiFault;
-use crate::monitor::problems::problem::ProblemDetail;
+use crate::text::name::Name;
 use crate::triage::action::{Action, ConsulCase, Step};
 use crate::triage::groups::CauseGroup;
 use crate::triage::shell::Command;
@@ -45,7 +45,7 @@ pub(super) fn start_servers(context: Context<'_>) -> Vec<Step> {
         .cloned()
         .partition(|it| cluster.situation().machine(it).seems_switched_off());
     let of_running = ConsulCase::Servers {
-        has_iscsi_disks: !cluster.iscsi.running.is_empty(),
+        has_iscsi_disks: !cluster.services.iscsi.running.is_empty(),
     };
     let of_off = ConsulCase::ServersOff {
         // Work on a machine need not be interrupted if the other servers are a majority.

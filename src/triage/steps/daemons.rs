@@ -3,19 +3,18 @@
 use std::collections::BTreeSet;
 
 use super::list::{Context, StepList};
-use crate::facts::GatewayKind;
-use crate::facts::{Closure, Gateway};
+use crate::facts::{Closure, Gateway, GatewayKind};
 use crate::monitor::cluster::Cluster;
+use crate::monitor::cluster::services::Services;
+use crate::monitor::cluster::services::gateways::names::names_to_forget;
 use crate::monitor::codes::{CodeStep, details};
-use crate::monitor::memory::gateways::names::names_to_forget;
-use crate::monitor::problems::entity::Name;
 use crate::monitor::problems::finding::Finding;
+use crate::text::name::Name;
 use crate::triage::action::{Action, Step};
-use crate::triage::services::closed_file_systems;
-use crate::triage::services::may_start_daemons_on;
-use crate::triage::services::{MissingGateways, StartHosts, file_systems_of};
-use crate::triage::shell::Command;
-use crate::triage::shell::Instance;
+use crate::triage::services::{
+    MissingGateways, StartHosts, closed_file_systems, file_systems_of, may_start_daemons_on,
+};
+use crate::triage::shell::{Command, Instance};
 
 /// Monitors on machines that run are preferred. A machine that is down has a step of its own, unless
 /// it is silenced or acknowledged.
@@ -45,8 +44,8 @@ pub(super) fn keep_monitors_up(cluster: &Cluster) -> Action {
 }
 
 pub(super) fn start_manager(context: Context<'_>) -> Step {
-    let topology = &context.cluster.topology;
-    let is_usable = |host: &Name| may_start_daemons_on(context.cluster, &host.0);
+    let topology = &context.cluster.machines.topology;
+    let is_usable = |host: &Name| may_start_daemons_on(&context.cluster.work, &host.0);
     let known = || {
         topology
             .daemons_of("mgr")
@@ -131,6 +130,7 @@ pub(super) fn restart_metadata_server(context: Context<'_>, finding: &Finding) -
         .find_map(|it| details::metadata_server(it));
     let known = context
         .cluster
+        .machines
         .topology
         .daemons_of("mds")
         .find(|(id, _)| Some(*id) == name);
@@ -150,7 +150,9 @@ pub(super) fn add_steps_for_gateways(
     } = MissingGateways::of(context.cluster, kind);
     // A gateway on a host that is off is missing for a known reason.
     let is_unexplained = hosts_off.is_empty() && !startable.is_empty();
-    steps.defer(is_unexplained.then(|| forget_gateways(context.cluster, kind, &startable)));
+    steps.defer(
+        is_unexplained.then(|| forget_gateways(&context.cluster.services, kind, &startable)),
+    );
     let instances: Option<Vec<_>> = startable.iter().map(|it| s3_instance(it)).collect();
     let action = if startable.is_empty() && !hosts_off.is_empty() {
         Action::StartGatewaysAfterBoot(Vec::from_iter(hosts_off))
@@ -166,12 +168,12 @@ pub(super) fn add_steps_for_gateways(
 }
 
 /// Each gateway has its own command, so that a dead one is not forgotten along with a removed one.
-fn forget_gateways(cluster: &Cluster, kind: GatewayKind, missing: &[&Gateway]) -> Step {
+fn forget_gateways(services: &Services, kind: GatewayKind, missing: &[&Gateway]) -> Step {
     /// More gateways than this share their commands.
     const MAX_COMMANDS: usize = 5;
     let missing: BTreeSet<&Gateway> = missing.iter().copied().collect();
     let is_wanted = |of_kind, gateway: &Gateway| of_kind == kind && missing.contains(gateway);
-    let names = Vec::from_iter(names_to_forget(&cluster.gateways, is_wanted));
+    let names = Vec::from_iter(names_to_forget(&services.gateways, is_wanted));
     let chunks = names.chunks(names.len().div_ceil(MAX_COMMANDS).max(1));
     Action::ForgetGateways.running(chunks.map(|it| Command::Forget(it.to_vec())))
 }
@@ -195,6 +197,7 @@ fn s3_instance(gateway: &Gateway) -> Option<Instance<'_>> {
 fn metadata_servers<'a>(cluster: &'a Cluster, finding: &Finding) -> Vec<Instance<'a>> {
     let hosts = StartHosts::of_metadata_servers(cluster).names;
     let servers = cluster
+        .machines
         .topology
         .daemons_of("mds")
         .filter(|(_, it)| hosts.contains(&it.host));
@@ -221,5 +224,5 @@ pub(super) fn open_file_systems(
         };
         steps.push(Action::OpenFileSystem(name.clone()).quoting(command(name.into())));
     }
-    !closed.is_empty() && closed.len() >= file_systems_of(cluster, finding).len()
+    !closed.is_empty() && closed.len() >= file_systems_of(&cluster.diagnosis, finding).len()
 }

@@ -4,23 +4,23 @@
 use super::list::{Context, StepList};
 use super::{daemons, repair, suspects};
 use crate::config::CheckName;
-use crate::facts::StartFailure;
-use crate::facts::{Flag, OsdId};
-use crate::monitor::Category;
+use crate::facts::{Flag, OsdId, StartFailure};
 use crate::monitor::cluster::Cluster;
+use crate::monitor::cluster::work::Work;
 use crate::monitor::codes::details::Names;
-use crate::monitor::codes::{self, CodeStep, leading_number, subjects};
-use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::codes::{CodeStep, leading_number, subjects};
+use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::finding::Finding;
+use crate::monitor::{Category, codes};
+use crate::text::name::Name;
 use crate::triage::action::{Action, Consent, FaultyDisks, Step};
 use crate::triage::groups::CauseGroup;
-use crate::triage::services::hosts_to_power_on;
-use crate::triage::services::may_start_daemons_on;
-use crate::triage::shell::{self, Command, PoolSetting, Word};
-use crate::triage::suspects::of_symptoms;
+use crate::triage::services::{hosts_to_power_on, may_start_daemons_on};
+use crate::triage::shell;
+use crate::triage::shell::{Command, PoolSetting, Word};
 use crate::triage::suspects::{
-    Suspect, are_all_osds_up, of_damage, of_slow_requests, of_stranded_data, osds_with_read_errors,
-    pool_below_min_size,
+    Suspect, are_all_osds_up, of_damage, of_slow_requests, of_stranded_data, of_symptoms,
+    osds_with_read_errors, pool_below_min_size,
 };
 
 pub(super) fn add_steps(
@@ -54,7 +54,7 @@ pub(super) fn add_steps(
         return;
     }
     let mut failed = finding.failed_daemons();
-    failed.retain(|it| may_start_daemons_on(context.cluster, it.host));
+    failed.retain(|it| may_start_daemons_on(&context.cluster.work, it.host));
     match (fault.entity, prescribed) {
         _ if !failed.is_empty() => {
             let starts = shell::start_failed_daemons(&failed);
@@ -81,6 +81,7 @@ pub(super) fn add_steps(
             steps.extend(
                 context
                     .cluster
+                    .space
                     .unplaced
                     .with_code(&code.0)
                     .first()
@@ -171,7 +172,7 @@ fn add_refined(context: Context<'_>, step: CodeStep, finding: &Finding, steps: &
         )),
         CodeStep::Unpause => {
             steps.extend(plain());
-            steps.extend(unset_other_flags(cluster));
+            steps.extend(unset_other_flags(&cluster.work));
         }
         // Ceph's "all OSDs are running" counts only those that are up.
         CodeStep::RequireOsdRelease
@@ -209,6 +210,7 @@ fn as_prescribed(context: Context<'_>, step: CodeStep, finding: &Finding) -> Vec
     );
     let servers: Vec<&str> = context
         .cluster
+        .machines
         .topology
         .daemons_of("mds")
         .map(|(id, _)| id)
@@ -238,7 +240,7 @@ fn as_prescribed(context: Context<'_>, step: CodeStep, finding: &Finding) -> Vec
 }
 
 fn add_steps_for_damage(context: Context<'_>, finding: &Finding, steps: &mut StepList) {
-    let suspect = of_damage(context.cluster, finding);
+    let suspect = of_damage(&context.cluster.clues, finding);
     steps.extend(suspect.iter().map(|it| suspects::step(context, it)));
     if let Some(Suspect::UnreadableCopies(errors)) = &suspect {
         let osds: Vec<OsdId> = osds_with_read_errors(errors)
@@ -264,7 +266,7 @@ fn add_steps_for_damage(context: Context<'_>, finding: &Finding, steps: &mut Ste
 /// Adds the steps for placement groups that are blocked although all OSDs are up.
 fn add_steps_for_blocked_groups(context: Context<'_>, finding: &Finding, steps: &mut StepList) {
     let cluster = context.cluster;
-    if let Some(suspect) = of_stranded_data(cluster) {
+    if let Some(suspect) = of_stranded_data(&cluster.clues) {
         steps.push(suspects::step(context, &suspect));
     } else if cluster.assessment().consequences.is_data_stranded() {
         steps.extend(as_prescribed(context, CodeStep::QueryGroups, finding));
@@ -286,8 +288,8 @@ fn add_steps_for_blocked_groups(context: Context<'_>, finding: &Finding, steps: 
 }
 
 /// Ceph's manual sets further flags with a pause. With `nodown`, clients wait for a dead OSD.
-fn unset_other_flags(cluster: &Cluster) -> Option<Step> {
-    let others = cluster
+fn unset_other_flags(work: &Work) -> Option<Step> {
+    let others = work
         .maintenance
         .flags
         .iter()

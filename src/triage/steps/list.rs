@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::monitor::cluster::Cluster;
-use crate::monitor::problems::entity::Name;
+use crate::text::name::Name;
 use crate::triage::action::Step;
 use crate::triage::outline::Outline;
 use crate::triage::shell::{Line, Needs, Platform};

@@ -9,9 +9,9 @@ use super::osds::{self, RecurringCrash, Start};
 use super::suspects;
 use crate::facts::{DownOsd, Stop};
 use crate::monitor::harm::Urgency;
-use crate::monitor::problems::entity::Name;
 use crate::monitor::situation::{HostCondition, OsdHost};
 use crate::notify::compare::diff::ProblemRef;
+use crate::text::name::Name;
 use crate::triage::action::{Action, Consent, ConsulCase, ExitCase, Step};
 use crate::triage::agenda::{Item, Purpose};
 use crate::triage::groups::{CauseGroup, osd_ids};
@@ -67,7 +67,7 @@ pub(super) fn add_steps_for_nodes(context: Context<'_>, item: &Item<'_>, steps: 
     ));
     steps.extend(power_on(Consent::CallNow));
     steps.extend(power_on(Consent::AskFirst));
-    steps.extend(osds::unset_noup(cluster, &fault.osds));
+    steps.extend(osds::unset_noup(&cluster.work, &fault.osds));
     steps.extend(osds::check_disks(cluster, &fault.osds));
 }
 
@@ -94,14 +94,14 @@ pub(super) fn add_steps_for_osds<'a>(
         .iter()
         .partition(|(_, it)| it.detail.osd().is_some_and(DownOsd::is_destroyed));
     steps.extend(osds::correct_map(context, &down));
-    if let Some(suspect) = of_osds(cluster, &down) {
+    if let Some(suspect) = of_osds(&cluster.clues, &down) {
         steps.push(suspects::step(context, &Suspect::Common(suspect)));
         if can_do_without(cluster, &suspect.host) {
-            steps.push(osds::keep_stopped(cluster, &suspect.host));
-            down.retain(|it| of_osds(cluster, &[*it]).is_none());
+            steps.push(osds::keep_stopped(&cluster.machines, &suspect.host));
+            down.retain(|it| of_osds(&cluster.clues, &[*it]).is_none());
         }
     }
-    steps.extend(osds::unset_noup(cluster, &down));
+    steps.extend(osds::unset_noup(&cluster.work, &down));
     let check_disks = osds::check_disks(cluster, &down);
     down.retain(|(_, it)| !it.cause.blames_disk());
 

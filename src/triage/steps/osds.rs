@@ -10,14 +10,17 @@ use super::list::Context;
 use crate::facts::{DiskRole, Flag, OsdId, Stop};
 use crate::monitor::assessment::statement::Data;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::problems::entity::Name;
+use crate::monitor::cluster::machines::Machines;
+use crate::monitor::cluster::work::Work;
 use crate::monitor::problems::osd_cause::common_crash_error;
 use crate::monitor::situation::{HostCondition, OsdHost};
 use crate::notify::compare::diff::ProblemRef;
+use crate::text::name::Name;
 use crate::triage::action::{Action, FaultyDisks, StartCase, Step};
 use crate::triage::disks::{by_own_disk, shared_disks};
 use crate::triage::groups::osd_ids;
-use crate::triage::shell::{self, Command};
+use crate::triage::shell;
+use crate::triage::shell::Command;
 
 /// Up to this many machines get a step each. More share one.
 const MAX_OWN_STEPS: usize = 2;
@@ -35,8 +38,8 @@ pub(super) fn are_awaited(cluster: &Cluster, osds: &[ProblemRef<'_>]) -> bool {
         && (awaited.is_empty() || osd_ids(osds).iter().any(|it| awaited.contains(it)))
 }
 
-pub(super) fn unset_noup(cluster: &Cluster, down: &[ProblemRef<'_>]) -> Option<Step> {
-    (!down.is_empty() && cluster.maintenance.flags.contains(&Flag::Noup))
+pub(super) fn unset_noup(work: &Work, down: &[ProblemRef<'_>]) -> Option<Step> {
+    (!down.is_empty() && work.maintenance.flags.contains(&Flag::Noup))
         .then(|| Action::UnsetNoup.quoting(Command::unset(Flag::Noup)))
 }
 
@@ -207,7 +210,13 @@ fn start_without_commands(context: Context<'_>, mut osds: Vec<ProblemRef<'_>>) -
         .iter()
         .all(|(_, it)| matches!(it.cause.effective_stop(), None | Some(Stop::Ended)));
     let lines = context.platform.start_all_osds();
-    let except = context.cluster.maintenance_mode.hosts().cloned().collect();
+    let except = context
+        .cluster
+        .work
+        .maintenance_mode
+        .hosts()
+        .cloned()
+        .collect();
     if have_ended && !lines.is_empty() {
         Action::StartAllOsds { except }
             .quoting(Command::OsdsDown)
@@ -225,10 +234,10 @@ pub(super) fn correct_map(context: Context<'_>, osds: &[ProblemRef<'_>]) -> Vec<
     if ids.is_empty() {
         return Vec::new();
     }
-    let has_nodown = cluster.maintenance.flags.contains(&Flag::Nodown);
+    let has_nodown = cluster.work.maintenance.flags.contains(&Flag::Nodown);
     let lines = shell::mark_down(&ids);
     // Marking the OSDs of a working cluster down, or restarting them, would cause the outage.
-    let rule_out_manager = (!cluster.osd_reports.does_any_counter_move()).then(|| {
+    let rule_out_manager = (!cluster.machines.osd_reports.does_any_counter_move()).then(|| {
         let is_missing = cluster.situation().has_no_manager();
         let restart = context.platform.restart_manager().filter(|_| !is_missing);
         Action::RuleOutManager { is_missing }.running(restart)
@@ -241,8 +250,8 @@ pub(super) fn correct_map(context: Context<'_>, osds: &[ProblemRef<'_>]) -> Vec<
 }
 
 /// OSDs behind a bad link hold up clients each time they come up.
-pub(super) fn keep_stopped(cluster: &Cluster, host: &Name) -> Action {
-    if cluster
+pub(super) fn keep_stopped(machines: &Machines, host: &Name) -> Action {
+    if machines
         .topology
         .hosts
         .get(host)

@@ -2,11 +2,11 @@
 
 use super::list::StepList;
 use super::space::{MAX_BALANCED_PERCENT, correct_low_ratio};
+use crate::crush::placement::Outlook;
 use crate::facts::Flag;
+use crate::monitor::assessment::impact::DataRedundancy;
 use crate::monitor::assessment::statement::{Data, Repair};
 use crate::monitor::cluster::Cluster;
-use crate::monitor::effect::Outlook;
-use crate::monitor::memory::impact::DataRedundancy;
 use crate::triage::action::{Action, Step};
 use crate::triage::groups::osd_ids;
 use crate::triage::shell::{self, Command};
@@ -35,14 +35,14 @@ pub(super) fn add_steps(cluster: &Cluster, steps: &mut StepList) {
             .placement
             .as_ref()
             .and_then(|it| it.flagged.as_ref())
-            .filter(|it| !cluster.maintenance_mode.covers(&it.0));
+            .filter(|it| !cluster.work.maintenance_mode.covers(&it.0));
         steps.extend(flagged.map(|name| {
             Action::UnsetNooutOf(name.clone()).quoting(Command::UnsetNooutOf(name.into()))
         }));
     }
     if let Some(Repair::WillNotFit(shortage)) = recovery(cluster) {
         // New OSDs would not mend a limit that somebody has mistyped.
-        let correction = correct_low_ratio(cluster)
+        let correction = correct_low_ratio(&cluster.diagnosis)
             .filter(|_| f64::from(shortage.percent) < MAX_BALANCED_PERCENT);
         steps.push(
             correction.unwrap_or_else(|| Action::AddRoomForRecovery(shortage.clone()).into()),
@@ -76,6 +76,7 @@ fn flags_in_the_way(cluster: &Cluster) -> impl Iterator<Item = Flag> {
         Some(Outlook::NoPlace | Outlook::SingleCopy)
     );
     cluster
+        .work
         .maintenance
         .flags_blocking_recovery()
         .filter(move |it| *it != Flag::Noout || !has_no_place)
@@ -106,7 +107,7 @@ fn mark_out(cluster: &Cluster) -> Option<Step> {
         let machine = problem.machine.as_ref();
         problem.is_announced()
             && problem.detail.osd().is_some_and(|osd| !osd.out)
-            && machine.is_none_or(|it| !cluster.maintenance_mode.covers(&it.0))
+            && machine.is_none_or(|it| !cluster.work.maintenance_mode.covers(&it.0))
     });
     let ids = osd_ids(&osds);
     let lines = shell::mark_out(&ids);

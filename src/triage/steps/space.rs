@@ -7,12 +7,14 @@ use crate::monitor::Category;
 use crate::monitor::assessment::statement::Data;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::codes::{CodeStep, leading_number};
+use crate::monitor::diagnosis::Diagnosis;
+use crate::monitor::problems::detail::ProblemDetail;
 use crate::monitor::problems::entity::Entity;
-use crate::monitor::problems::problem::ProblemDetail;
 use crate::monitor::problems::usage::OsdUsage;
 use crate::triage::action::{Action, Step};
 use crate::triage::groups::CauseGroup;
-use crate::triage::shell::{self, Command, QuotaKind};
+use crate::triage::shell;
+use crate::triage::shell::{Command, QuotaKind};
 
 /// An OSD that is this full refuses writes whatever the ratio is (`osd_failsafe_full_ratio`).
 const FAILSAFE_PERCENT: f64 = 97.0;
@@ -43,7 +45,7 @@ pub(super) fn add_steps(cluster: &Cluster, fault: &CauseGroup<'_>, steps: &mut S
         cluster
             .active(Category::Capacity)
             .filter(|(_, it)| !(it.is_acknowledged() && it.is_background()))
-            .filter_map(|(it, _)| stop_writer(cluster, it)),
+            .filter_map(|(it, _)| stop_writer(&cluster.diagnosis, it)),
     );
     if details().any(is_of_quota) {
         steps.push(raise_quota(fault));
@@ -53,7 +55,7 @@ pub(super) fn add_steps(cluster: &Cluster, fault: &CauseGroup<'_>, steps: &mut S
     }
     let is_storage_full = details().any(|it| matches!(it, ProblemDetail::Storage(_)));
     // Deleting data would not mend a limit that somebody has mistyped.
-    if let Some(step) = correct_low_ratio(cluster).filter(|_| !is_storage_full) {
+    if let Some(step) = correct_low_ratio(&cluster.diagnosis).filter(|_| !is_storage_full) {
         return steps.push(step);
     }
     let make_room = if !is_uneven(cluster, fault) || do_most_osds_lack_room(cluster, fault) {
@@ -99,21 +101,24 @@ fn is_uneven(cluster: &Cluster, fault: &CauseGroup<'_>) -> bool {
     let own = fault
         .entities
         .iter()
-        .find_map(|(entity, _)| cluster.storage_of(entity));
+        .find_map(|(entity, _)| cluster.space.storage_of(entity));
     let fullest = cluster.fullest_osd(own.filter(|_| !has_full_osd).and_then(|(class, _)| class));
-    cluster.storages().into_iter().any(|(class, average)| {
-        let is_above = |osd: &OsdUsage| {
-            (class.is_none() || class == osd.class.as_ref()) && osd.is_far_above(average)
-        };
-        average.percent <= MAX_BALANCED_PERCENT && fullest.map_or(has_full_osd, is_above)
-    })
+    cluster
+        .space
+        .storages()
+        .into_iter()
+        .any(|(class, average)| {
+            let is_above = |osd: &OsdUsage| {
+                (class.is_none() || class == osd.class.as_ref()) && osd.is_far_above(average)
+            };
+            average.percent <= MAX_BALANCED_PERCENT && fullest.map_or(has_full_osd, is_above)
+        })
 }
 
 /// Returns `None` unless the entity is a pool that grows fast.
-pub(super) fn stop_writer(cluster: &Cluster, entity: &Entity) -> Option<Step> {
+pub(super) fn stop_writer(diagnosis: &Diagnosis, entity: &Entity) -> Option<Step> {
     let pool = entity.filling_pool()?;
-    let growing = cluster
-        .diagnosis
+    let growing = diagnosis
         .growing_pools
         .get(pool)
         .cloned()
@@ -125,11 +130,11 @@ pub(super) fn stop_writer(cluster: &Cluster, entity: &Entity) -> Option<Step> {
 }
 
 /// Restores Ceph's default for each ratio that is implausibly low.
-pub(super) fn correct_low_ratio(cluster: &Cluster) -> Option<Step> {
+pub(super) fn correct_low_ratio(diagnosis: &Diagnosis) -> Option<Step> {
     let ratios = [
-        (cluster.diagnosis.full_percent, Command::SetFullRatio(0.95)),
+        (diagnosis.full_percent, Command::SetFullRatio(0.95)),
         (
-            cluster.diagnosis.backfill_full_percent,
+            diagnosis.backfill_full_percent,
             Command::SetBackfillFullRatio(0.9),
         ),
     ];
@@ -167,6 +172,7 @@ fn do_most_osds_lack_room(cluster: &Cluster, fault: &CauseGroup<'_>) -> bool {
         .get(&CheckName::Osds)
         .map_or(0, |it| it.total as u64);
     let emptiest = cluster
+        .space
         .storages()
         .iter()
         .map(|(_, it)| it.percent)

@@ -58,7 +58,7 @@ fn flat_or_short_history_gives_no_forecast() {
 #[test]
 fn pass_adds_no_sample_soon_after_the_last() {
     let cluster = Cluster::for_story();
-    let looks = || cluster.state()["cluster"]["samples"].clone();
+    let looks = || cluster.state()["cluster"]["space"]["samples"].clone();
     cluster.check().exits(0);
     let first = looks();
     assert_eq!(first.as_array().unwrap().len(), 1);

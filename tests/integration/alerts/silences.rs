@@ -86,7 +86,7 @@ fn silenced_problem_is_reported_when_the_silence_ends() {
         let (subject, text) = mail(&cluster);
         assert_eq!(subject, DOWN, "{ends}");
         assert!(!text.contains("Silenced"), "{text}");
-        assert_eq!(cluster.state()["cluster"]["silences"], Value::Null);
+        assert_eq!(cluster.state()["cluster"]["work"]["silences"], Value::Null);
         cluster.ceph.healthy();
         cluster.calms_down();
         assert_eq!(cluster.subjects(), [UP]);
@@ -390,7 +390,7 @@ fn silence_that_cannot_be_saved_to_disk_is_kept_in_the_runtime_folder() {
     fs::remove_dir(&in_the_way).unwrap();
     cluster.check().exits(0);
     assert!(cluster.relay.take_mails().is_empty());
-    assert_eq!(cluster.state()["cluster"]["silences"][0]["id"], 1);
+    assert_eq!(cluster.state()["cluster"]["work"]["silences"][0]["id"], 1);
 }
 
 #[test]

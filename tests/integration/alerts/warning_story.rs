@@ -100,7 +100,7 @@ impl Story {
             uptime_ms: minute * 60_000,
         });
         let silent = self.silent.contains(&minute).then_some(silence);
-        state.cluster.silences = silent.into_iter().collect();
+        state.cluster.work.silences = silent.into_iter().collect();
         let observed = Observations {
             health: Some(seen.map_err(Into::into)),
             ..Observations::default()

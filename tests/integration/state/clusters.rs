@@ -216,7 +216,7 @@ fn second_cluster_that_does_not_answer_leaves_the_state_of_the_first_alone() {
         run(&["silence", "add", "--for", "1h"]).exits([74, 0][round]);
         assert_eq!(separate_states(&cluster).len(), round);
     }
-    assert_eq!(cluster.state()["cluster"]["silences"], json!(null));
+    assert_eq!(cluster.state()["cluster"]["work"]["silences"], json!(null));
     assert_eq!(subjects(&cluster), [DOWN]);
 }
 

@@ -412,6 +412,6 @@ fn gateway_that_1_12_has_given_up_stays_so() {
         .with("fsid", fsid);
     node.ceph.capacity(status.into());
     node.run_minutes(2);
-    let expected = &node.state()["cluster"]["gateways"]["rgw"]["expected"];
+    let expected = &node.state()["cluster"]["services"]["gateways"]["rgw"]["expected"];
     assert_eq!(*expected, json!([{"host": "node1", "id": "s3"}]));
 }

@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use petanotify::facts::FirstAnswers;
 use petanotify::facts::{
     self, Bucket, CheckError, CheckErrorKind, Choice, ClusterFlags, CrushMap, DownOsd, Evidence,
     Flag, Health, HealthCheck, HealthSeverity, Host, Iscsi, MappedOsd, Membership, NO_MONITOR,
     NodeDownReason, OsdId, OsdMap, OsdTree, PlacementGroup, Presence, Selection, SpaceUsage, Usage,
 };
-use petanotify::monitor::diagnosis::questions::{FirstAnswers, Inquiry};
+use petanotify::monitor::diagnosis::questions::Inquiry;
 use petanotify::monitor::evaluation::Observations;
 use petanotify::playback::PlayedPass;
 use petanotify::state::State;

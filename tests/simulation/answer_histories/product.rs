@@ -81,7 +81,7 @@ impl Product {
                 Event::AcknowledgeFor(length) => self.acknowledge(now, Some(now + length)),
                 Event::Silence(scope, length) => self.silence(scope, now, now + length),
                 Event::EndSilence(scope) => {
-                    let silences = &mut self.state.cluster.silences;
+                    let silences = &mut self.state.cluster.work.silences;
                     silences.retain(|it| it.scope != silence_scope(scope));
                 }
                 Event::Kill(kill) => self.kill = Some(kill),
@@ -101,7 +101,7 @@ impl Product {
     }
 
     fn silence(&mut self, scope: Scope, now: Minute, until: Minute) {
-        let silences = &mut self.state.cluster.silences;
+        let silences = &mut self.state.cluster.work.silences;
         let id = next_id(silences);
         silences.push(Silence {
             id,

@@ -9,9 +9,10 @@ use petanotify::clients::ceph::evidence::answer::{
 };
 use petanotify::clients::ceph::evidence::osds::parse_space;
 use petanotify::config::{Checks, Notify, Recipient};
+use petanotify::facts::FirstAnswers;
 use petanotify::facts::{Balancer, Evidence, OsdTree};
 use petanotify::mail::render::webhook_message::WebhookMessage;
-use petanotify::monitor::diagnosis::questions::{FirstAnswers, Inquiry, Questions};
+use petanotify::monitor::diagnosis::questions::{Inquiry, Questions};
 use petanotify::monitor::evaluation::Observations;
 use petanotify::playback::{Attempt, PlayedPass};
 use petanotify::state::{self, Clock, State};

@@ -3,8 +3,8 @@
 
 use petanotify::config::CheckName;
 use petanotify::monitor::Topic;
-use petanotify::monitor::problems::entity::Name;
 use petanotify::notify::queue::MailKind;
+use petanotify::text::name::Name;
 
 use super::mail::Mail;
 use super::product::{NEWCOMER, RECIPIENTS, SLEEPER};

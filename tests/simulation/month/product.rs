@@ -7,12 +7,12 @@ use jiff::{SignedDuration, Timestamp};
 use petanotify::config::{CheckName, Checks, Notify, Recipient};
 use petanotify::mail::render::webhook_message::WebhookMessage;
 use petanotify::monitor::evaluation::Observations;
-use petanotify::monitor::problems::entity::Name;
 use petanotify::monitor::problems::incident::Ack;
 use petanotify::monitor::problems::silence::{Silence, SilenceScope, next_id};
 use petanotify::notify::plan;
 use petanotify::playback::{Attempt, PlayedPass};
 use petanotify::state::{self, Clock, State};
+use petanotify::text::name::Name;
 
 use super::mail::Mail;
 use super::world::{Admin, node_name};
@@ -62,7 +62,7 @@ impl Product {
         let seconds = |time: Option<u64>| time.map(Duration::from_secs);
         match admin {
             Admin::Silence(node, length) => {
-                let silences = &mut self.state.cluster.silences;
+                let silences = &mut self.state.cluster.work.silences;
                 silences.push(Silence {
                     is_planned: false,
                     id: next_id(silences),

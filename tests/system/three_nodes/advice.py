@@ -74,7 +74,7 @@ class HiddenOutages(Reader):
         def count_long_silences():
             time.sleep(PASS_S)
             self.check()
-            silences = self.petanotify.state()["cluster"]["osd_reports"]["ports"].get("silent_for", {})
+            silences = self.petanotify.state()["cluster"]["machines"]["osd_reports"]["ports"].get("silent_for", {})
             return [it["secs"] >= 3 * PASS_S for it in silences.values()].count(True)
 
         wait_until(lambda: count_long_silences() == len(OSDS), "several passes with silent OSDs", limit=240)

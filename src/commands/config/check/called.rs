@@ -4,11 +4,13 @@ use super::diagnostic::{Diagnostic, Subject};
 use crate::clients::ceph::{Answers, Session};
 use crate::error::from_anyhow;
 use crate::facts::{Part, ServiceProtocol};
-use crate::monitor::memory::called::{CallStatus, CalledService, Circumstances, MissingPart};
-use crate::monitor::problems::entity::Name;
+use crate::monitor::cluster::services::called::{
+    CallStatus, CalledService, Circumstances, MissingPart,
+};
 use crate::pass::calls::call_services;
 use crate::runtime::context::Context;
 use crate::text::list_first;
+use crate::text::name::Name;
 
 const NFS: Subject = Subject("ceph", "nfs");
 const INGRESS: Subject = Subject("ceph", "ingress");
@@ -22,7 +24,8 @@ pub(super) fn diagnose(context: &Context, session: &Session, answers: &Answers) 
     let loaded = context.store.read(context.clock);
     let known = loaded.map(|it| it.state.cluster).unwrap_or_default();
     let limit = context.settings.ceph.timeout;
-    let Some((calls, errors)) = call_services(context, session, answers, &known, limit) else {
+    let Some((calls, errors)) = call_services(context, session, answers, &known.services, limit)
+    else {
         return Vec::new();
     };
     let failures = errors.iter().map(|(part, error)| match part {
@@ -40,7 +43,7 @@ pub(super) fn diagnose(context: &Context, session: &Session, answers: &Answers) 
             is_host_patched: &|_| false,
             hosts_in_maintenance: Vec::new(),
         };
-        let mut services = known.called(protocol).clone();
+        let mut services = known.services.called(protocol).clone();
         services.observe(&calls, &circumstances);
         found.extend(
             services

@@ -1,5 +1,5 @@
 //! Tests whether this node reaches the ports of the OSDs, see
-//! [`osd_ports`](crate::monitor::memory::osd_ports).
+//! [`osd_ports`](crate::monitor::cluster::machines::osd_ports).
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use crate::clients::ceph::{Session, greeting};
 use crate::error::from_anyhow;
 use crate::facts::{OsdId, OsdTree};
 use crate::logging::Log;
-use crate::monitor::memory::osd_ports::one_of_each_host;
+use crate::monitor::cluster::machines::osd_ports::one_of_each_host;
 use crate::text::{count, list_first, sanitize_name};
 
 const PORTS: Subject = Subject("ceph", "ports");

@@ -5,14 +5,15 @@ use std::collections::BTreeMap;
 use super::Evaluation;
 use crate::config::GrowthAlert;
 use crate::facts::{Health, SpaceUsage};
+use crate::monitor::cluster::space::rises::Activity;
 use crate::monitor::diagnosis::pg_states;
 use crate::monitor::harm::Urgency;
-use crate::monitor::memory::rises::Activity;
-use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::detail::ProblemDetail;
+use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::filling::{Filling, Limit};
-use crate::monitor::problems::problem::ProblemDetail;
-use crate::monitor::timing::{LAST_WARNING, STOP_FAR};
 use crate::monitor::{Category, age};
+use crate::text::name::Name;
+use crate::timing::{LAST_WARNING, STOP_FAR};
 
 /// Returns whether Ceph says that a limit of this kind is reached. A full OSD hides a quota.
 fn does_ceph_report(limit: Limit, problems: &BTreeMap<Entity, ProblemDetail>) -> bool {
@@ -40,7 +41,7 @@ impl Evaluation<'_> {
         };
         let least = |pool: &Name| known.get(pool).map_or(Urgency::No, |it| it.urgency);
         let now = self.now;
-        (self.cluster.rises).observe(space, activity, least, now);
+        (self.cluster.space.rises).observe(space, activity, least, now);
 
         let highest = match self.rules.checks.pools.growth {
             GrowthAlert::Now => Urgency::Now,
@@ -49,7 +50,7 @@ impl Evaluation<'_> {
         };
         // A mail about a limit must not say "can wait" while a writer heads for the next one.
         let is_limit_passed = others.keys().any(|it| !self.cluster.is_active(it));
-        let mut found = self.cluster.rises.fillings.clone();
+        let mut found = self.cluster.space.rises.fillings.clone();
         for filling in found.values_mut().filter(|_| is_limit_passed) {
             if filling.stop.is_some_and(|it| age(now, it) <= STOP_FAR) {
                 filling.urgency = filling.urgency.max(Urgency::Today);
@@ -73,7 +74,7 @@ impl Evaluation<'_> {
                         ..last
                     },
                 );
-            } else if self.cluster.rises.is_unsure_of(&pool) && !last.has_stopped_writes() {
+            } else if self.cluster.space.rises.is_unsure_of(&pool) && !last.has_stopped_writes() {
                 found.insert(pool, last);
             }
         }

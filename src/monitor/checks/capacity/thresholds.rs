@@ -3,9 +3,10 @@
 use super::Evaluation;
 use crate::facts::SpaceUsage;
 use crate::monitor::Topic;
+use crate::monitor::problems::detail::ProblemDetail;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::finding::Threshold;
-use crate::monitor::problems::problem::{ProblemDetail, ProblemState};
+use crate::monitor::problems::problem::ProblemState;
 
 /// A pool that has used this much of its quota needs somebody today.
 pub(super) const PRESSING_QUOTA_PERCENT: f64 = 95.0;
@@ -77,7 +78,7 @@ impl Evaluation<'_> {
     ) -> Option<ProblemDetail> {
         let percent = match (entity, known) {
             (_, ProblemDetail::Storage(reading)) => {
-                let (_, current) = self.cluster.storage_of(entity)?;
+                let (_, current) = self.cluster.space.storage_of(entity)?;
                 return (current.warn_percent > reading.warn_percent).then(|| known.clone());
             }
             (Entity::Pool(pool), _) => *space?.pools.get(&pool.0)?,

@@ -7,11 +7,12 @@ use jiff::Timestamp;
 use crate::facts::{Evidence, Health};
 use crate::monitor::checks::Evaluation;
 use crate::monitor::codes::{self, Mailed, RECENT_CRASH, leading_number};
+use crate::monitor::problems::detail::ProblemDetail;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::finding::Finding;
-use crate::monitor::problems::problem::{Problem, ProblemDetail};
-use crate::monitor::timing::REPORT_LAG;
+use crate::monitor::problems::problem::Problem;
 use crate::monitor::{Category, age};
+use crate::timing::REPORT_LAG;
 
 impl Evaluation<'_> {
     /// Returns the event for crashes that no mail has reported or quoted, if it is due.
@@ -54,7 +55,7 @@ impl Evaluation<'_> {
             let problem = topic_state.and_then(|it| it.problems.get(&Entity::Osd(osd)));
             problem.is_some_and(Problem::is_active)
         };
-        let crashes = &mut cluster.crashes;
+        let crashes = &mut cluster.warnings.crashes;
         if let Some(lines) = evidence
             .details
             .as_ref()

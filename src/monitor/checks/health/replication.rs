@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use crate::facts::FailedReplication;
 use crate::monitor::checks::Evaluation;
 use crate::monitor::effect::Effect;
+use crate::monitor::problems::detail::ProblemDetail;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::finding::Finding;
-use crate::monitor::problems::problem::ProblemDetail;
 
 /// Administrators write this name into `checks.health.ignore` if they want no alerts about failed
 /// replication jobs.
@@ -20,14 +20,17 @@ impl Evaluation<'_> {
         jobs: BTreeMap<String, FailedReplication>,
     ) -> BTreeMap<Entity, ProblemDetail> {
         let mut failed = BTreeMap::new();
-        let before = std::mem::take(&mut self.cluster.failed_jobs);
+        let before = std::mem::take(&mut self.cluster.services.failed_jobs);
         for (id, job) in jobs {
             if before.get(&id) != Some(&job.modify_index) {
                 let summary = format!("{}, {}", job.name, job.source_and_target);
                 let detail = ProblemDetail::Health(Finding::error(summary, Effect::Replication));
                 failed.insert(Entity::Job(job.name.into()), detail);
             }
-            self.cluster.failed_jobs.insert(id, job.modify_index);
+            self.cluster
+                .services
+                .failed_jobs
+                .insert(id, job.modify_index);
         }
         failed
     }

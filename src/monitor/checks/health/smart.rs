@@ -2,9 +2,10 @@
 
 use crate::facts::{Disk, Disks, OsdId};
 use crate::monitor::effect::Effect;
-use crate::monitor::problems::entity::{Entity, Name};
+use crate::monitor::problems::detail::ProblemDetail;
+use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::finding::Finding;
-use crate::monitor::problems::problem::ProblemDetail;
+use crate::text::name::Name;
 
 pub(super) fn failing_disks(disks: &Disks) -> impl Iterator<Item = (Entity, ProblemDetail)> {
     disks

@@ -11,8 +11,8 @@ impl Evaluation<'_> {
     pub(super) fn follow_maintenance(&mut self) {
         let now = self.now;
         let cluster = &mut *self.cluster;
-        let is_for_all = cluster.noout_since.is_some();
-        let is_held = is_for_all || cluster.maintenance.flagged > 0;
+        let is_for_all = cluster.work.noout_since.is_some();
+        let is_held = is_for_all || cluster.work.maintenance.flagged > 0;
         let flagged = &self.flagged_osds;
         let is_covered = |id| is_for_all || flagged.as_ref().is_none_or(|it| it.contains(&id));
         let revision = cluster.revision;

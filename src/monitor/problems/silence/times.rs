@@ -7,7 +7,7 @@ use jiff::{Timestamp, ToSpan as _, civil};
 
 use crate::config::hours::parse_time;
 use crate::config::weekly_time::WeeklyTime;
-use crate::monitor::timing::{MAX_PLANNING, MAX_SILENCE};
+use crate::timing::{MAX_PLANNING, MAX_SILENCE};
 
 /// Parses the beginning of a planned silence. It is an error if that is over, or more than a year
 /// ahead.

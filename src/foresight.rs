@@ -1,0 +1,224 @@
+//! Assesses the cluster without some of its machines or OSDs: [`Layout::without`].
+//!
+//! [`risks`] asks that of each machine, OSD and site, and [`stopping`] of the nodes that somebody wants to
+//! stop. The arithmetic is that of real failures: [`PoolMargin`] and [`Room`].
+
+pub(crate) mod machines;
+pub mod risks;
+pub(crate) mod services;
+pub(crate) mod sites;
+pub(crate) mod stopping;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::time::Duration;
+
+use self::machines::{Loss, MachineId, Machines};
+use self::services::{Service, ServiceLoss};
+use self::sites::Site;
+use crate::config::Hosts;
+use crate::crush::placement;
+use crate::crush::room::{Room, Shortage};
+use crate::facts::{OsdId, Part, PlacementGroup, Pool, Survey, SurveyGap};
+use crate::monitor::cluster::Cluster;
+use crate::monitor::diagnosis::margins::PoolMargin;
+use crate::monitor::diagnosis::pg_states;
+use crate::text::name::Name;
+
+/// What a loss comes on top of.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Starting {
+    AsItIs,
+    /// All that is down has come back. What happens then is due to how the cluster is built.
+    Healed,
+}
+
+/// What a loss does.
+#[derive(Debug, Default)]
+pub(crate) struct Aftermath<'a> {
+    /// The pools of clients that lose copies.
+    pub pools: Vec<PoolLoss<'a>>,
+    /// The services that stop.
+    pub services: Vec<ServiceLoss>,
+}
+
+#[derive(Debug)]
+pub(crate) struct PoolLoss<'a> {
+    pub pool: &'a Pool,
+    pub margin: PoolMargin,
+}
+
+impl PoolLoss<'_> {
+    pub(crate) fn stops_clients(&self) -> bool {
+        self.margin.spare_for_clients().is_none()
+    }
+
+    /// Returns whether it depends on which copies are left whether the clients go on.
+    pub(crate) fn is_uncertain(&self) -> bool {
+        self.pool.is_count_unsafe && self.margin.left + 1 < self.pool.size
+    }
+}
+
+/// A survey, indexed so that the loss of each of 10,000 OSDs can be assessed.
+pub struct Layout<'a> {
+    survey: &'a Survey,
+    machines: Machines,
+    services: Vec<Service>,
+    sites: Vec<Site>,
+    /// The places in `survey.groups` of the groups that each OSD serves.
+    groups_on: HashMap<OsdId, Vec<usize>>,
+    /// The OSDs of the rule of each pool whose placement is not known as it is once it has healed.
+    unsettled: BTreeMap<i64, BTreeSet<OsdId>>,
+    room: Option<Room>,
+    /// For how long passes have seen the cluster's flag `noout`.
+    noout_age: Option<Duration>,
+}
+
+impl<'a> Layout<'a> {
+    /// `cluster` remembers the gateways that Ceph has forgotten because they are down.
+    pub fn new(survey: &'a Survey, cluster: &Cluster, hosts: &Hosts) -> Self {
+        let mut machines = Machines::new(survey, hosts);
+        let services = services::find(survey, cluster, &mut machines);
+        let maps = (&survey.osd_map, &survey.crush_map);
+        let groups = survey.groups.iter().flatten();
+        let mut groups_on: HashMap<OsdId, Vec<usize>> = HashMap::new();
+        for (place, group) in groups.clone().enumerate() {
+            for id in &group.acting {
+                groups_on.entry(*id).or_default().push(place);
+            }
+        }
+        let settled = groups.filter(|it| is_settled(survey, it));
+        let settled: BTreeSet<i64> = settled.map(|it| it.pool).collect();
+        let pools = maps.0.pools.iter().filter(|(id, _)| !settled.contains(id));
+        let rules: BTreeSet<i64> = pools.map(|(_, pool)| pool.crush_rule).collect();
+        let unsettled = (rules.into_iter())
+            .filter_map(|rule| Some((rule, placement::osds_of_rule(maps.0, maps.1, rule)?)));
+        let room = survey.osd_space.as_ref();
+        Layout {
+            survey,
+            sites: sites::find(survey, &machines),
+            machines,
+            services,
+            groups_on,
+            noout_age: (cluster.work.noout_since.zip(cluster.last_evaluated))
+                .map(|(since, now)| crate::monitor::age(since, now)),
+            unsettled: unsettled.collect(),
+            room: room.map(|space| Room::new(maps, space, &survey.pool_bytes)),
+        }
+    }
+
+    pub(crate) fn without(&self, loss: &Loss, starting: Starting) -> Aftermath<'a> {
+        // Only a machine has daemons other than OSDs.
+        let services = self.services.iter();
+        let services = services.take_while(|_| !loss.machines.is_empty());
+        Aftermath {
+            pools: self.pools_without(&loss.osds, starting),
+            services: services
+                .filter_map(|it| it.without(&loss.machines, starting))
+                .collect(),
+        }
+    }
+
+    fn shortages(&self, lost: &BTreeSet<OsdId>) -> Vec<Shortage> {
+        self.room.iter().flat_map(|it| it.without(lost)).collect()
+    }
+
+    /// Returns the machines with OSDs or other daemons that CRUSH does not have in any site of this
+    /// kind. They may be in each.
+    fn machines_without_site(&self, kind: &Name) -> BTreeSet<MachineId> {
+        let members = self.services.iter().flat_map(|it| &it.members);
+        let with_osds = self.machines.all.iter().enumerate();
+        let with_osds = with_osds
+            .filter(|(_, it)| !it.osds.is_empty())
+            .map(|(id, _)| id);
+        let serving = members
+            .flat_map(|it| &it.machines)
+            .copied()
+            .chain(with_osds);
+        let of_kind = || self.sites.iter().filter(|it| it.kind == *kind);
+        serving
+            .filter(|id| !of_kind().any(|it| it.machines.contains(id)))
+            .collect()
+    }
+
+    fn pools_without(&self, lost: &BTreeSet<OsdId>, starting: Starting) -> Vec<PoolLoss<'a>> {
+        let survey = self.survey;
+        let (groups, pools) = (survey.groups.as_deref(), &survey.osd_map.pools);
+        let hit = lost.iter().filter_map(|id| self.groups_on.get(id));
+        let hit: BTreeSet<usize> = hit.flatten().copied().collect();
+        let mut least: BTreeMap<i64, usize> = BTreeMap::new();
+        // Wherever its groups are, a pool loses at least one copy.
+        let unsettled = self.unsettled.iter();
+        for (rule, _) in unsettled.filter(|(_, osds)| !osds.is_disjoint(lost)) {
+            let of_rule = pools.iter().filter(|(_, pool)| pool.crush_rule == *rule);
+            least.extend(of_rule.map(|(id, pool)| (*id, pool.size.saturating_sub(1))));
+        }
+        for group in hit.into_iter().filter_map(|place| groups?.get(place)) {
+            let Some(pool) = pools.get(&group.pool) else {
+                continue;
+            };
+            let left = if starting == Starting::Healed && !is_settled(survey, group) {
+                pool.size.saturating_sub(1)
+            } else {
+                let is_left = |id: &&OsdId| !lost.contains(id) && is_up(survey, **id);
+                group.acting.iter().filter(is_left).count()
+            };
+            let known = least.entry(group.pool).or_insert(left);
+            *known = left.min(*known);
+        }
+        let losses = least.into_iter().filter_map(|(id, left)| {
+            let pool = pools.get(&id).filter(|it| !it.is_own())?;
+            let margin = PoolMargin::new(pool, left);
+            Some(PoolLoss { pool, margin })
+        });
+        losses.collect()
+    }
+
+    /// Returns what no assessment can cover.
+    fn unjudged(&self) -> BTreeMap<Part, SurveyGap> {
+        let mut unjudged = self.survey.errors.clone();
+        for service in &self.services {
+            let mut members = service.members.iter();
+            if let Some(member) = members.find(|it| it.is_up && it.machines.is_empty()) {
+                let why = SurveyGap::UnknownMachine {
+                    daemon: member.name.to_string(),
+                };
+                unjudged.entry(service.part()).or_insert(why);
+            }
+        }
+        unjudged
+    }
+
+    /// Returns the groups of the pools of clients.
+    fn groups(&self) -> impl Iterator<Item = (&'a PlacementGroup, &'a Pool)> {
+        let survey = self.survey;
+        survey.groups.iter().flatten().filter_map(|group| {
+            let pool = survey.osd_map.pools.get(&group.pool)?;
+            (!pool.is_own()).then_some((group, pool))
+        })
+    }
+
+    /// Returns the OSDs that are down, and that Ceph still waits for.
+    fn awaited_osds(&self) -> Vec<OsdId> {
+        let osds = self.survey.osd_map.osds.iter();
+        let awaited = osds.filter(|(_, it)| it.is_in && !it.is_up);
+        awaited.map(|(id, _)| *id).collect()
+    }
+}
+
+fn is_up(survey: &Survey, id: OsdId) -> bool {
+    survey.osd_map.osds.get(&id).is_some_and(|it| it.is_up)
+}
+
+/// Returns whether a group has all its copies, even if they move. Its state lags behind the OSD map by
+/// some seconds.
+fn is_settled(survey: &Survey, group: &PlacementGroup) -> bool {
+    pg_states::is_whole(&group.state) && has_all_osds(survey, group)
+}
+
+fn has_all_osds(survey: &Survey, group: &PlacementGroup) -> bool {
+    let up = group.acting.iter().filter(|id| is_up(survey, **id)).count();
+    let pool = survey.osd_map.pools.get(&group.pool);
+    pool.is_some_and(|it| up >= it.size)
+}

@@ -1,0 +1,226 @@
+//! The changes in the life of a problem: it appears, is announced, gets worse, recovers and is resolved.
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+
+use super::scope::{AnnouncedScope, Growth};
+use super::{Problem, ProblemState};
+use crate::monitor::age;
+use crate::monitor::problems::detail::ProblemDetail;
+use crate::monitor::problems::entity::Entity;
+use crate::monitor::problems::osd_cause::OsdCause;
+use crate::stored::is_default;
+use crate::timing::{FAILURE_MEMORY, FALL_REST, FLAP_WINDOW, FOLLOW_UP_HOLD, REBOOT, WOBBLE_REST};
+
+impl Problem {
+    pub(crate) fn record_onset(&mut self, now: Timestamp) {
+        self.onsets.retain(|then| age(*then, now) <= FLAP_WINDOW);
+        self.onsets.push(now);
+        self.recoveries
+            .retain(|then| age(*then, now) <= FAILURE_MEMORY);
+        self.cause = OsdCause::default();
+        self.maintenance = None;
+        self.held_by = None;
+    }
+
+    pub(in crate::monitor::problems) fn record_failure(
+        &mut self,
+        entity: &Entity,
+        detail: ProblemDetail,
+        revision: u64,
+        now: Timestamp,
+    ) {
+        let was_reported = self.is_resolved() && self.changed > 0;
+        if was_reported && entity.is_node_or_osd() && self.earlier.is_none() {
+            self.earlier = Some(Box::new(self.clone()));
+        }
+        if !self.is_active() {
+            self.record_onset(now);
+            let both = self.detail.fullness().zip(detail.fullness());
+            self.has_new_subject = both.is_some_and(|(old, new)| old.is_of_other_subject(new));
+        }
+        self.last_seen = None;
+        match self.state {
+            // The problem was gone only for a few minutes, so continue it instead of starting a new
+            // one.
+            ProblemState::Recovering(_) => {
+                self.state = ProblemState::Firing(self.detail.severity())
+            }
+            ProblemState::Resolved(_) | ProblemState::Removed(_) => {
+                (self.since, self.passes, self.renewed, self.stayed) = (now, 0, 0, 0);
+                (self.scope, self.is_acknowledged_cause) = (AnnouncedScope::default(), false);
+                (self.pressing_since, self.eased_from) = (None, None);
+                (self.restored_at, self.has_long_appearance) = (None, false);
+                // The name of what was removed may now belong to something else.
+                if std::mem::take(&mut self.is_abandoned) || self.is_removed() {
+                    (self.acknowledged, self.machine) = (None, None);
+                }
+                self.state = ProblemState::Pending;
+            }
+            ProblemState::Pending | ProblemState::Firing(_) => {}
+        }
+        if self.is_announced() {
+            if is_default(&self.scope) {
+                self.scope = AnnouncedScope::of(entity, &self.detail);
+            }
+            let growth = self.scope.growth(entity, &detail, age(self.since, now));
+            let growth = growth.max(detail.is_worse_than(&self.detail).then_some(Growth::Worse));
+            if let Some(growth) = growth {
+                self.scope.include(entity, &detail);
+                match growth {
+                    Growth::Worse => self.renew(revision),
+                    Growth::Spread => self.spread = revision,
+                }
+            }
+        }
+        let onset = self.last_onset();
+        if self.stayed == 0 && onset > self.since && age(onset, now) >= FOLLOW_UP_HOLD {
+            self.stayed = revision;
+        }
+        self.passes = self.passes.saturating_add(1);
+        self.detail = detail;
+    }
+
+    /// Ends an acknowledgement from `acknowledged_at` if the problem has rested since, and now stays.
+    /// It was meant for the earlier failure, and this one may be for good.
+    pub(in crate::monitor::problems) fn outlive_acknowledgement(
+        &mut self,
+        acknowledged_at: Timestamp,
+        now: Timestamp,
+    ) {
+        let has_rested = self.unbroken_since() > acknowledged_at;
+        if self.is_active() && has_rested && age(self.last_onset(), now) >= FOLLOW_UP_HOLD {
+            (self.acknowledged, self.is_acknowledged_cause) = (None, false);
+        }
+    }
+
+    /// Lets recipients who know of the problem get one more mail about it.
+    pub(crate) fn renew(&mut self, revision: u64) {
+        if matches!(self.state, ProblemState::Firing(_)) {
+            (self.changed, self.renewed) = (revision, revision);
+            // The administrator acknowledged less than is known now.
+            (self.acknowledged, self.is_acknowledged_cause) = (None, false);
+        }
+    }
+
+    /// Records that an event, such as a failed replication job, happened again. Recipients get
+    /// another mail, even if they know of the previous event.
+    pub(in crate::monitor::problems) fn record_recurrence(
+        &mut self,
+        detail: ProblemDetail,
+        revision: u64,
+        now: Timestamp,
+    ) {
+        (self.since, self.onsets) = (now, vec![now]);
+        (self.changed, self.detail) = (revision, detail);
+        if self.is_resolved() {
+            self.state = ProblemState::Pending;
+        }
+    }
+
+    pub(crate) fn record_recovery(&mut self, is_removed: bool, revision: u64, now: Timestamp) {
+        let is_removed = is_removed || self.is_abandoned;
+        let since = self.recovered_at().unwrap_or(now);
+        let was_announced = self.is_announced();
+        self.is_confirmed = false;
+        self.has_long_appearance |= self.is_active() && age(self.last_onset(), now) > REBOOT;
+        if self.is_removed() != is_removed {
+            let is_back = self.is_removed()
+                && matches!(self.detail, ProblemDetail::Osd(_) | ProblemDetail::Node(_));
+            self.restored_at = is_back.then_some(now);
+        }
+        if was_announced && !is_removed {
+            if self.is_active() {
+                self.recoveries.push(now);
+            }
+            self.state = ProblemState::Recovering(since);
+            return;
+        }
+        // A health check stands for all hosts, so planned work on one after the other is no flapping.
+        if self.is_silenced() && self.detail.finding().is_some() {
+            self.onsets.pop();
+        }
+        self.suppressed = None;
+        self.state = ProblemState::Resolved(since);
+        if is_removed {
+            self.onsets.clear();
+            self.recoveries.clear();
+            self.state = ProblemState::Removed(since);
+        }
+        if was_announced {
+            self.changed = revision;
+        }
+    }
+
+    /// Lets mails call a removed problem solved. As after any removal, its return is a new problem.
+    pub(crate) fn count_as_solved(&mut self) {
+        if let ProblemState::Removed(since) = self.state
+            && !self.is_abandoned
+        {
+            (self.state, self.acknowledged) = (ProblemState::Resolved(since), None);
+        }
+    }
+
+    pub(crate) fn abandon(&mut self, revision: u64, now: Timestamp) {
+        if !self.is_resolved() {
+            self.is_abandoned = true;
+            self.record_recovery(true, revision, now);
+        }
+    }
+
+    /// Ends the problem if it has been gone for `hold`.
+    pub(in crate::monitor::problems) fn resolve_if_stable(
+        &mut self,
+        hold: Duration,
+        revision: u64,
+        now: Timestamp,
+    ) {
+        if let ProblemState::Recovering(well) = self.state
+            && age(well, now) >= hold
+        {
+            self.resolve(well, revision);
+        }
+    }
+
+    pub(crate) fn resolve(&mut self, since: Timestamp, revision: u64) {
+        self.state = ProblemState::Resolved(since);
+        self.suppressed = None;
+        self.changed = revision;
+    }
+
+    /// Lets mails report the problem with its current severity, unless it is suppressed. Returns
+    /// whether the problem is new or got worse.
+    ///
+    /// A lower severity is always recorded. Otherwise, no mail would report that the problem gets
+    /// worse again.
+    pub(in crate::monitor::problems) fn announce(&mut self, revision: u64, now: Timestamp) -> bool {
+        let before = match self.state {
+            ProblemState::Pending => None,
+            ProblemState::Firing(before) => Some(before),
+            ProblemState::Recovering(_) | ProblemState::Resolved(_) | ProblemState::Removed(_) => {
+                return false;
+            }
+        };
+        // Once a lower level has lasted, the acknowledgement covers only that level.
+        if before.is_some() && self.eased_from.is_some_and(|it| it <= now) {
+            self.acknowledged = self.acknowledged.min(before);
+        }
+        let severity = self.detail.severity();
+        let is_worse = Some(severity) > before && self.suppressed.is_none();
+        if is_worse {
+            (self.changed, self.earlier) = (revision, None);
+        } else if Some(severity) < before {
+            self.eased = revision;
+            let rest = match self.eased_from {
+                None if self.acknowledged < before => FALL_REST,
+                _ => WOBBLE_REST,
+            };
+            self.eased_from = now.checked_add(rest).ok();
+        } else {
+            return false;
+        }
+        self.state = ProblemState::Firing(severity);
+        is_worse
+    }
+}
