@@ -86,10 +86,12 @@ fn complete_report(said: &mut Report, stored: &Value, assessment: &Assessment) {
         _ => it.topic == Topic::Capacity || it.statement.harm() <= *harm,
     });
     *harms = earlier.flat_map(|(kind, _)| kind.with_implied()).collect();
-    // Up to 1.0, a health check was stored without its effect, so the assessment does not know it yet.
-    let is_unrated = |(entity, _): &(Entity, _)| entity.health_code().is_some();
-    if stored["harm"].is_null() && *harm > HarmLevel::None && listed.iter().any(is_unrated) {
-        harms.insert(HarmKind::Problem);
+    // Up to 1.0, neither the effect of a health check nor the impact of a failed check was stored, so
+    // the assessment does not know them yet.
+    if stored["harm"].is_null() && *harm > HarmLevel::None {
+        let is_unrated = |(it, _): &(Entity, _)| it.health_code().is_some() || it.is_check();
+        harms.extend(listed.iter().any(is_unrated).then_some(HarmKind::Problem));
+        harms.extend(knows_of_monitors.then_some(HarmKind::NoMonitor));
     }
 }
 

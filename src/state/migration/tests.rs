@@ -6,15 +6,16 @@ use jiff::Timestamp;
 use serde_json::json;
 
 use super::*;
+use crate::config::CheckName;
 use crate::facts::OsdId;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::{Category, Topic};
 use crate::notify::queue::MailKind;
 use crate::safe_fs::with_suffix;
-use crate::state::State;
 use crate::state::file::StateStore;
 use crate::state::format::parse_beside;
-use crate::state::{Clock, parse};
+use crate::state::{Clock, State, parse};
+use crate::text::short_hash;
 
 const OF_0_1: &[u8] = include_bytes!("../../../tests/fixtures/state/0.1/lab/state.json");
 const OF_1_0: &[u8] = include_bytes!("../../../tests/fixtures/state/1.0/lab/state.json");
@@ -157,4 +158,29 @@ fn mail_sent_by_0_1_counts_as_sent_in_either_file() {
             );
         }
     }
+}
+
+#[test]
+fn failed_check_keeps_its_kind_if_only_the_message_was_stored() {
+    let state = of(include_bytes!(
+        "../../../tests/fixtures/state/0.1/blind/state.json"
+    ));
+    let problem = state
+        .cluster
+        .problem(&Entity::Check(CheckName::Osds))
+        .unwrap();
+    assert_eq!(json!(problem.detail)["check_failed"]["kind"], "no_monitor");
+}
+
+#[test]
+fn open_page_about_nfs_is_still_held_by_its_harm() {
+    let zone = short_hash(b"nfs.homes");
+    let key = |kind: &str| format!("harm.{}", json!({"gateways": {"kind": kind, "zone": zone}}));
+    let document = json!({
+        "cluster": {"nfs": {"services": {"homes": {}}}},
+        "told": {"pager": {"health": {"open_alerts": {"pages": {"1": [key("rgw-nfs")]}}}}},
+    });
+    let converted = version_6::upgrade(document).unwrap();
+    let alerts = &converted["notified"]["pager"]["outage"]["said"]["open_alerts"];
+    assert_eq!(alerts["pages"]["1"], json!([key("nfs")]));
 }

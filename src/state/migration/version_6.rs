@@ -165,6 +165,11 @@ fn name_harms_of_nfs(document: &mut Value) {
         if let Some(harm) = value.get_mut("gateways").filter(|it| harms.contains(it)) {
             harm["kind"] = json!("nfs");
         }
+        // An open page names its harms in text.
+        let is_key = |harm: &Value| *value == format!("harm.{}", json!({"gateways": harm}));
+        if harms.iter().any(is_key) {
+            *value = json!(text(value).replace("rgw-nfs", "nfs"));
+        }
     });
 }
 

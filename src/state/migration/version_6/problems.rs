@@ -175,9 +175,9 @@ fn problem(key: &str, mut stored: Value) -> Value {
     fields.retain(|name, it| name != "suppressed" || it.get("with_node").is_none());
     let state = state(fields);
     put(fields, "state", state);
-    // Up to 1.5, the kind of an error was not stored. The first pass sets it.
-    let kind = fields.remove("error_kind").unwrap_or(json!("other"));
+    let kind = fields.remove("error_kind");
     if let Some(message) = fields.get("detail").and_then(|it| it.get("unseen")) {
+        let kind = kind.unwrap_or_else(|| error_kind(text(message)));
         let detail = json!({"check_failed": {"kind": kind, "message": message}});
         put(fields, "detail", detail);
     }
@@ -185,6 +185,21 @@ fn problem(key: &str, mut stored: Value) -> Value {
         *earlier = problem(key, earlier.take());
     }
     stored
+}
+
+/// Up to 1.5, only the message of an error was stored.
+fn error_kind(message: &str) -> Value {
+    let lost_keys = (message.strip_prefix("Consul holds no key below"))
+        .and_then(|it| it.split_once(" any more, where "));
+    let has_no_size = message.starts_with("ceph status: the cluster has no size");
+    match lost_keys {
+        _ if message.contains("no monitor answers") => json!("no_monitor"),
+        _ if message.contains("no manager is active") => json!("no_manager"),
+        _ if has_no_size && message.contains("hears of no OSD") => json!("deaf_manager"),
+        _ if has_no_size && message.contains("no OSD is up") => json!("no_osd_up"),
+        Some((prefix, _)) => json!({"lost_keys": prefix.trim_start()}),
+        None => json!("other"),
+    }
 }
 
 fn state(problem: &mut Object) -> Value {
