@@ -17,7 +17,7 @@
 //! 3. [`pass::observe`] asks Ceph and Consul through [`clients::ceph`] and [`clients::consul`], and
 //!    returns [`facts`]. [`pass::errands`] has the questions that are asked only now and then.
 //!    [`pass::calls`] calls cephadm's NFS services and the virtual addresses of S3.
-//!    Last, `mark_dead_osds_down` in `pass/liveness.rs` corrects the answers for dead OSDs that Ceph
+//!    Before the further questions, `pass/liveness.rs` corrects the answers for dead OSDs that Ceph
 //!    still shows as up.
 //! 4. [`pass::evaluate`] has these steps. The state is saved after them, before the first mail is sent.
 //!    1. `begin_planned_silences` silences maintenance windows, and hosts in maintenance mode.
@@ -106,10 +106,10 @@
 //! durations of the rules. Time limits and retention periods are beside the code that uses them.
 //!
 //! # What may a check read?
-//! A check in [`monitor::checks`] gets the answers of this pass, and the `Cluster`. Its rules are with
-//! the part of the cluster that they keep, and take only that part. For example, those of NFS are
-//! in [`monitor::cluster::services::called`]. They see the replies and their `Circumstances`, and
-//! nothing else.
+//! A check in [`monitor::checks`] gets the answers of this pass, and the whole `Cluster`. The rules
+//! that are kept in a part of the cluster see only that part, and what the check passes to them. For
+//! example, `checks/health/gateways.rs` gives those of NFS, in [`monitor::cluster::services::called`],
+//! the replies, Ceph's service map, the silences and some `Circumstances`.
 //!
 //! # How to add something
 //! * **A warning from Ceph**: Add a row to the table in [`monitor::codes`], its texts, and if no
@@ -146,8 +146,10 @@
 //!   [`monitor::rating`], name its problems in `rating/sources.rs`, and word it in
 //!   [`wording::answers`].
 //! * **A reason for a mail**: Add a [`SendReason`](notify::deadlines::SendReason) with its row in the
-//!   table there. Find its news in a file of [`notify::news`], list that in `further_news`, and
-//!   describe it in petanotify-alerts(7).
+//!   table there. The first variant that is due names the mail. Check each predicate of that type, such
+//!   as `finishes_thread`: they decide whether a standby sends it, and a second person gets it. Find its
+//!   news in a file of [`notify::news`], and list that in `first_news` or `further_news`. Describe it
+//!   in petanotify-alerts(7).
 //! * **A risk**: Add its question to [`clients::ceph::survey`]. If it is about daemons of which some
 //!   must run, add a service in [`foresight::services`]; otherwise, a
 //!   [`Danger`](foresight::risks::Danger). Word it in [`wording::risks`].

@@ -84,7 +84,7 @@ fn minutes_before_a_pause_of_the_harm_count_once() {
         let mut cluster = play.state.cluster.clone();
         if minute == 20 {
             let mut stored = serde_json::json!(cluster);
-            stored["impact"]["clients"] = "pausing".into();
+            stored["harm"]["impact"]["clients"] = "pausing".into();
             let problems = stored["topics"]["outage"]["problems"]
                 .as_array_mut()
                 .unwrap();

@@ -1,8 +1,11 @@
-//! All rules for quiet hours. A mail that is due waits for their end, unless one of these holds:
+//! All rules for alerts in quiet hours. A mail that is due waits for their end, unless one of these
+//! holds:
 //!
 //! - It is urgent, or ends what was: `is_urgent`.
 //! - The recipient is called, by a repeat, in their turn, or for `wake = "today"`: `is_called`.
 //! - It makes no sound, as a takeover or an update: `silent_mail`.
+//!
+//! `queue flush` and `test-mail` ignore quiet hours. Reports are no alerts, see `pass/bulletins.rs`.
 
 use jiff::Timestamp;
 

@@ -22,7 +22,7 @@ pub struct Work {
     pub maintenance_mode: MaintenanceMode,
     #[serde(serialize_with = "serialize_unplanned")]
     pub silences: Vec<Silence>,
-    /// The silences that [`Problem::held_by`] names.
+    /// The silences that `Problem::held_by` names.
     pub holders: Vec<Holder>,
 }
 

@@ -31,7 +31,7 @@ pub enum ProblemDetail {
 
 impl ProblemDetail {
     /// Returns the severity of this problem alone. Other problems can raise it, see
-    /// [`Problem::severity`].
+    /// `Problem::severity`.
     pub(crate) fn severity(&self) -> Severity {
         let is_critical = match self {
             ProblemDetail::Storage(reading) => reading.level == UsageLevel::Critical,

@@ -284,7 +284,7 @@ impl Silence {
 
     pub(crate) fn shift_times(&mut self, jump: ClockJump) {
         let length = self.until.duration_since(self.since);
-        // Another node, whose clock was right, may have added the self. It must not last longer
+        // Another node, whose clock was right, may have added the silence. It must not last longer
         // than planned, so its end follows its beginning.
         jump.shift_past([&mut self.since]);
         self.until = (self.since.saturating_add(length)).unwrap_or(self.until);

@@ -15,7 +15,7 @@ pub(super) mod stored;
 /// The problems that a mail listed, each with its severity.
 ///
 /// They are grouped by the check that found them, because recipients with different lists mostly
-/// agree on the longest part. Equal parts are [stored](stored) once.
+/// agree on the longest part. Equal parts are [stored] once.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProblemList(BTreeMap<Category, Arc<CategoryList>>);
 
