@@ -198,3 +198,5 @@ pub(crate) mod transport;
 pub(crate) mod triage;
 pub(crate) mod webhook;
 pub mod wording;
+
+pub use self::text::name::Name;

@@ -1,10 +1,10 @@
 //! The mails that a good colleague would have written in each scenario: to whom, about what, and
 //! when.
 
+use petanotify::Name;
 use petanotify::config::CheckName;
 use petanotify::monitor::Topic;
 use petanotify::notify::queue::MailKind;
-use petanotify::text::name::Name;
 
 use super::mail::Mail;
 use super::product::{NEWCOMER, RECIPIENTS, SLEEPER};

@@ -4,15 +4,15 @@
 use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
+use petanotify::Name;
 use petanotify::config::{CheckName, Checks, Notify, Recipient};
 use petanotify::mail::render::webhook_message::WebhookMessage;
 use petanotify::monitor::evaluation::Observations;
 use petanotify::monitor::problems::incident::Ack;
 use petanotify::monitor::problems::silence::{Silence, SilenceScope, next_id};
-use petanotify::notify::plan;
+use petanotify::notify::queue::recipient_name;
 use petanotify::playback::{Attempt, PlayedPass};
 use petanotify::state::{self, Clock, State};
-use petanotify::text::name::Name;
 
 use super::mail::Mail;
 use super::world::{Admin, node_name};
@@ -121,7 +121,7 @@ impl Product {
             if !takes_mail {
                 return Attempt::Failed("connection refused");
             }
-            let to = plan::recipient_name(notice.queued.address());
+            let to = recipient_name(notice.queued.address());
             taken.push(Mail::read(to, WebhookMessage::new(notice, &SENDER)));
             Attempt::Accepted
         });
