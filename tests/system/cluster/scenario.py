@@ -217,6 +217,7 @@ class Scenario(unittest.TestCase):
         return {check["name"]: check["state"] for check in self.dry_run()["checks"]}
 
     def memory(self):
-        """What the state file remembers as wrong."""
+        """What the state file remembers as wrong, except checks that could not run."""
         topics = self.petanotify.state()["cluster"]["topics"]
-        return {name: topic["problems"] for name, topic in topics.items() if topic["problems"]}
+        problems = [it for topic in topics.values() for it in topic["problems"]]
+        return [[entity, problem] for entity, problem in problems if "check" not in entity]

@@ -23,15 +23,21 @@ class Row(NamedTuple):
 
 
 BACK = "The backstop rings for a harm that is back after a pause."
+UNDOCUMENTED = "status --json has lost three undocumented fields, and renamed one."
+ERROR = "An invalid value of these three keys is an error, as for all others."
+INVALID = r"(ceph\.via|checks\.osds\.(host|return)_grace)"
 
 INTENDED = [
     Row(r"extra: \S+ gets the urgent alert «[^»]*» after «MDS_ALL_DOWN [^»]*» began again ", 6, BACK),
     Row(r"flood: \S+ gets 1 repeats, such as «[^»]*» \[[^]]*MDS_ALL_DOWN ", 3, BACK),
     Row(r"extra: pager gets the all-clear «[^»]*» after «MDS_ALL_DOWN ", 1, "The backstop's page is resolved too."),
+    Row(r"field: status --json no longer has \.incidents\[\]\.(raised|alerts|last_alert) ", 105, UNDOCUMENTED),
+    Row(r"field: status --json no longer has \.down\.health\.\*\.what\.health\.means ", 24, UNDOCUMENTED),
+    Row(rf"exit: config show with {INVALID} = .* exits with 78, not 0 ", 9, ERROR),
 ]
 
 # For test_settings.py. The count is that of its files.
-INTENDED_SETTINGS = []
+INTENDED_SETTINGS = [Row(rf"{INVALID} = \S+: exit 0 -> 78$", 10, ERROR)]
 
 
 class Tally:
