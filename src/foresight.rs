@@ -11,7 +11,7 @@ pub(crate) mod stopping;
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::time::Duration;
 
 use self::machines::{Loss, MachineId, Machines};
@@ -60,6 +60,15 @@ impl PoolLoss<'_> {
     }
 }
 
+/// What a placement group has before any loss.
+#[derive(Clone, Copy)]
+struct Standing {
+    osds_up: usize,
+    /// Set if it has all its copies, even if they move. Its state lags behind the OSD map by some
+    /// seconds.
+    is_settled: bool,
+}
+
 /// A survey, indexed so that the loss of each of 10,000 OSDs can be assessed.
 pub struct Layout<'a> {
     survey: &'a Survey,
@@ -68,6 +77,8 @@ pub struct Layout<'a> {
     sites: Vec<Site>,
     /// The places in `survey.groups` of the groups that each OSD serves.
     groups_on: HashMap<OsdId, Vec<usize>>,
+    /// In the order of `survey.groups`.
+    standings: Vec<Standing>,
     /// The OSDs of the rule of each pool whose placement is not known as it is once it has healed.
     unsettled: BTreeMap<i64, BTreeSet<OsdId>>,
     room: Option<Room>,
@@ -88,8 +99,14 @@ impl<'a> Layout<'a> {
                 groups_on.entry(*id).or_default().push(place);
             }
         }
-        let settled = groups.filter(|it| is_settled(survey, it));
-        let settled: BTreeSet<i64> = settled.map(|it| it.pool).collect();
+        let standings = standings(survey);
+        let mut settled = BTreeSet::new();
+        settled.extend(
+            groups
+                .zip(&standings)
+                .filter(|(_, it)| it.is_settled)
+                .map(|(it, _)| it.pool),
+        );
         let pools = maps.0.pools.iter().filter(|(id, _)| !settled.contains(id));
         let rules: BTreeSet<i64> = pools.map(|(_, pool)| pool.crush_rule).collect();
         let unsettled = (rules.into_iter())
@@ -101,6 +118,7 @@ impl<'a> Layout<'a> {
             machines,
             services,
             groups_on,
+            standings,
             noout_age: (cluster.work.noout_since.zip(cluster.last_evaluated))
                 .map(|(since, now)| crate::monitor::age(since, now)),
             unsettled: unsettled.collect(),
@@ -144,9 +162,23 @@ impl<'a> Layout<'a> {
 
     fn pools_without(&self, lost: &BTreeSet<OsdId>, starting: Starting) -> Vec<PoolLoss<'a>> {
         let survey = self.survey;
-        let (groups, pools) = (survey.groups.as_deref(), &survey.osd_map.pools);
-        let hit = lost.iter().filter_map(|id| self.groups_on.get(id));
-        let hit: BTreeSet<usize> = hit.flatten().copied().collect();
+        let (groups, pools) = (
+            survey.groups.as_deref().unwrap_or_default(),
+            &survey.osd_map.pools,
+        );
+        // The place of a group for each copy that it loses, and whether that copy was up.
+        let mut hits: Vec<(usize, bool)> = Vec::new();
+        for id in lost {
+            let was_up = is_up(survey, *id);
+            hits.extend(
+                self.groups_on
+                    .get(id)
+                    .into_iter()
+                    .flatten()
+                    .map(|it| (*it, was_up)),
+            );
+        }
+        hits.sort_unstable();
         let mut least: BTreeMap<i64, usize> = BTreeMap::new();
         // Wherever its groups are, a pool loses at least one copy.
         let unsettled = self.unsettled.iter();
@@ -154,15 +186,16 @@ impl<'a> Layout<'a> {
             let of_rule = pools.iter().filter(|(_, pool)| pool.crush_rule == *rule);
             least.extend(of_rule.map(|(id, pool)| (*id, pool.size.saturating_sub(1))));
         }
-        for group in hit.into_iter().filter_map(|place| groups?.get(place)) {
+        for copies in hits.chunk_by(|one, other| one.0 == other.0) {
+            let place = copies[0].0;
+            let (group, standing) = (&groups[place], self.standings[place]);
             let Some(pool) = pools.get(&group.pool) else {
                 continue;
             };
-            let left = if starting == Starting::Healed && !is_settled(survey, group) {
+            let left = if starting == Starting::Healed && !standing.is_settled {
                 pool.size.saturating_sub(1)
             } else {
-                let is_left = |id: &&OsdId| !lost.contains(id) && is_up(survey, **id);
-                group.acting.iter().filter(is_left).count()
+                standing.osds_up - copies.iter().filter(|(_, was_up)| *was_up).count()
             };
             let known = least.entry(group.pool).or_insert(left);
             *known = left.min(*known);
@@ -199,6 +232,16 @@ impl<'a> Layout<'a> {
         })
     }
 
+    /// Counts the groups of the pools of clients that lack a copy, or are not active.
+    fn count_unsettled(&self) -> usize {
+        let pools = &self.survey.osd_map.pools;
+        let groups = self.survey.groups.iter().flatten().zip(&self.standings);
+        let unsettled = groups.filter(|(_, it)| !it.is_settled);
+        unsettled
+            .filter(|(it, _)| pools.get(&it.pool).is_some_and(|pool| !pool.is_own()))
+            .count()
+    }
+
     /// Returns the OSDs that are down, and that Ceph still waits for.
     fn awaited_osds(&self) -> Vec<OsdId> {
         let osds = self.survey.osd_map.osds.iter();
@@ -211,14 +254,22 @@ fn is_up(survey: &Survey, id: OsdId) -> bool {
     survey.osd_map.osds.get(&id).is_some_and(|it| it.is_up)
 }
 
-/// Returns whether a group has all its copies, even if they move. Its state lags behind the OSD map by
-/// some seconds.
-fn is_settled(survey: &Survey, group: &PlacementGroup) -> bool {
-    pg_states::is_whole(&group.state) && has_all_osds(survey, group)
-}
-
-fn has_all_osds(survey: &Survey, group: &PlacementGroup) -> bool {
-    let up = group.acting.iter().filter(|id| is_up(survey, **id)).count();
-    let pool = survey.osd_map.pools.get(&group.pool);
-    pool.is_some_and(|it| up >= it.size)
+fn standings(survey: &Survey) -> Vec<Standing> {
+    let osds = survey.osd_map.osds.iter();
+    let up: HashSet<OsdId> = osds.filter(|(_, it)| it.is_up).map(|(id, _)| *id).collect();
+    // Even 100,000 groups have only a few different states.
+    let mut is_whole: BTreeMap<&str, bool> = BTreeMap::new();
+    let groups = survey.groups.iter().flatten();
+    let standings = groups.map(|group| {
+        let osds_up = group.acting.iter().filter(|id| up.contains(id)).count();
+        let pool = survey.osd_map.pools.get(&group.pool);
+        let is_whole = is_whole
+            .entry(&group.state)
+            .or_insert_with(|| pg_states::is_whole(&group.state));
+        Standing {
+            osds_up,
+            is_settled: *is_whole && pool.is_some_and(|it| osds_up >= it.size),
+        }
+    });
+    standings.collect()
 }

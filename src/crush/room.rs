@@ -78,7 +78,7 @@ struct Filled {
     /// The bytes of these pools on each OSD.
     own: HashMap<OsdId, f64>,
     /// The weight that each domain has on each of its shelves.
-    shelves: Vec<BTreeMap<usize, f64>>,
+    shelves: Vec<Vec<(usize, f64)>>,
 }
 
 /// The domain that sends the most to a shelf.
@@ -176,7 +176,7 @@ impl Room {
                 *weights.entry(shelf).or_default() += weight;
                 root.shelves.insert(shelf);
             }
-            shelves.push(weights);
+            shelves.push(Vec::from_iter(weights));
         }
         self.spreads.push(Filled {
             spread,
@@ -331,7 +331,7 @@ impl Room {
             spread, shelves, ..
         } = &self.spreads[sender.spread];
         let (root, Shelf { host, class, .. }) = (&self.roots[&spread.root], &self.shelves[shelf]);
-        let of_spread = shelves.iter().flat_map(BTreeMap::keys);
+        let of_spread = shelves.iter().flatten().map(|(it, _)| it);
         let of_host = root
             .shelves
             .iter()
@@ -340,7 +340,10 @@ impl Room {
         let buckets: [(Option<&String>, BTreeSet<&usize>); 4] = [
             (None, root.shelves.iter().collect()),
             (spread.name.as_ref(), of_spread.collect()),
-            (Some(domain), shelves[sender.domain].keys().collect()),
+            (
+                Some(domain),
+                shelves[sender.domain].iter().map(|(it, _)| it).collect(),
+            ),
             (Some(host), of_host.clone().collect()),
         ];
         let widest = buckets.into_iter().find_map(|(name, members)| {

@@ -15,7 +15,7 @@ use self::targets::Targets;
 use self::watch::Marks;
 use super::machines::Loss;
 use super::services::{Member, ServiceKind, ServiceLoss};
-use super::{Layout, PoolLoss, Starting, has_all_osds, is_up};
+use super::{Layout, PoolLoss, Starting, is_up};
 use crate::crush::placement;
 use crate::facts::{OsdId, Part, Presence, SurveyGap};
 use crate::monitor::age;
@@ -356,9 +356,7 @@ impl Layout<'_> {
             down.map(|(kind, names)| StopObstacle::MembersDown(kind, Vec::from_iter(names))),
         );
         let groups = || self.groups().map(|(group, _)| group);
-        let unhealed =
-            groups().filter(|it| !pg_states::is_whole(&it.state) || !has_all_osds(survey, it));
-        if let number @ 1.. = unhealed.count() {
+        if let number @ 1.. = self.count_unsettled() {
             found.push(StopObstacle::GroupsUnhealed(number));
         }
         let damaged = groups().filter(|it| pg_states::has_any(&it.state, &["inconsistent"]));

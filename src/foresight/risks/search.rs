@@ -8,7 +8,7 @@ use crate::facts::{Flag, Part, Pool, Presence};
 use crate::foresight::machines::{Loss, Machine, MachineId};
 use crate::foresight::services::{ServiceKind, ServiceLoss};
 use crate::foresight::sites::Site;
-use crate::foresight::{Aftermath, Layout, PoolLoss, Starting, is_settled};
+use crate::foresight::{Aftermath, Layout, PoolLoss, Starting};
 use crate::monitor::cluster::machines::wear::WornDisks;
 use crate::monitor::diagnosis::pg_states;
 use crate::text::name::Name;
@@ -456,8 +456,7 @@ impl Layout<'_> {
         let gaps = self.unjudged().into_iter();
         let mut unjudged: BTreeMap<_, _> = gaps.map(|(part, it)| (part, it.to_string())).collect();
         let mut add = |part, why: String| _ = unjudged.entry(part).or_insert(why);
-        let unsettled = self.groups().filter(|(it, _)| !is_settled(survey, it));
-        if let number @ 1.. = unsettled.count() {
+        if let number @ 1.. = self.count_unsettled() {
             let all = self.groups().count();
             add(
                 Part::Placement,
