@@ -6,27 +6,26 @@ use std::time::Instant;
 use serde_json::{Value, json};
 
 use super::silence;
-use crate::cli;
-use crate::mail::{damage, mistakes};
+use crate::mail::{Subjects, damage, mistakes};
 use crate::monitor::Category;
 use crate::monitor::cluster::CheckState;
 use crate::notify::deadlines::SendReason;
 use crate::notify::queue::recipient_name;
+use crate::pass::Summary;
 use crate::pass::conclude::{have_all_checks_run, whole_milliseconds};
 use crate::pass::evaluate::evaluate;
 use crate::pass::identify::identify;
 use crate::pass::import::CacheUse;
 use crate::pass::log_lines::{log_findings, mail_subject};
 use crate::pass::observe::{Mode, ask_ceph, observe};
-use crate::pass::{self, Summary};
-use crate::report::json;
-use crate::report::waits;
+use crate::report::{json, waits};
 use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
 use crate::runtime::locked_state;
 use crate::state::State;
 use crate::text::count;
 use crate::wording::summary::summarize_check;
+use crate::{cli, pass};
 
 pub(crate) fn check(context: &Context, options: cli::Check) -> Result<Completion, CommandError> {
     if options.dry_run {
@@ -80,9 +79,10 @@ fn dry_run(context: &Context, format: cli::OutputFormat) -> Result<Completion, C
     let mut lines = Vec::new();
     let mut mails = Vec::new();
     let mut reasons = BTreeSet::new();
+    let mut subjects = Subjects::default();
     for mail in state.queue.due(context.now) {
         let to = recipient_name(mail.address());
-        let subject = mail_subject(context, &state, mail);
+        let subject = mail_subject(context, &state, mail, &mut subjects);
         lines.push(format!(
             "would mail {}: {subject}",
             context.settings.label(&to)

@@ -8,13 +8,13 @@ use lettre::Address;
 use serde_json::{Value, json};
 
 use super::confirm;
-use crate::cli::{self, OutputFormat};
+use crate::cli;
+use crate::cli::OutputFormat;
 use crate::ha::replica;
-use crate::mail::{Composer, Notification, SenderSettings, format_for_terminal};
+use crate::mail::{Composer, Notification, SenderSettings, Subjects, format_for_terminal};
 use crate::monitor::age;
 use crate::notify::contacts::Contacts;
-use crate::notify::queue::recipient_name;
-use crate::notify::queue::{MailId, QueuedMail, select_by_prefix};
+use crate::notify::queue::{MailId, QueuedMail, recipient_name, select_by_prefix};
 use crate::pass::deliver::deliver;
 use crate::pass::import::CacheUse;
 use crate::pass::log_lines::{log_former_recipients, log_undelivered, mail_subject};
@@ -22,7 +22,8 @@ use crate::pass::routing::{Routing, mail_sender};
 use crate::pass::time_budget::mail_time_budget;
 use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
-use crate::runtime::locked_state::{self, LockedState};
+use crate::runtime::locked_state;
+use crate::runtime::locked_state::LockedState;
 use crate::state::State;
 use crate::state::admin_changes::AdminAction;
 use crate::text::{count, format_duration, format_time, one_line, truncate, wrap};
@@ -34,10 +35,8 @@ const INDENT: usize = 50;
 pub(crate) fn list(context: &Context, format: OutputFormat) -> Result<Completion, CommandError> {
     let state = locked_state::read_state(context)?;
     if format.json {
-        let mails = state
-            .queue
-            .iter()
-            .map(|mail| mail_to_json(context, &state, mail));
+        let mails = with_subjects(context, &state, &state.queue);
+        let mails = mails.map(|(mail, subject)| mail_to_json(context, mail, &subject));
         context.print_json(&json!({"version": 1, "messages": mails.collect::<Value>()}))?;
     } else if state.queue.is_empty() {
         context.print("No mail is pending.\n")?;
@@ -47,7 +46,17 @@ pub(crate) fn list(context: &Context, format: OutputFormat) -> Result<Completion
     Ok(Completion::Complete)
 }
 
-fn mail_to_json(context: &Context, state: &State, mail: &QueuedMail) -> Value {
+fn with_subjects<'a>(
+    context: &Context,
+    state: &State,
+    mails: impl IntoIterator<Item = &'a QueuedMail>,
+) -> impl Iterator<Item = (&'a QueuedMail, String)> {
+    let mut known = Subjects::default();
+    let each = mails.into_iter();
+    each.map(move |mail| (mail, mail_subject(context, state, mail, &mut known)))
+}
+
+fn mail_to_json(context: &Context, mail: &QueuedMail, subject: &str) -> Value {
     let mut document = json!({
         "id": mail.id.to_string(),
         "check": mail.category,
@@ -55,7 +64,7 @@ fn mail_to_json(context: &Context, state: &State, mail: &QueuedMail) -> Value {
         "raised": mail.since,
         "to": mail.to.as_ref().map(ToString::to_string),
         "name": mail.address().map(|it| context.settings.label(it.as_ref())),
-        "subject": mail_subject(context, state, mail),
+        "subject": subject,
         "attempts": mail.attempts,
         "last_attempt": mail.last_attempt,
         // A mail may wait for its next attempt and also for the end of quiet hours (`held_until`).
@@ -91,7 +100,7 @@ fn format_table(context: &Context, state: &State) -> String {
         usize::MAX
     };
     let room = width.saturating_sub(INDENT).max(20);
-    for mail in &state.queue {
+    for (mail, subject) in with_subjects(context, state, &state.queue) {
         let next = match mail.next_attempt.max(mail.held_until) {
             Some(next) if next > context.now => {
                 format!("in {}", format_duration(age(context.now, next)))
@@ -110,7 +119,7 @@ fn format_table(context: &Context, state: &State) -> String {
             .held_until
             .map(|until| format_time(until, &context.zone));
         let held = held.map(|until| format!("held until {until}"));
-        for words in [mail_subject(context, state, mail)].into_iter().chain(held) {
+        for words in [subject].into_iter().chain(held) {
             for line in wrap(&one_line(&words), room) {
                 text += &format!("{:INDENT$}{line}\n", "");
             }
@@ -177,7 +186,7 @@ pub(crate) fn show(context: &Context, options: &cli::Show) -> Result<Completion,
     };
     let text = text.map_err(CommandError::Output)?;
     if options.format.json {
-        let mut document = mail_to_json(context, &state, mail);
+        let mut document = mail_to_json(context, mail, &notification.subject(&context.catalog));
         (document["version"], document["mail"]) = (json!(1), json!(text));
         context.print_json(&document)?;
     } else {
@@ -275,10 +284,8 @@ fn send_all(
     log_former_recipients(context, &routing.plan_mails(context, state).to_former);
     state.queue.make_due();
     state.contacts = Contacts::default();
-    let mails = state
-        .queue
-        .iter()
-        .map(|mail| (mail.clone(), mail_subject(context, state, mail)))
+    let mails = with_subjects(context, state, &state.queue)
+        .map(|(mail, subject)| (mail.clone(), subject))
         .collect();
     routing.log_gaps(context);
     if routing.has_no_channel() {
@@ -325,20 +332,16 @@ pub(crate) fn remove(context: &Context, options: &cli::Drop) -> Result<Completio
             return Ok(Completion::Incomplete);
         }
     };
-    let documents = chosen.iter().map(|mail| mail_to_json(context, state, mail));
-    let documents = json!({"version": 1, "dropped": documents.collect::<Value>()});
-    let mut lines: String = chosen
-        .iter()
-        .map(|mail| {
-            format_line(
-                context,
-                "dropped",
-                mail,
-                &mail_subject(context, state, mail),
+    let mails: Vec<MailId> = chosen.iter().map(|mail| mail.id.clone()).collect();
+    let (documents, mut lines): (Vec<Value>, String) = with_subjects(context, state, chosen)
+        .map(|(mail, subject)| {
+            (
+                mail_to_json(context, mail, &subject),
+                format_line(context, "dropped", mail, &subject),
             )
         })
-        .collect();
-    let mails: Vec<MailId> = chosen.iter().map(|mail| mail.id.clone()).collect();
+        .unzip();
+    let documents = json!({"version": 1, "dropped": documents});
     if state.queue.is_empty() {
         lines = "No mail is pending.\n".to_owned();
     } else if mails.is_empty() {

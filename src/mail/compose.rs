@@ -1,5 +1,7 @@
 //! Puts an alert together: its headers, its text and its HTML part.
 
+use std::collections::HashMap;
+
 use anyhow::Context as _;
 use jiff::Timestamp;
 use lettre::Address;
@@ -10,6 +12,7 @@ use super::render::html::Banner;
 use super::render::html::look::Tone;
 use super::render::mime::{Body, Headers};
 use super::{SenderSettings, render_content};
+use crate::i18n::Catalog;
 use crate::monitor::harm::Urgency;
 use crate::notify::compare::diff::ProblemRef;
 use crate::notify::news::calls;
@@ -76,6 +79,18 @@ impl<'a> Composer<'a> {
         };
         let bytes = headers.format_message(&drawn.body)?;
         Ok(Message { id, bytes })
+    }
+}
+
+/// Remembers subjects, because in a large outage each takes milliseconds, and most recipients get the
+/// same one. Like a [`Composer`], it is good for one pass or command.
+#[derive(Debug, Default)]
+pub(crate) struct Subjects(HashMap<String, String>);
+
+impl Subjects {
+    pub(crate) fn of(&mut self, notification: &Notification<'_>, catalog: &Catalog) -> &str {
+        let known = self.0.entry(notification.text_key());
+        known.or_insert_with(|| notification.subject(catalog))
     }
 }
 

@@ -1,19 +1,23 @@
 //! What a pass logs about its findings and mails.
 
 use crate::logging::Log;
-use crate::mail::Notification;
+use crate::mail::{Notification, Subjects};
 use crate::monitor::Category;
-use crate::notify::queue::recipient_name;
-use crate::notify::queue::{Queue, QueuedMail};
+use crate::notify::queue::{Queue, QueuedMail, recipient_name};
 use crate::runtime::context::Context;
 use crate::state::State;
 use crate::text::{count, one_line};
 use crate::wording::summary::summarize_check;
 
 /// Returns the subject that the mail would have if it were sent now.
-pub(crate) fn mail_subject(context: &Context, state: &State, mail: &QueuedMail) -> String {
+pub(crate) fn mail_subject(
+    context: &Context,
+    state: &State,
+    mail: &QueuedMail,
+    known: &mut Subjects,
+) -> String {
     match Notification::new(context.mail_source(state), mail) {
-        Some(notification) => notification.subject(&context.catalog),
+        Some(notification) => known.of(&notification, &context.catalog).to_owned(),
         None => mail.topic().to_string(),
     }
 }

@@ -1,6 +1,6 @@
 //! Everything that can have a problem, such as an OSD.
 
-use std::fmt;
+use std::fmt::{self, Write as _};
 
 use serde::{Deserialize, Serialize};
 
@@ -217,12 +217,21 @@ impl Entity {
     /// Returns its name in the JSON output. Message-IDs depend on it, too. Things in different
     /// [`Category`]s may have the same key.
     pub fn key(&self) -> Name {
+        let mut key = String::new();
+        self.write_key(&mut key);
+        Name(key)
+    }
+
+    /// Appends the [key](Entity::key). Each mail hashes those of all its problems.
+    pub(crate) fn write_key(&self, text: &mut String) {
         let (_, kind, name) = self.key_parts();
-        match self {
-            Entity::Osd(id) => id.to_string().into(),
-            Entity::OwnFault(fault) => format!("{kind}{fault}").into(),
-            _ => format!("{kind}{name}").into(),
-        }
+        text.extend([kind, name]);
+        // Writing to a string can't fail.
+        let _ = match self {
+            Entity::Osd(OsdId(number)) => write!(text, "{number}"),
+            Entity::OwnFault(fault) => write!(text, "{fault}"),
+            _ => Ok(()),
+        };
     }
 
     /// Returns whether this is an event, such as a failed replication job. An event happens at one

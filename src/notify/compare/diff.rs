@@ -3,7 +3,6 @@
 
 use std::cell::OnceCell;
 use std::collections::{BTreeSet, HashSet};
-use std::fmt::Write as _;
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -333,8 +332,9 @@ impl<'a> ProblemDiff<'a> {
                     Some(Severity::Warning) => "Some(Warning)",
                     Some(Severity::Critical) => "Some(Critical)",
                 };
-                // Writing to a string can't fail.
-                let _ = write!(listed, "{sign}{}.{announced}/", entity.key().0);
+                listed.push(sign);
+                entity.write_key(&mut listed);
+                listed.extend([".", announced, "/"]);
             }
         }
         short_hash(listed.as_bytes())
