@@ -3,7 +3,6 @@
 import collections
 import os
 import re
-import shutil
 import statistics
 import subprocess
 import sys
@@ -59,16 +58,6 @@ def peak_mib(command):
     return int(result.stderr.split()[-1]) / 1024
 
 
-def instructions(command):
-    """Instructions in user mode without those of its children, by valgrind; None where that is not installed."""
-    if not shutil.which("valgrind"):
-        return None
-    tool = ["valgrind", "--tool=callgrind", "--callgrind-out-file=/dev/null"]
-    result = subprocess.run([*tool, *map(str, command)], check=False, capture_output=True, text=True)
-    found = re.search(r"Collected : (\d+)", result.stderr)
-    return int(found[1]) if found else None
-
-
 def system_calls(command):
     """How many system calls its threads make, and of which kind, by strace; none of its children. What writes and what waits
     for a disk is named even if there is none."""
@@ -85,11 +74,6 @@ def system_calls(command):
     named = ", ".join(f"{kinds[name]} {name}" for name in ("write", "fsync", "fdatasync"))
     others = ", ".join(f"{number} {name}" for name, number in kinds.most_common())
     return f"{kinds.total()}, among them {named}\n  by kind: {others}"
-
-
-def millions(number):
-    """An instruction count for people."""
-    return "valgrind is not installed" if number is None else f"{number / 1e6:.1f} million instructions"
 
 
 def own_ms(costs):
