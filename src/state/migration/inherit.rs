@@ -8,7 +8,6 @@ use super::json::items;
 use super::version_6::{is_webhook, keys_by_severity};
 use crate::config::{CheckName, Severity};
 use crate::monitor::Topic;
-use crate::monitor::assessment::Assessment;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::{HarmKind, HarmLevel, Harms, Objects, Urgency};
 use crate::monitor::problems::entity::Entity;
@@ -38,7 +37,7 @@ pub(in crate::state) fn fill_in(state: &mut State, document: &Value) {
     let cluster = &state.cluster;
     for (to, topic, told) in state.notified.iter_mut() {
         let stored = &document["notified"][to][topic.to_string()]["said"];
-        complete_report(&mut told.said, stored, cluster.assessment());
+        complete_report(&mut told.said, stored, cluster);
         if let Some(incident) = cluster.topic(topic).and_then(|it| it.incident.as_ref())
             && told.has_open_alert()
             && is_default(&told.said.open_alerts)
@@ -50,13 +49,13 @@ pub(in crate::state) fn fill_in(state: &mut State, document: &Value) {
     for (mail, stored) in state.queue.0.iter_mut().zip(items(&document["queue"])) {
         if let Some(sent) = &mut mail.unconfirmed {
             let said = &stored["unconfirmed"]["said"];
-            complete_report(&mut sent.said, said, cluster.assessment());
+            complete_report(&mut sent.said, said, cluster);
         }
     }
 }
 
 /// The worst harm of a mail is stored from 1.2 on, its answers from 1.4, and all its harms from 1.5.
-fn complete_report(said: &mut Report, stored: &Value, assessment: &Assessment) {
+fn complete_report(said: &mut Report, stored: &Value, cluster: &Cluster) {
     let Report {
         listed,
         severity,
@@ -80,18 +79,23 @@ fn complete_report(said: &mut Report, stored: &Value, assessment: &Assessment) {
     let checks = [CheckName::Osds, CheckName::Health].map(Entity::Check);
     let knows_of_monitors = checks.iter().any(|it| listed.contains(it));
     // The mail is taken to have had each present harm that is no worse than its worst.
-    let earlier = assessment.harms().filter(|(kind, it)| match kind {
-        HarmKind::NoMonitor => knows_of_monitors,
-        _ if was_calm && it.statement.urgency() == Urgency::Now => false,
-        _ => it.topic == Topic::Capacity || it.statement.harm() <= *harm,
-    });
+    let earlier = cluster
+        .assessment()
+        .harms()
+        .filter(|(kind, it)| match kind {
+            HarmKind::NoMonitor => knows_of_monitors,
+            _ if was_calm && it.statement.urgency() == Urgency::Now => false,
+            _ => it.topic == Topic::Capacity || it.statement.harm() <= *harm,
+        });
     *harms = earlier.flat_map(|(kind, _)| kind.with_implied()).collect();
     // Up to 1.0, neither the effect of a health check nor the impact of a failed check was stored, so
     // the assessment does not know them yet.
     if stored["harm"].is_null() && *harm > HarmLevel::None {
         let is_unrated = |(it, _): &(Entity, _)| it.health_code().is_some() || it.is_check();
         harms.extend(listed.iter().any(is_unrated).then_some(HarmKind::Problem));
-        harms.extend(knows_of_monitors.then_some(HarmKind::NoMonitor));
+        let mut failed = checks.iter().filter_map(|it| cluster.problem(it));
+        let were_silent = knows_of_monitors && failed.any(|it| it.detail.is_of_silent_monitors());
+        harms.extend(were_silent.then_some(HarmKind::NoMonitor));
     }
 }
 

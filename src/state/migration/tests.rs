@@ -8,6 +8,7 @@ use serde_json::json;
 use super::*;
 use crate::config::CheckName;
 use crate::facts::OsdId;
+use crate::monitor::harm::HarmKind;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::{Category, Topic};
 use crate::notify::queue::MailKind;
@@ -183,4 +184,15 @@ fn open_page_about_nfs_is_still_held_by_its_harm() {
     let converted = version_6::upgrade(document).unwrap();
     let alerts = &converted["notified"]["pager"]["outage"]["said"]["open_alerts"];
     assert_eq!(alerts["pages"]["1"], json!([key("nfs")]));
+}
+
+#[test]
+fn loss_of_the_monitors_counts_as_told_only_if_it_made_the_checks_fail() {
+    let blind = include_str!("../../../tests/fixtures/state/0.1/blind/state.json");
+    for (error, is_told) in [("no monitor answers", true), ("permission denied", false)] {
+        let state = of(blind.replace("no monitor answers", error).as_bytes());
+        let mut told = state.notified.values();
+        let found = told.any(|it| it.said.harms.contains(&HarmKind::NoMonitor));
+        assert_eq!(found, is_told, "{error}");
+    }
 }
