@@ -68,10 +68,11 @@ class Cluster:
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), self._handler())
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
 
-    def become(self, *, hosts, osds_per_host, nodes, osds_down=0, nodes_down=0, causes=None):
-        """Sets all answers to those of such a cluster. Without `causes`, Ceph answers only the basic questions."""
+    def become(self, *, hosts, osds_per_host, nodes, osds_down=0, nodes_down=0, causes=None, **more):
+        """Sets all answers to those of such a cluster. Without `causes`, Ceph answers only the basic questions.
+        `more` is for `all_answers`."""
         layout = hosts, osds_per_host, spread(hosts, osds_per_host, osds_down)
-        self.ceph.answer(all_answers(*layout, causes) if causes else basic_answers(*layout))
+        self.ceph.answer(all_answers(*layout, causes, **more) if causes else basic_answers(*layout))
         self.answers = {
             "/v1/agent/members": members(nodes, nodes_down).encode(),
             "/v1/kv/PetaSAN/Nodes/?recurse": node_keys(nodes).encode(),

@@ -1,6 +1,6 @@
 """What each command costs, as text and with --json: processor time, peak memory, and growth with the cluster.
 
-    python3 -m tests.bench.commands [--shapes HOSTSxOSDS…] [--runs N] [WORD…]
+    python3 -m tests.bench.commands [WORD…] [--shapes HOSTSxOSDS…] [--pools N] [--racks N] [--runs N]
 
 With words, it times only the rows whose name contains all of them. Each state has a full history. In the outage, 30 % of
 the OSDs and 15 % of the nodes are down, and each recipient has a queued mail. Ceph and Consul are stand-ins, whose time is
@@ -20,7 +20,7 @@ from typing import NamedTuple
 from tests.bench import measure
 from tests.bench.cluster import Cluster
 from tests.system.parts.ceph_standin import node_name
-from tests.system.parts.outage import Cause
+from tests.system.parts.outage import POOLS, Cause
 from tests.system.parts.petanotify import Petanotify
 from tests.system.parts.processes import Daemon, answers, end_orderly_on_signals, free_ports, private_folder, wait_until
 
@@ -102,10 +102,11 @@ def full_history(folder, port):
 class Scene:
     """One cluster and its states, before and after a look at what it is now."""
 
-    def __init__(self, folder, shape, *, is_outage, recipients, history, port):
+    def __init__(self, folder, shape, *, is_outage, recipients, history, port, racks=0, pools=len(POOLS)):
         folder.mkdir()
         hosts, osds_per_host = map(int, shape.split("x"))
         size = {"hosts": hosts, "osds_per_host": osds_per_host, "nodes": hosts, "causes": tuple(Cause)}
+        size |= {"racks": racks, "pools_alike": pools // len(POOLS)}
         self.folder, self.port, self.is_outage = folder, port, is_outage
         (self.dead_port,) = free_ports(1)
         self.cluster = Cluster(folder / "cluster")
@@ -157,6 +158,8 @@ def line(name, row, costs):
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--shapes", nargs="+", default=SHAPES)
+    parser.add_argument("--pools", type=int, default=len(POOLS), help="every fourth is erasure-coded")
+    parser.add_argument("--racks", type=int, default=0, help="at least 6, over which the erasure code is spread")
     parser.add_argument("--runs", type=int, default=3)
     parser.add_argument("words", nargs="*")
     arguments = parser.parse_args()
@@ -181,6 +184,7 @@ def main():
                 if not rows:
                     continue
                 common = {"is_outage": is_outage, "recipients": recipients, "history": history, "port": port}
+                common |= {"racks": arguments.racks, "pools": arguments.pools}
                 scenes = [Scene(folder / f"{is_outage}-{recipients}-{it}", it, **common) for it in arguments.shapes]
                 print(f"{title:<52}{''.join(f'{it:>9}' for it in arguments.shapes)}{'growth':>8}{'MiB':>7}")
                 for name, row, extra in rows:

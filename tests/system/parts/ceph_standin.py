@@ -145,10 +145,12 @@ def basic_answers(hosts, osds_per_host, down=(), out=()):
     return _with_df(_status(hosts * osds_per_host, len(down), len(out)), _osd_tree(hosts, osds_per_host, down, out))
 
 
-def all_answers(hosts, osds_per_host, down, causes, now=None):
+def all_answers(hosts, osds_per_host, down, causes, now=None, *, racks=0, pools_alike=1):
     """Adds the answers that explain a failure, and those for `risks`. The OSDs in `down` have `causes` in turn."""
     answers = basic_answers(hosts, osds_per_host, down)
-    outage = Outage(answers["osd tree"], causes, now)
+    if racks:
+        _put_into_racks(answers["osd tree"], racks)
+    outage = Outage(answers["osd tree"], causes, now, pools_alike)
     return answers | outage.of_monitors(answers["status"]) | outage.of_manager() | outage.survey()
 
 
@@ -171,6 +173,17 @@ def _osd_tree(hosts, osds_per_host, down, out):
             state = {"status": "down" if it in down else "up", "reweight": int(it not in out)}
             nodes.append({**osd, "id": it, "name": f"osd.{it}", **state})
     return {"nodes": nodes, "stray": []}
+
+
+def _put_into_racks(tree, count):
+    root = tree["nodes"][0]
+    hosts = root["children"]
+    racks = [
+        {"id": min(hosts) - 1 - it, "name": f"rack{it + 1}", "type": "rack", "type_id": 3, "children": hosts[it::count]}
+        for it in range(count)
+    ]
+    root["children"] = [rack["id"] for rack in racks]
+    tree["nodes"][1:1] = racks
 
 
 def _status(osds, down, out):

@@ -60,11 +60,16 @@ def daemon_answers(osds_by_host):
 
 
 class Outage:
-    """The cluster of an answer to `ceph osd tree`. Its OSDs that are down have just failed, with `causes` in turn."""
+    """The cluster of an answer to `ceph osd tree`. Its OSDs that are down have just failed, with `causes` in turn.
 
-    def __init__(self, tree, causes, now=None):
+    If it has racks, the erasure code is spread over them. It has so many pools of each kind as `pools_alike` says.
+    """
+
+    def __init__(self, tree, causes, now=None, pools_alike=1):
         self._random = random.Random(0)
         self._hosts = [node for node in tree["nodes"] if node["type"] == "host"]
+        self._racks = [node for node in tree["nodes"] if node["type"] == "rack"]
+        self._host_by_id = {host["id"]: host for host in self._hosts}
         self._host_of = {osd: host["name"] for host in self._hosts for osd in sorted(host["children"])}
         self._per_host = len(self._hosts[0]["children"])
         down = [node["id"] for node in tree["nodes"] if node.get("status") == "down"]
@@ -72,7 +77,12 @@ class Outage:
         self.causes = {osd: causes[number % len(causes)] for number, osd in enumerate(down)}
         self._disks = {osd: self._disk("SEAGATE_ST8000NM0075") for osd in self._host_of}
         self._db_disks = {osd: self._disk("INTEL_SSDPE2KX010T8") for osd in list(self._host_of)[::OSDS_PER_DB_DEVICE]}
-        pools = [pool for pool in POOLS if pool["size"] <= len(self._hosts)]
+        pools = [
+            {**pool, "pool": pool["pool"] + number * len(POOLS), "pool_name": f"{pool['pool_name']}{number or ''}"}
+            for number in range(pools_alike)
+            for pool in POOLS
+            if pool["size"] <= len(self._hosts)
+        ]
         per_pool = GROUPS_PER_OSD * len(self._host_of) // len(pools)
         self._pools = [{**pool, "pg_num": per_pool} for pool in pools]
         self.groups = [self._group(pool, number) for pool in pools for number in range(per_pool)]
@@ -87,7 +97,11 @@ class Outage:
         return str(uuid.UUID(int=self._random.getrandbits(128), version=4))
 
     def _group(self, pool, number):
-        hosts = self._random.sample(self._hosts, pool["size"])
+        if self._racks and pool["type"] == ERASURE_CODED:
+            racks = self._random.sample(self._racks, pool["size"])
+            hosts = [self._host_by_id[self._random.choice(rack["children"])] for rack in racks]
+        else:
+            hosts = self._random.sample(self._hosts, pool["size"])
         osds = [self._random.choice([osd for osd in host["children"] if osd not in self._out]) for host in hosts]
         left = [osd for osd in osds if osd not in self.causes]
         acting = left if pool["type"] == REPLICATED else [osd if osd in left else HOLE for osd in osds]
@@ -272,22 +286,31 @@ class Outage:
             about = {"type_name": kind, "weight": each * len(items), "alg": "straw2", "hash": "rjenkins1"}
             return {"id": number, "name": name, **about, "items": listed}
 
-        def rule(number, name, choice):
+        def rule(number, name, choice, domain):
             take = {"op": "take", "item": -1, "item_name": "default"}
-            steps = [take, {"op": choice, "num": 0, "type": "host"}, {"op": "emit"}]
+            steps = [take, {"op": choice, "num": 0, "type": domain}, {"op": "emit"}]
             return {"rule_id": number, "rule_name": name, "steps": steps}
 
         buckets = []
-        for shift, suffix in [(0, ""), (len(self._hosts) + 1, "~hdd")]:
+        for shift, suffix in [(0, ""), (len(self._hosts) + len(self._racks) + 1, "~hdd")]:
             hosts = [
                 bucket(it["id"] - shift, it["name"] + suffix, "host", it["children"], weight) for it in self._hosts
             ]
-            ids = [host["id"] for host in hosts]
-            buckets += [bucket(-1 - shift, f"default{suffix}", "root", ids, weight * self._per_host), *hosts]
+            each = weight * self._per_host
+            racks = [
+                bucket(it["id"] - shift, it["name"] + suffix, "rack", [host - shift for host in it["children"]], each)
+                for it in self._racks
+            ]
+            top = racks or hosts
+            root = bucket(-1 - shift, f"default{suffix}", "root", [it["id"] for it in top], top[0]["weight"])
+            buckets += [root, *racks, *hosts]
         return {
             "devices": [{"id": osd, "name": f"osd.{osd}", "class": "hdd"} for osd in self._host_of],
             "buckets": buckets,
-            "rules": [rule(0, "replicated_rule", "chooseleaf_firstn"), rule(1, "archive", "chooseleaf_indep")],
+            "rules": [
+                rule(0, "replicated_rule", "chooseleaf_firstn", "host"),
+                rule(1, "archive", "chooseleaf_indep", "rack" if self._racks else "host"),
+            ],
         }
 
     def log(self, length=LOG_LINES):
@@ -357,8 +380,9 @@ class Outage:
         place = osd % self._per_host
         shared = place // OSDS_PER_DB_DEVICE
         slots = "/dev/disk/by-path/pci-0000"
+        letters = ["", *string.ascii_lowercase][place // 26] + string.ascii_lowercase[place % 26]
         return (
-            (self._disks[osd], f"sd{string.ascii_lowercase[place]}", f"{slots}:3b:00.0-sas-phy{place}-lun-0"),
+            (self._disks[osd], f"sd{letters}", f"{slots}:3b:00.0-sas-phy{place}-lun-0"),
             (self._db_disks[osd - osd % OSDS_PER_DB_DEVICE], f"nvme{shared}n1", f"{slots}:5{shared}:00.0-nvme-1"),
         )
 
