@@ -129,8 +129,9 @@ fn remind_of_standby(context: &Context, nodes: &[String]) {
 
 /// Leaves out the domain of a machine to which Consul and CRUSH give different ones.
 fn with_both_names(nodes: &[String], cluster: &Cluster) -> BTreeSet<Name> {
+    let twin_names = cluster.twin_names();
     let name = |typed: &String| {
-        let twins = cluster.twin_names(typed).into_iter().flatten();
+        let twins = twin_names.of(typed).into_iter().flatten();
         let fits: Vec<bool> = twins.map(|it| is_same_machine(&it.0, typed)).collect();
         if fits.contains(&true) && fits.contains(&false) {
             machine_name(typed).into()

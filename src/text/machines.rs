@@ -88,6 +88,12 @@ impl<T: Copy + Ord> MachineIndex<T> {
         known.find_map(|(it, machine)| (*it == wanted).then_some(*machine))
     }
 
+    /// Returns whether any known name may mean the same machine as `name`.
+    pub(crate) fn may_have(&self, name: &str) -> bool {
+        let mut known = self.with_label_of(name);
+        known.any(|(it, _)| is_same_machine(it, name))
+    }
+
     /// Returns the machines that `name` may mean. One that is known as both `node1` and
     /// `node1.example.org` is not `node1.example.net`.
     pub(crate) fn candidates(&self, name: &str) -> BTreeSet<T> {

@@ -1,5 +1,6 @@
 //! Finds the nodes that are down, and whether Consul itself works.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Evaluation;
@@ -7,6 +8,7 @@ use crate::config::CheckName;
 use crate::facts::{CheckError, CheckErrorKind, Membership, NO_KEYS, NodeDownReason, Presence};
 use crate::monitor::Category;
 use crate::monitor::cluster::CheckResult;
+use crate::monitor::cluster::machines::twins::TwinNames;
 use crate::monitor::effect::spare_monitors;
 use crate::monitor::problems::detail::ProblemDetail;
 use crate::monitor::problems::entity::Entity;
@@ -48,11 +50,12 @@ impl Evaluation<'_> {
         let total = nodes.len();
         let mut up = BTreeSet::new();
         let mut wrong = BTreeMap::new();
+        let twins = LazyCell::new(|| self.cluster.twin_names());
         for (name, presence) in nodes {
             let name = Name(name);
             match presence {
                 Presence::Alive => _ = up.insert(name),
-                Presence::Down(absence) if self.is_alive_without_agent(&name) => {
+                Presence::Down(absence) if self.is_alive_without_agent(&name, &twins) => {
                     let agent = Entity::ConsulAgent(name.clone());
                     self.other_problems
                         .insert(agent, ProblemDetail::Lost(absence));
@@ -63,6 +66,7 @@ impl Evaluation<'_> {
                 }
             }
         }
+        drop(twins);
         let seen = CategoryObservation {
             problems: wrong,
             is_unobserved: &|entity| entity.node().is_some_and(|node| unobserved.contains(node)),
@@ -124,12 +128,9 @@ impl Evaluation<'_> {
     /// If Ceph cannot tell, the node counts as alive only if at least two earlier passes found it
     /// alive. One pass is not enough, because the machine may just have been dying. It also counts
     /// as alive if Ceph has answered, and could not have done so without its monitor.
-    fn is_alive_without_agent(&self, node: &Name) -> bool {
+    fn is_alive_without_agent(&self, node: &Name, twins: &TwinNames<'_>) -> bool {
         let osd_liveness = self.osd_liveness.as_ref();
-        let host = self
-            .cluster
-            .twin_names(&node.0)
-            .map_or(node, |[_, host]| host);
+        let host = twins.of(&node.0).map_or(node, |[_, host]| host);
         let says = osd_liveness.and_then(|it| it.is_machine_alive(host));
         let before = self.cluster.problem(&Entity::ConsulAgent(node.clone()));
         let did_live = before.is_some_and(|agent| agent.is_active() && agent.passes > 1);

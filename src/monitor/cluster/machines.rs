@@ -18,6 +18,7 @@ pub(crate) mod osd_ports;
 pub(crate) mod osd_reports;
 pub(crate) mod smart;
 pub(crate) mod topology;
+pub(crate) mod twins;
 pub(crate) mod wear;
 
 #[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]

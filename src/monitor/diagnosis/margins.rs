@@ -151,10 +151,9 @@ impl Tally {
             };
             tally.left = tally.left.min(left);
             tally.may_have_less |= is(&RECOVERING) || (left >= pool.size && is(&["degraded"]));
-            let waits_for_dead_osd = group
-                .acting
-                .iter()
-                .any(|id| tree.down.get(id).is_some_and(DownOsd::is_unresponsive));
+            let is_dead = |id| tree.down.get(id).is_some_and(DownOsd::is_unresponsive);
+            let waits_for_dead_osd =
+                listed < group.acting.len() && group.acting.iter().any(is_dead);
             if left < pool.min_size || is(&STUCK) || waits_for_dead_osd {
                 tally.blocked += 1;
                 let down: Vec<&OsdId> = group

@@ -10,8 +10,9 @@ use crate::facts::{Domain, DownOsd, Health, HealthCheck, HealthSeverity, OsdId, 
 use crate::monitor::codes;
 use crate::monitor::problems::silence::OsdRange;
 use crate::stored::is_default;
+use crate::text::MachineIndex;
 use crate::text::name::Name;
-use crate::text::{MachineIndex, is_same_machine, list_first, sanitize_name, without_device_class};
+use crate::text::{list_first, sanitize_name, without_device_class};
 
 #[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -335,7 +336,7 @@ const MIN_REPORTING_MACHINES: usize = 3;
 
 #[derive(Debug, Default)]
 pub(crate) struct OsdLiveness {
-    up: HashSet<String>,
+    up: MachineIndex<()>,
     /// Set if Ceph notices within half a minute when a machine fails.
     is_sure: bool,
 }
@@ -357,7 +358,7 @@ impl OsdLiveness {
         }
         up.extend(machines.iter().cloned());
         OsdLiveness {
-            up,
+            up: up.iter().map(|it| (it.as_str(), ())).collect(),
             is_sure: machines.len() >= MIN_REPORTING_MACHINES && !has_nodown,
         }
     }
@@ -365,7 +366,7 @@ impl OsdLiveness {
     /// Returns whether an OSD on `node` is up. Returns `None` if that is uncertain, because Ceph
     /// may report OSDs as up for minutes after their machine has failed.
     pub(crate) fn is_machine_alive(&self, node: &Name) -> Option<bool> {
-        let is_up = self.up.iter().any(|it| is_same_machine(it, &node.0));
+        let is_up = self.up.may_have(&node.0);
         (self.is_sure || !is_up).then_some(is_up)
     }
 }
