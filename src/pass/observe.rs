@@ -6,6 +6,7 @@ mod consul;
 mod second_round;
 mod survey;
 
+use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
 use self::ceph::{add_answers, find_fsid};
@@ -66,6 +67,8 @@ pub(crate) fn observe(
     }
     let saved = (mode == Mode::Real).then_some(&state.cluster);
     let mut seen = ask_consul(context, saved);
+    // Finding the time zone takes a millisecond, which costs nothing while Ceph answers.
+    LazyLock::force(&context.zone);
     let (session, mut answers) = ceph.wait(context);
     let session = &*session;
     let limit = second_round_budget(begin.elapsed()).min(context.settings.ceph.timeout);
