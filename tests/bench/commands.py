@@ -102,7 +102,7 @@ def full_history(folder, port):
 class Scene:
     """One cluster and its states, before and after a look at what it is now."""
 
-    def __init__(self, folder, shape, *, is_outage, recipients, history, port, racks=0, pools=len(POOLS)):
+    def __init__(self, folder, shape, *, is_outage, recipients, history, port, racks, pools):
         folder.mkdir()
         hosts, osds_per_host = map(int, shape.split("x"))
         size = {"hosts": hosts, "osds_per_host": osds_per_host, "nodes": hosts, "causes": tuple(Cause)}
