@@ -31,7 +31,14 @@ impl NotificationLog {
             let blocked = &blocked[&topic];
             if told.said.backstop.is_none() && !is_default(blocked) {
                 // Only the kinds of harm in the last mail are known, so their extent counts as said.
-                let kinds = &told.said.harms;
+                let mut kinds = told.said.harms.clone();
+                // Each block implies that clients wait, which says nothing of a later hang.
+                if cluster
+                    .hangs()
+                    .any(|(it, _)| !told.said.listed.contains(it))
+                {
+                    kinds.remove(&HarmKind::Waiting);
+                }
                 let said = blocked.iter().filter(|(it, _)| kinds.contains(it));
                 told.said.backstop = Some(Backstop::new(said.collect(), now));
             }

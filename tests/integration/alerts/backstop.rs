@@ -89,6 +89,32 @@ fn hang_beside_acknowledged_osds_gets_an_update() {
     assert!(crew.told(SECOND, ..).is_empty());
 }
 
+/// Format 6 has no record of what was blocked at the last mail.
+fn forget_what_was_blocked(crew: &Crew) {
+    assert!(crew.site.cluster.all_state().contains("\"backstop\""));
+    crew.site.cluster.change_state(|value| {
+        value.as_object_mut().map(|it| it.remove("backstop"));
+    });
+}
+
+#[test]
+fn hang_that_begins_with_an_upgrade_rings_beside_an_old_block() {
+    let mut crew = Crew::of(&[OPS]);
+    crew.play([1, 2, 3, DAY - 1], block_groups::<1>);
+    forget_what_was_blocked(&crew);
+    crew.play((DAY..=DAY + 3).chain([DAY + 14]), hang);
+    assert_eq!(crew.rung(OPS, 4..), [DAY + 14]);
+}
+
+#[test]
+fn hang_that_was_mailed_before_an_upgrade_is_not_mailed_again() {
+    let mut crew = Crew::of(&[OPS]);
+    crew.play([1, 2, 3, DAY - 1], hang);
+    forget_what_was_blocked(&crew);
+    crew.wait([DAY, DAY + 1, DAY + 14, DAY + 70]);
+    assert!(crew.told(OPS, 4..).is_empty());
+}
+
 #[test]
 fn nfs_server_that_dies_beside_a_block_gets_an_update() {
     let mut crew = Crew::at(Site::set_up(export), &[OPS]);
