@@ -4,13 +4,15 @@
 //! never quite are. So it can tell that copies will not fit, but not that they will.
 
 mod odds;
+mod restored;
 mod spread;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use serde::{Deserialize, Serialize};
 
-use self::spread::{Lost, Spread};
+use self::restored::Restored;
+use self::spread::Spread;
 use super::placement;
 use super::placement::split_class;
 use crate::facts::{CrushMap, FirstAnswers, OsdId, OsdMap, Pool, Space};
@@ -48,6 +50,31 @@ struct Shelf {
     host: String,
     class: Option<String>,
     load: Load,
+    /// In the order of the spreads, and of their domains.
+    stakes: Vec<Stake>,
+}
+
+/// The weight that a shelf has in one domain of one spread.
+struct Stake {
+    spread: usize,
+    domain: usize,
+    weight: f64,
+}
+
+/// The shelves of a root, room, rack or host.
+#[derive(Default)]
+struct Bucket {
+    shelves: BTreeSet<usize>,
+    /// Before any loss.
+    load: Load,
+}
+
+impl Bucket {
+    fn add(&mut self, shelf: usize, load: Load) {
+        if self.shelves.insert(shelf) {
+            self.load = sum([self.load, load].into_iter());
+        }
+    }
 }
 
 #[derive(Debug, Clone, Copy, Default)]
@@ -77,21 +104,15 @@ struct Filled {
     kind: usize,
     /// The bytes of these pools on each OSD.
     own: HashMap<OsdId, f64>,
-    /// The weight that each domain has on each of its shelves.
-    shelves: Vec<Vec<(usize, f64)>>,
-}
-
-/// The domain that sends the most to a shelf.
-#[derive(Debug, Clone, Copy, Default)]
-struct Sender {
-    bytes: f64,
-    spread: usize,
-    domain: usize,
+    all: Bucket,
+    /// In the order of `spread.domains`.
+    domains: Vec<Bucket>,
 }
 
 #[derive(Default)]
 struct Root {
-    shelves: BTreeSet<usize>,
+    all: Bucket,
+    hosts: HashMap<String, Bucket>,
     is_part: bool,
 }
 
@@ -101,6 +122,10 @@ pub(crate) struct Room {
     osds: HashMap<OsdId, (usize, Space)>,
     weights: BTreeMap<OsdId, f64>,
     shelves: Vec<Shelf>,
+    /// The places in `shelves`, the fullest first.
+    by_usage: Vec<usize>,
+    /// The most weight that any shelf has in one spread, for each byte of its size.
+    most_weight_per_byte: f64,
     spreads: Vec<Filled>,
     roots: BTreeMap<String, Root>,
 }
@@ -124,6 +149,8 @@ impl Room {
             osds: HashMap::new(),
             weights: weights.clone(),
             shelves: Vec::new(),
+            by_usage: Vec::new(),
+            most_weight_per_byte: 0.0,
             spreads: Vec::new(),
             roots: BTreeMap::new(),
         };
@@ -140,6 +167,7 @@ impl Room {
             }
         }
         room.share_out_bytes();
+        room.index_shelves();
         for (name, root) in &mut room.roots {
             root.is_part = placement::has_osds_beside(crush, name, space.keys().copied());
         }
@@ -151,6 +179,7 @@ impl Room {
             host: host.unwrap_or_default().to_owned(),
             class: class.cloned(),
             load: Load::default(),
+            stakes: Vec::new(),
         });
         self.shelves.len() - 1
     }
@@ -166,24 +195,55 @@ impl Room {
 
     /// Gives each OSD the part of `bytes` that it should have.
     fn add_spread(&mut self, spread: Spread, kind: usize, bytes: f64) {
-        let (mut own, mut shelves) = (HashMap::new(), Vec::new());
-        let root = self.roots.entry(spread.root.clone()).or_default();
-        for domain in &spread.domains {
+        let mut own = HashMap::with_capacity(spread.places.len());
+        for (place, domain) in spread.domains.iter().enumerate() {
             let mut weights = BTreeMap::new();
             for id in &domain.osds {
                 let (shelf, weight) = (self.osds[id].0, self.weights[id]);
                 own.insert(*id, bytes * spread.density(domain) * weight);
                 *weights.entry(shelf).or_default() += weight;
-                root.shelves.insert(shelf);
             }
-            shelves.push(Vec::from_iter(weights));
+            for (shelf, weight) in weights {
+                self.shelves[shelf].stakes.push(Stake {
+                    spread: self.spreads.len(),
+                    domain: place,
+                    weight,
+                });
+            }
         }
         self.spreads.push(Filled {
-            spread,
             kind,
             own,
-            shelves,
+            all: Bucket::default(),
+            domains: spread.domains.iter().map(|_| Bucket::default()).collect(),
+            spread,
         });
+    }
+
+    /// Must follow the last spread, which may still add OSDs to a shelf.
+    fn index_shelves(&mut self) {
+        for (place, shelf) in self.shelves.iter().enumerate() {
+            let Shelf { host, load, .. } = shelf;
+            for of_spread in shelf.stakes.chunk_by(|a, b| a.spread == b.spread) {
+                let filled = &mut self.spreads[of_spread[0].spread];
+                let root = self.roots.entry(filled.spread.root.clone()).or_default();
+                root.all.add(place, *load);
+                root.hosts
+                    .entry(host.clone())
+                    .or_default()
+                    .add(place, *load);
+                filled.all.add(place, *load);
+                for stake in of_spread {
+                    filled.domains[stake.domain].add(place, *load);
+                }
+                let weight: f64 = of_spread.iter().map(|it| it.weight).sum();
+                self.most_weight_per_byte = self.most_weight_per_byte.max(weight / load.total);
+            }
+        }
+        let percent = |shelf: &usize| self.shelves[*shelf].load.percent();
+        self.by_usage = (0..self.shelves.len()).collect();
+        self.by_usage
+            .sort_by(|a, b| percent(b).total_cmp(&percent(a)));
     }
 
     /// Ceph does not tell which pool the bytes on an OSD belong to.
@@ -205,167 +265,17 @@ impl Room {
 
     /// Returns the worst shortage below each root.
     pub(crate) fn without(&self, lost: &BTreeSet<OsdId>) -> Vec<Shortage> {
-        let (loads, senders) = self.loads_without(lost);
-        let mut fullest: BTreeMap<&str, usize> = BTreeMap::new();
-        let shelves = loads.iter().enumerate();
-        for (shelf, load) in shelves.filter(|(_, it)| self.lacks_room(**it)) {
-            let root = &self.spreads[senders[shelf].spread].spread.root;
-            let known = fullest.entry(root).or_insert(shelf);
-            if load.percent() > loads[*known].percent() + SAME_PERCENT {
-                *known = shelf;
-            }
-        }
-        fullest
-            .into_values()
-            .map(|it| self.shortage(it, senders[it], &loads))
-            .collect()
+        Restored::new(self, lost).shortages()
+    }
+
+    /// Returns whether an OSD has a part in a stake of its shelf.
+    fn has_stake(&self, id: OsdId, stake: &Stake) -> bool {
+        self.spreads[stake.spread].spread.places.get(&id) == Some(&stake.domain)
     }
 
     fn lacks_room(&self, load: Load) -> bool {
         debug_assert!(load.used.is_finite(), "{load:?}");
         load.has_received() && load.percent() + SAME_PERCENT >= self.limit
-    }
-
-    /// Returns how full each shelf is once the copies of the `lost` OSDs are restored.
-    fn loads_without(&self, lost: &BTreeSet<OsdId>) -> (Vec<Load>, Vec<Sender>) {
-        let mut loads: Vec<Load> = self.shelves.iter().map(|it| it.load).collect();
-        let mut senders = vec![Sender::default(); loads.len()];
-        for (shelf, space) in lost.iter().filter_map(|id| self.osds.get(id)) {
-            let load = &mut loads[*shelf];
-            load.osds -= 1;
-            load.used -= space.used as f64;
-            load.total -= space.total as f64;
-        }
-        for (spread, arrivals) in self.arrivals(lost) {
-            let filled = &self.spreads[spread];
-            let mut gone: BTreeMap<usize, BTreeMap<usize, f64>> = BTreeMap::new();
-            for (id, domain) in lost
-                .iter()
-                .filter_map(|id| filled.spread.places.get_key_value(id))
-            {
-                let (shelf, _) = self.osds[id];
-                *gone.entry(*domain).or_default().entry(shelf).or_default() += self.weights[id];
-            }
-            for (domain, arriving) in arrivals.into_iter().enumerate().filter(|it| it.1 > 0.0) {
-                let gone_here = gone.get(&domain);
-                let left = filled.shelves[domain].iter().map(|(shelf, weight)| {
-                    (
-                        *shelf,
-                        weight - gone_here.and_then(|it| it.get(shelf)).unwrap_or(&0.0),
-                    )
-                });
-                let all_left: f64 = left.clone().map(|(_, weight)| weight).sum();
-                for (shelf, weight) in left {
-                    let bytes = arriving * weight / all_left;
-                    loads[shelf].used += bytes;
-                    loads[shelf].arrived += bytes;
-                    if bytes > senders[shelf].bytes {
-                        senders[shelf] = Sender {
-                            bytes,
-                            spread,
-                            domain,
-                        };
-                    }
-                }
-            }
-        }
-        (loads, senders)
-    }
-
-    /// Returns places in `spreads`, each with the bytes that its domains receive.
-    fn arrivals(&self, lost: &BTreeSet<OsdId>) -> Vec<(usize, Vec<f64>)> {
-        let mut found = Vec::new();
-        for (place, filled) in self.spreads.iter().enumerate() {
-            if !lost.iter().any(|id| filled.own.contains_key(id)) {
-                continue;
-            }
-            let gone = self.lost_in(filled, lost);
-            let arrivals = filled.spread.arrivals(&gone);
-            let surplus = gone.iter().map(|it| it.own).sum::<f64>() - arrivals.iter().sum::<f64>();
-            found.push((place, arrivals));
-            if filled.spread.lacks_places(&gone) {
-                found.extend(self.pass_on(surplus, filled, lost));
-            }
-        }
-        found
-    }
-
-    /// Shares out copies that have no place in `from` among the buckets that have one to spare.
-    fn pass_on(&self, bytes: f64, from: &Filled, lost: &BTreeSet<OsdId>) -> Vec<(usize, Vec<f64>)> {
-        let bucket = |it: &Filled| (it.spread.root.clone(), it.spread.name.clone());
-        let others = self.spreads.iter().enumerate();
-        let others = others.filter(|(_, it)| it.kind == from.kind && bucket(it) != bucket(from));
-        let takers = others.filter_map(|(place, it)| {
-            let shares = it.spread.spare_shares(&self.lost_in(it, lost))?;
-            Some((place, it.spread.weight(), shares))
-        });
-        let takers: Vec<_> = takers.collect();
-        let all: f64 = takers.iter().map(|(_, weight, _)| weight).sum();
-        let arrivals = takers.into_iter().map(|(place, weight, shares)| {
-            (
-                place,
-                shares.iter().map(|it| it * bytes * weight / all).collect(),
-            )
-        });
-        arrivals.collect()
-    }
-
-    fn lost_in(&self, filled: &Filled, lost: &BTreeSet<OsdId>) -> Vec<Lost> {
-        let mut found = vec![Lost::default(); filled.spread.domains.len()];
-        for (id, domain) in lost
-            .iter()
-            .filter_map(|id| filled.spread.places.get_key_value(id))
-        {
-            let gone = &mut found[*domain];
-            gone.osds += 1;
-            gone.weight += self.weights[id];
-            gone.own += filled.own[id];
-        }
-        found
-    }
-
-    /// Names the largest bucket around the shelf that lacks room. It would mislead to name one host if
-    /// all do.
-    fn shortage(&self, shelf: usize, sender: Sender, loads: &[Load]) -> Shortage {
-        let Filled {
-            spread, shelves, ..
-        } = &self.spreads[sender.spread];
-        let (root, Shelf { host, class, .. }) = (&self.roots[&spread.root], &self.shelves[shelf]);
-        let of_spread = shelves.iter().flatten().map(|(it, _)| it);
-        let of_host = root
-            .shelves
-            .iter()
-            .filter(|it| self.shelves[**it].host == *host);
-        let domain = &spread.domains[sender.domain].name;
-        let buckets: [(Option<&String>, BTreeSet<&usize>); 4] = [
-            (None, root.shelves.iter().collect()),
-            (spread.name.as_ref(), of_spread.collect()),
-            (
-                Some(domain),
-                shelves[sender.domain].iter().map(|(it, _)| it).collect(),
-            ),
-            (Some(host), of_host.clone().collect()),
-        ];
-        let widest = buckets.into_iter().find_map(|(name, members)| {
-            let living = members
-                .iter()
-                .map(|it| loads[**it])
-                .filter(|it| it.osds > 0);
-            let together = sum(living.clone());
-            let is_shared = living.clone().count() > 1 && living.clone().all(Load::has_received);
-            (is_shared && self.lacks_room(together)).then_some((name, None, together))
-        });
-        let class = class.as_ref().filter(|_| of_host.count() > 1);
-        let (name, class, load) = widest.unwrap_or((Some(host), class, loads[shelf]));
-        let usage = sum(root.shelves.iter().map(|it| self.shelves[*it].load)).percent();
-        Shortage {
-            root: spread.root.as_str().into(),
-            is_part: root.is_part,
-            domain: name.map(Name::from),
-            class: class.map(Name::from),
-            percent: whole_percent(load.percent().round()),
-            safe_percent: whole_percent(usage * self.limit / loads[shelf].percent()),
-        }
     }
 }
 
@@ -384,12 +294,6 @@ fn sum(loads: impl Iterator<Item = Load>) -> Load {
         total: sum.total + it.total,
         arrived: sum.arrived + it.arrived,
     })
-}
-
-/// Rounds down.
-#[expect(clippy::cast_possible_truncation, reason = "the cast saturates")]
-fn whole_percent(percent: f64) -> u32 {
-    (percent + SAME_PERCENT) as u32
 }
 
 /// Returns one of the pools whose copies are placed alike, and the bytes of all of them.

@@ -3,6 +3,7 @@
 //! CRUSH draws by weight, and draws again if it has that bucket already. So a small bucket gets more
 //! than its share of the weight, the more so the fewer buckets are left over.
 
+use std::iter::repeat_n;
 use std::ops::Range;
 
 /// The exact sum has a term for each subset of the buckets.
@@ -11,21 +12,40 @@ const MAX_EXACT: usize = 10;
 /// Newton's method needs this many steps only if nearly all buckets are chosen.
 const MAX_STEPS: usize = 30;
 
-/// Returns, for each weight, the probability that its bucket is among `wanted` different ones.
-pub(super) fn of_being_chosen(weights: &[f64], wanted: usize) -> Vec<f64> {
-    if weights.iter().filter(|it| **it > 0.0).count() <= wanted {
-        weights.iter().map(|it| f64::from(*it > 0.0)).collect()
-    } else if weights.len() <= MAX_EXACT {
-        exactly(weights, wanted)
+/// A weight, and how many buckets have it.
+pub(super) type Alike = (f64, usize);
+
+/// Returns, for each weight, the probability that a bucket of it is among `wanted` different ones.
+pub(super) fn of_being_chosen(buckets: &[Alike], wanted: usize) -> Vec<f64> {
+    // The same buckets must be rounded alike, however they are listed: of petabytes, the last digit of
+    // a probability is more than a byte.
+    let mut merged = buckets.to_vec();
+    merged.retain(|it| it.1 > 0);
+    merged.sort_by(|a, b| a.0.total_cmp(&b.0));
+    let merged = merged.chunk_by(|a, b| a.0 == b.0);
+    let merged: Vec<Alike> = merged.map(|it| (it[0].0, count(it))).collect();
+    let weights = buckets.iter().map(|it| it.0);
+    if count(merged.iter().filter(|it| it.0 > 0.0)) <= wanted {
+        weights.map(|it| f64::from(it > 0.0)).collect()
+    } else if count(&merged) <= MAX_EXACT {
+        let each: Vec<f64> = merged.iter().flat_map(|it| repeat_n(it.0, it.1)).collect();
+        let odds = exactly(&each, wanted);
+        let places = weights.map(|weight| each.iter().position(|it| *it == weight));
+        places.map(|it| it.map_or(0.0, |it| odds[it])).collect()
     } else {
-        roughly(weights, wanted)
+        let rate = rate(&merged, wanted);
+        weights.map(|it| roughly(rate, it)).collect()
     }
 }
 
-/// Returns, for each weight, the probability that one of these draws yields its bucket. The first draw
-/// is 0.
-pub(super) fn of_being_drawn(weights: &[f64], draws: Range<usize>) -> Vec<f64> {
-    let [before, after] = [draws.start, draws.end].map(|it| of_being_chosen(weights, it));
+fn count<'a>(buckets: impl IntoIterator<Item = &'a Alike>) -> usize {
+    buckets.into_iter().map(|it| it.1).sum()
+}
+
+/// Returns, for each weight, the probability that one of these draws yields a given bucket of it. The
+/// first draw is 0.
+pub(super) fn of_being_drawn(buckets: &[Alike], draws: Range<usize>) -> Vec<f64> {
+    let [before, after] = [draws.start, draws.end].map(|it| of_being_chosen(buckets, it));
     after
         .iter()
         .zip(before)
@@ -50,22 +70,30 @@ fn exactly(weights: &[f64], wanted: usize) -> Vec<f64> {
     odds
 }
 
-/// Each probability is `1 - exp(-rate * weight)`, and they add up to `wanted`. Source: Rosén,
-/// Asymptotic theory for successive sampling with varying probabilities without replacement, 1972.
-fn roughly(weights: &[f64], wanted: usize) -> Vec<f64> {
-    let wanted = wanted as f64;
-    let mut rate = wanted / weights.iter().sum::<f64>();
-    let mut odds = Vec::new();
-    for _ in 0..MAX_STEPS {
-        odds = weights.iter().map(|it| 1.0 - (-rate * it).exp()).collect();
-        let lacking = wanted - odds.iter().sum::<f64>();
+/// Source: Rosén, Asymptotic theory for successive sampling with varying probabilities without
+/// replacement, 1972.
+fn roughly(rate: f64, weight: f64) -> f64 {
+    1.0 - (-rate * weight).exp()
+}
+
+/// Returns the rate at which the results of [`roughly`] add up to `wanted`.
+fn rate(buckets: &[Alike], wanted: usize) -> f64 {
+    let buckets = || buckets.iter().map(|it| (it.0, it.1 as f64));
+    let mut rate = wanted as f64 / buckets().map(|(it, count)| it * count).sum::<f64>();
+    for _ in 1..MAX_STEPS {
+        let (mut chosen, mut slope) = (0.0, 0.0);
+        for (weight, count) in buckets() {
+            let odds = roughly(rate, weight);
+            chosen += count * odds;
+            slope += count * weight * (1.0 - odds);
+        }
+        let lacking = wanted as f64 - chosen;
         if lacking < 1e-9 {
             break;
         }
-        let slopes = weights.iter().zip(&odds).map(|(it, odd)| it * (1.0 - odd));
-        rate += lacking / slopes.sum::<f64>();
+        rate += lacking / slope;
     }
-    odds
+    rate
 }
 
 #[cfg(test)]
@@ -83,13 +111,14 @@ mod tests {
     fn small_bucket_gets_more_than_its_share() {
         let small = 1.0 - 6.0 / 7.0 * 4.0 / 5.0 * 2.0 / 3.0;
         let large = (3.0 - small) / 3.0;
-        let found = of_being_chosen(&[2.0, 2.0, 0.0, 2.0, 1.0], 3);
-        assert_near(&found, &[large, large, 0.0, large, small], 1e-9);
+        let found = of_being_chosen(&[(2.0, 2), (0.0, 1), (2.0, 1), (1.0, 1)], 3);
+        assert_near(&found, &[large, 0.0, large, small], 1e-9);
     }
 
     #[test]
     fn all_are_chosen_if_none_is_left_over() {
-        assert_near(&of_being_chosen(&[9.0, 0.0, 1.0], 3), &[1.0, 0.0, 1.0], 0.0);
+        let found = of_being_chosen(&[(9.0, 2), (0.0, 1), (1.0, 1)], 3);
+        assert_near(&found, &[1.0, 0.0, 1.0], 0.0);
     }
 
     #[test]
@@ -97,7 +126,8 @@ mod tests {
         let weights = [3.0, 4.0, 4.0, 4.0, 4.0, 4.0, 4.0, 6.0, 6.0, 2.0, 4.0];
         for wanted in 1..weights.len() {
             let exact = exactly(&weights, wanted);
-            assert_near(&of_being_chosen(&weights, wanted), &exact, 0.015);
+            let found = of_being_chosen(&weights.map(|it| (it, 1)), wanted);
+            assert_near(&found, &exact, 0.015);
         }
     }
 }

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use super::odds::{of_being_chosen, of_being_drawn};
+use super::odds::{Alike, of_being_chosen, of_being_drawn};
 use crate::crush::placement;
 use crate::crush::placement::{LastStep, NamedOsds};
 use crate::facts::{CrushMap, OsdId, OsdMap, Pool, Selection};
@@ -22,6 +22,8 @@ pub(super) struct Spread {
     pub domains: Vec<Domain>,
     /// The place of each OSD's domain in `domains`.
     pub places: HashMap<OsdId, usize>,
+    /// For each weight that domains have: the place of one of them, and their number.
+    sizes: Vec<(usize, usize)>,
     /// How many domains have a copy of each group.
     copies: usize,
     leaf_tries: i32,
@@ -39,6 +41,8 @@ pub(super) struct Domain {
     pub own: f64,
     /// The share of the groups that have a copy here.
     odds: f64,
+    /// The place of its weight in `Spread::sizes`.
+    size: usize,
 }
 
 /// What a domain loses.
@@ -47,6 +51,44 @@ pub(super) struct Lost {
     pub osds: usize,
     pub weight: f64,
     pub own: f64,
+}
+
+/// The domains that lose something, by their place in `Spread::domains`.
+pub(super) type Losses = BTreeMap<usize, Lost>;
+
+/// Domains that fare alike: one that loses something, or all others of one weight. Even thousands of
+/// hosts have only a few different weights.
+struct Peers<'a> {
+    /// One of them.
+    domain: &'a Domain,
+    count: usize,
+    lost: Lost,
+    /// The weight with which each is drawn after the loss.
+    weight: f64,
+}
+
+/// What the domains of a spread receive.
+pub(super) struct Arrivals {
+    pub bytes: f64,
+    /// The bytes for each unit of weight that is left, by the place of the domain.
+    of_domains: BTreeMap<usize, f64>,
+    /// The same for all other domains, in the order of `Spread::sizes`.
+    of_sizes: Vec<f64>,
+}
+
+impl Arrivals {
+    /// Returns the bytes for each unit of weight that is left in the domain at this place.
+    pub(super) fn per_weight(&self, spread: &Spread, domain: usize) -> f64 {
+        let of_size = self.of_sizes[spread.domains[domain].size];
+        self.of_domains.get(&domain).copied().unwrap_or(of_size)
+    }
+
+    /// Returns an upper bound of [`Self::per_weight`] for the domains that `matter`.
+    pub(super) fn most_per_weight(&self, matter: impl Fn(usize) -> bool) -> f64 {
+        let domains = self.of_domains.iter().filter(|(place, _)| matter(**place));
+        let all = domains.map(|(_, it)| it).chain(&self.of_sizes);
+        all.copied().fold(0.0, f64::max)
+    }
 }
 
 /// Returns the spreads of a pool's rule, each with the share of the pool's bytes that it should have.
@@ -74,7 +116,7 @@ pub(super) fn of_pool(
         ];
         for (here, draws, spare_after) in shares.into_iter().flatten() {
             let spreads = Spread::all(&step, selection, (here, spare_after), weights);
-            let of_buckets: Vec<f64> = spreads.iter().map(Spread::weight).collect();
+            let of_buckets: Vec<Alike> = spreads.iter().map(|it| (it.weight(), 1)).collect();
             let odds = of_being_drawn(&of_buckets, draws).into_iter();
             let bytes = odds.map(|it| it * here as f64 / pool.size as f64);
             found.extend(spreads.into_iter().zip(bytes));
@@ -104,9 +146,16 @@ impl Spread {
             } else {
                 (members.iter().cloned().map(domain).collect(), copies)
             };
-            let of_domains: Vec<f64> = domains.iter().map(|it| it.weight).collect();
-            for (it, odds) in domains.iter_mut().zip(of_being_chosen(&of_domains, wanted)) {
-                it.odds = odds;
+            let of_domains: Vec<Alike> = domains.iter().map(|it| (it.weight, 1)).collect();
+            let odds = of_being_chosen(&of_domains, wanted);
+            let (mut sizes, mut known) = (Vec::new(), BTreeMap::new());
+            for (place, it) in domains.iter_mut().enumerate() {
+                it.odds = odds[place];
+                it.size = *known.entry(it.weight.to_bits()).or_insert_with(|| {
+                    sizes.push((place, 0));
+                    sizes.len() - 1
+                });
+                sizes[it.size].1 += 1;
             }
             let places = domains.iter().enumerate();
             let places = places.flat_map(|(place, it)| it.osds.iter().map(move |id| (*id, place)));
@@ -116,6 +165,7 @@ impl Spread {
                 places: places.collect(),
                 copies: wanted.min(domains.len()),
                 domains,
+                sizes,
                 leaf_tries: selection.leaf_tries.max(1).into(),
                 spare_after,
             }
@@ -132,61 +182,105 @@ impl Spread {
         domain.odds / self.copies as f64 / domain.weight
     }
 
-    /// Returns the bytes that each domain receives. They are fewer than those `lost` if some copies
-    /// have no place.
-    pub(super) fn arrivals(&self, lost: &[Lost]) -> Vec<f64> {
-        let pairs = || self.domains.iter().zip(lost);
-        let weights = self.weights(lost);
-        let living = weights.iter().filter(|it| **it > 0.0).count();
+    /// Fewer bytes arrive than are `lost` if some copies have no place.
+    pub(super) fn arrivals(&self, lost: &Losses) -> Arrivals {
+        let peers = self.peers(lost);
+        let living = peers.iter().filter(|it| it.weight > 0.0);
+        let living: usize = living.map(|it| it.count).sum();
         if living <= self.copies && self.copies < self.domains.len() {
             // With a copy in every domain, each must hold all the data once, however small it is.
             let once = self.domains.iter().map(|it| it.own).sum::<f64>() / self.copies as f64;
-            let lacking = pairs().map(|(it, gone)| (once - it.own).max(0.0) + gone.own);
-            let lacking = lacking.zip(&weights);
-            return lacking
-                .map(|(it, weight)| it * f64::from(*weight > 0.0))
-                .collect();
+            // Domains of one weight differ in what they have, so each counts on its own.
+            let each = (0..self.domains.len()).map(|it| (it, Lost::default()));
+            let each: Losses = each.chain(lost.clone()).collect();
+            let singles = self.peers(&each);
+            let lacking = |it: &Peers<'_>| (once - it.domain.own).max(0.0) + it.lost.own;
+            return self.deliver(&each, &singles, singles.iter().map(lacking));
         }
         if self.copies == self.domains.len() {
-            let own = lost.iter().zip(&weights);
-            return own
-                .map(|(it, weight)| it.own * f64::from(*weight > 0.0))
-                .collect();
+            return self.deliver(lost, &peers, peers.iter().map(|it| it.lost.own));
         }
         // The balancer has evened out what is there, so the odds only share out what is lost.
-        let share_lost = |(it, gone): (&Domain, &Lost)| it.odds * gone.weight / it.weight;
+        let share_lost = |it: &Peers<'_>| it.domain.odds * it.lost.weight / it.domain.weight;
         let bytes =
-            lost.iter().map(|it| it.own).sum::<f64>() / pairs().map(share_lost).sum::<f64>();
-        let odds = of_being_chosen(&weights, self.copies);
-        let gains = pairs().zip(odds).map(|(pair, after)| {
-            // A domain that is gone must not gain an error of rounding.
-            let gain = after - pair.0.odds + share_lost(pair);
-            if after > 0.0 { gain.max(0.0) } else { 0.0 }
-        });
-        gains.map(|it| bytes * it).collect()
+            lost.values().map(|it| it.own).sum::<f64>() / peers.iter().map(share_lost).sum::<f64>();
+        let odds = of_being_chosen(&weights(&peers), self.copies);
+        let gains = peers.iter().zip(odds);
+        let gains = gains.map(|(it, after)| (after - it.domain.odds + share_lost(it)).max(0.0));
+        self.deliver(lost, &peers, gains.map(|it| bytes * it))
     }
 
-    pub(super) fn lacks_places(&self, lost: &[Lost]) -> bool {
-        let domains = self.domains.iter().zip(lost);
-        domains
-            .filter(|(it, gone)| gone.osds < it.osds.len())
-            .count()
-            < self.copies
+    pub(super) fn lacks_places(&self, lost: &Losses) -> bool {
+        let is_gone = |(place, it): &(&usize, &Lost)| it.osds >= self.domains[**place].osds.len();
+        self.domains.len() - lost.iter().filter(is_gone).count() < self.copies
     }
 
-    /// Returns the share of a further copy that each domain receives, if the bucket takes one.
-    pub(super) fn spare_shares(&self, lost: &[Lost]) -> Option<Vec<f64>> {
-        let present = self.spare_after?;
-        Some(of_being_drawn(&self.weights(lost), present..present + 1))
+    pub(super) fn has_spare(&self) -> bool {
+        self.spare_after.is_some()
     }
 
-    /// A domain is passed over if each try in it meets an OSD that is out.
-    fn weights(&self, lost: &[Lost]) -> Vec<f64> {
-        let weight = |(it, gone): (&Domain, &Lost)| match gone.osds {
-            0 => it.weight,
-            all if all == it.osds.len() => 0.0,
-            _ => it.weight * (1.0 - (gone.weight / it.weight).powi(self.leaf_tries)),
+    /// Shares out the `bytes` of a further copy, if the bucket takes one.
+    pub(super) fn spare_arrivals(&self, lost: &Losses, bytes: f64) -> Option<Arrivals> {
+        let (present, peers) = (self.spare_after?, self.peers(lost));
+        let shares = of_being_drawn(&weights(&peers), present..present + 1);
+        Some(self.deliver(lost, &peers, shares.iter().map(|it| it * bytes)))
+    }
+
+    /// Returns an entry for each of `sizes`, and then one for each of `losses`.
+    fn peers(&self, losses: &Losses) -> Vec<Peers<'_>> {
+        let new = |place: usize, count, lost: Lost| {
+            let domain = &self.domains[place];
+            // A domain is passed over if each try in it meets an OSD that is out.
+            let passed_over = match lost.osds {
+                0 => 0.0,
+                all if all == domain.osds.len() => 1.0,
+                _ => (lost.weight / domain.weight).powi(self.leaf_tries),
+            };
+            let weight = domain.weight * (1.0 - passed_over);
+            Peers {
+                domain,
+                count,
+                lost,
+                weight,
+            }
         };
-        self.domains.iter().zip(lost).map(weight).collect()
+        let sizes = self.sizes.iter();
+        let mut peers: Vec<_> = sizes
+            .map(|(place, count)| new(*place, *count, Lost::default()))
+            .collect();
+        for (place, lost) in losses {
+            peers[self.domains[*place].size].count -= 1;
+            peers.push(new(*place, 1, *lost));
+        }
+        peers
     }
+
+    /// `peers` are those of `lost`, and `amounts` are the bytes that each of their domains should receive.
+    fn deliver(
+        &self,
+        lost: &Losses,
+        peers: &[Peers<'_>],
+        amounts: impl Iterator<Item = f64>,
+    ) -> Arrivals {
+        let (mut all, mut per_weight) = (0.0, vec![0.0; peers.len()]);
+        for (place, (it, bytes)) in peers.iter().zip(amounts).enumerate() {
+            if it.count > 0 && it.weight > 0.0 && bytes > 0.0 {
+                all += bytes * it.count as f64;
+                per_weight[place] = bytes / (it.domain.weight - it.lost.weight);
+            }
+        }
+        let of_domains = lost
+            .keys()
+            .copied()
+            .zip(per_weight.drain(self.sizes.len()..));
+        Arrivals {
+            bytes: all,
+            of_domains: of_domains.collect(),
+            of_sizes: per_weight,
+        }
+    }
+}
+
+fn weights(peers: &[Peers<'_>]) -> Vec<Alike> {
+    peers.iter().map(|it| (it.weight, it.count)).collect()
 }
