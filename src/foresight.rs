@@ -11,7 +11,7 @@ pub(crate) mod stopping;
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
 
 use self::machines::{Loss, MachineId, Machines};
@@ -99,7 +99,7 @@ impl<'a> Layout<'a> {
                 groups_on.entry(*id).or_default().push(place);
             }
         }
-        let standings = standings(survey);
+        let standings = standings(survey, &groups_on);
         let mut settled = BTreeSet::new();
         settled.extend(
             groups
@@ -254,14 +254,16 @@ fn is_up(survey: &Survey, id: OsdId) -> bool {
     survey.osd_map.osds.get(&id).is_some_and(|it| it.is_up)
 }
 
-fn standings(survey: &Survey) -> Vec<Standing> {
-    let osds = survey.osd_map.osds.iter();
-    let up: HashSet<OsdId> = osds.filter(|(_, it)| it.is_up).map(|(id, _)| *id).collect();
+fn standings(survey: &Survey, groups_on: &HashMap<OsdId, Vec<usize>>) -> Vec<Standing> {
+    let groups = survey.groups.as_deref().unwrap_or_default();
+    let mut osds_up = vec![0; groups.len()];
+    let up = groups_on.iter().filter(|(id, _)| is_up(survey, **id));
+    for place in up.flat_map(|(_, places)| places) {
+        osds_up[*place] += 1;
+    }
     // Even 100,000 groups have only a few different states.
     let mut is_whole: BTreeMap<&str, bool> = BTreeMap::new();
-    let groups = survey.groups.iter().flatten();
-    let standings = groups.map(|group| {
-        let osds_up = group.acting.iter().filter(|id| up.contains(id)).count();
+    let standings = groups.iter().zip(osds_up).map(|(group, osds_up)| {
         let pool = survey.osd_map.pools.get(&group.pool);
         let is_whole = is_whole
             .entry(&group.state)
