@@ -62,7 +62,9 @@ impl PoolLoss<'_> {
 
 /// What a placement group has before any loss.
 #[derive(Clone, Copy)]
-struct Standing {
+struct Standing<'a> {
+    /// `None` if the OSD map lacks it.
+    pool: Option<&'a Pool>,
     osds_up: usize,
     /// Set if it has all its copies, even if they move. Its state lags behind the OSD map by some
     /// seconds.
@@ -78,7 +80,7 @@ pub struct Layout<'a> {
     /// The places in `survey.groups` of the groups that each OSD serves.
     groups_on: HashMap<OsdId, Vec<usize>>,
     /// In the order of `survey.groups`.
-    standings: Vec<Standing>,
+    standings: Vec<Standing<'a>>,
     /// The OSDs of the rule of each pool whose placement is not known as it is once it has healed.
     unsettled: BTreeMap<i64, BTreeSet<OsdId>>,
     room: Option<Room>,
@@ -179,17 +181,18 @@ impl<'a> Layout<'a> {
             );
         }
         hits.sort_unstable();
-        let mut least: BTreeMap<i64, usize> = BTreeMap::new();
+        // The id of a pool, the copies that one of its groups has left, and the pool.
+        let mut least: Vec<(i64, usize, &Pool)> = Vec::new();
         // Wherever its groups are, a pool loses at least one copy.
         let unsettled = self.unsettled.iter();
         for (rule, _) in unsettled.filter(|(_, osds)| !osds.is_disjoint(lost)) {
             let of_rule = pools.iter().filter(|(_, pool)| pool.crush_rule == *rule);
-            least.extend(of_rule.map(|(id, pool)| (*id, pool.size.saturating_sub(1))));
+            least.extend(of_rule.map(|(id, pool)| (*id, pool.size.saturating_sub(1), pool)));
         }
         for copies in hits.chunk_by(|one, other| one.0 == other.0) {
             let place = copies[0].0;
             let (group, standing) = (&groups[place], self.standings[place]);
-            let Some(pool) = pools.get(&group.pool) else {
+            let Some(pool) = standing.pool else {
                 continue;
             };
             let left = if starting == Starting::Healed && !standing.is_settled {
@@ -197,13 +200,14 @@ impl<'a> Layout<'a> {
             } else {
                 standing.osds_up - copies.iter().filter(|(_, was_up)| *was_up).count()
             };
-            let known = least.entry(group.pool).or_insert(left);
-            *known = left.min(*known);
+            least.push((group.pool, left, pool));
         }
-        let losses = least.into_iter().filter_map(|(id, left)| {
-            let pool = pools.get(&id).filter(|it| !it.is_own())?;
+        least.sort_unstable_by_key(|(id, left, _)| (*id, *left));
+        least.dedup_by_key(|(id, ..)| *id);
+        let of_clients = least.into_iter().filter(|(.., pool)| !pool.is_own());
+        let losses = of_clients.map(|(_, left, pool)| {
             let margin = PoolMargin::new(pool, left);
-            Some(PoolLoss { pool, margin })
+            PoolLoss { pool, margin }
         });
         losses.collect()
     }
@@ -225,20 +229,18 @@ impl<'a> Layout<'a> {
 
     /// Returns the groups of the pools of clients.
     fn groups(&self) -> impl Iterator<Item = (&'a PlacementGroup, &'a Pool)> {
-        let survey = self.survey;
-        survey.groups.iter().flatten().filter_map(|group| {
-            let pool = survey.osd_map.pools.get(&group.pool)?;
+        let groups = self.survey.groups.iter().flatten().zip(&self.standings);
+        groups.filter_map(|(group, standing)| {
+            let pool = standing.pool?;
             (!pool.is_own()).then_some((group, pool))
         })
     }
 
     /// Counts the groups of the pools of clients that lack a copy, or are not active.
     fn count_unsettled(&self) -> usize {
-        let pools = &self.survey.osd_map.pools;
-        let groups = self.survey.groups.iter().flatten().zip(&self.standings);
-        let unsettled = groups.filter(|(_, it)| !it.is_settled);
+        let unsettled = self.standings.iter().filter(|it| !it.is_settled);
         unsettled
-            .filter(|(it, _)| pools.get(&it.pool).is_some_and(|pool| !pool.is_own()))
+            .filter(|it| it.pool.is_some_and(|pool| !pool.is_own()))
             .count()
     }
 
@@ -254,7 +256,7 @@ fn is_up(survey: &Survey, id: OsdId) -> bool {
     survey.osd_map.osds.get(&id).is_some_and(|it| it.is_up)
 }
 
-fn standings(survey: &Survey, groups_on: &HashMap<OsdId, Vec<usize>>) -> Vec<Standing> {
+fn standings<'a>(survey: &'a Survey, groups_on: &HashMap<OsdId, Vec<usize>>) -> Vec<Standing<'a>> {
     let groups = survey.groups.as_deref().unwrap_or_default();
     let mut osds_up = vec![0; groups.len()];
     let up = groups_on.iter().filter(|(id, _)| is_up(survey, **id));
@@ -269,6 +271,7 @@ fn standings(survey: &Survey, groups_on: &HashMap<OsdId, Vec<usize>>) -> Vec<Sta
             .entry(&group.state)
             .or_insert_with(|| pg_states::is_whole(&group.state));
         Standing {
+            pool,
             osds_up,
             is_settled: *is_whole && pool.is_some_and(|it| osds_up >= it.size),
         }

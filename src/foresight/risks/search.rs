@@ -1,6 +1,6 @@
 //! Takes away each machine, OSD and site in turn, and collects what would happen.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use super::{Danger, Findings, PoolBuild, Risk, Trigger};
 use crate::crush::placement;
@@ -79,7 +79,7 @@ struct Search<'a> {
     layout: &'a Layout<'a>,
     builds: BTreeMap<&'a str, PoolBuild>,
     /// The most copies of each pool that one machine has.
-    shared: BTreeMap<&'a str, usize>,
+    shared: HashMap<&'a str, usize>,
     unjudged: BTreeMap<Part, String>,
     found: Collector,
 }
@@ -295,7 +295,7 @@ impl Layout<'_> {
         let mut search = Search {
             layout: self,
             builds: self.pool_builds(),
-            shared: BTreeMap::new(),
+            shared: HashMap::new(),
             unjudged: self.unjudged_for_risks(),
             found: Collector::default(),
         };
@@ -407,7 +407,7 @@ impl Layout<'_> {
     fn pools_that_share_hosts_while_moving(&self) -> BTreeSet<&str> {
         let machines = self.machines.all.iter().enumerate();
         let osds = machines.flat_map(|(id, it)| it.osds.iter().map(move |osd| (osd, id)));
-        let machine_of: BTreeMap<_, _> = osds.collect();
+        let machine_of: HashMap<_, _> = osds.collect();
         let (mut moving, mut settled) = (BTreeSet::new(), BTreeSet::new());
         for (group, pool) in self.groups() {
             let mut seen = BTreeSet::new();
@@ -465,9 +465,10 @@ impl Layout<'_> {
             add(Part::Room, "copies are missing".to_owned());
         }
         let copies = self.groups().flat_map(|(it, _)| &it.acting);
-        let (copies, leaving) = copies.fold((0, 0), |(all, out), id| {
-            let is_out = survey.osd_map.osds.get(id).is_some_and(|it| !it.is_in);
-            (all + 1, out + usize::from(is_out))
+        let osds = survey.osd_map.osds.iter();
+        let out: BTreeSet<_> = osds.filter(|(_, it)| !it.is_in).map(|(id, _)| id).collect();
+        let (copies, leaving) = copies.fold((0, 0), |(all, leaving), id| {
+            (all + 1, leaving + usize::from(out.contains(id)))
         });
         if leaving * COPIES_FOR_ONE_UNCOUNTED > copies {
             add(
