@@ -19,6 +19,7 @@ use super::told::{LastNotified, NotificationLog};
 use crate::monitor::assessment::Reason;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::{HarmKind, Harms};
+use crate::monitor::problems::problem::Problem;
 use crate::monitor::{Topic, age};
 use crate::stored::is_default;
 use crate::timing::{FOLLOW_UP_HOLD, FOLLOW_UP_WINDOW};
@@ -32,11 +33,9 @@ impl NotificationLog {
             if told.said.backstop.is_none() && !is_default(blocked) {
                 // Only the kinds of harm in the last mail are known, so their extent counts as said.
                 let mut kinds = told.said.harms.clone();
-                // Each block implies that clients wait, which says nothing of a later hang.
-                if cluster
-                    .hangs()
-                    .any(|(it, _)| !told.said.listed.contains(it))
-                {
+                // Each block implies that clients wait, so that kind says nothing of a later hang.
+                let first_hang = cluster.hangs().map(Problem::last_onset).min();
+                if first_hang.is_some_and(|it| Some(&it) > told.mails.last()) {
                     kinds.remove(&HarmKind::Waiting);
                 }
                 let said = blocked.iter().filter(|(it, _)| kinds.contains(it));
