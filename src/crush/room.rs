@@ -63,13 +63,13 @@ struct Stake {
 
 /// The shelves of a root, room, rack or host.
 #[derive(Default)]
-struct Bucket {
+struct BucketLoad {
     shelves: BTreeSet<usize>,
     /// Before any loss.
     load: Load,
 }
 
-impl Bucket {
+impl BucketLoad {
     fn add(&mut self, shelf: usize, load: Load) {
         if self.shelves.insert(shelf) {
             self.load = sum([self.load, load].into_iter());
@@ -104,15 +104,15 @@ struct Filled {
     kind: usize,
     /// The bytes of these pools on each OSD.
     own: HashMap<OsdId, f64>,
-    all: Bucket,
+    all: BucketLoad,
     /// In the order of `spread.domains`.
-    domains: Vec<Bucket>,
+    domains: Vec<BucketLoad>,
 }
 
 #[derive(Default)]
 struct Root {
-    all: Bucket,
-    hosts: HashMap<String, Bucket>,
+    all: BucketLoad,
+    hosts: HashMap<String, BucketLoad>,
     is_part: bool,
 }
 
@@ -214,8 +214,12 @@ impl Room {
         self.spreads.push(Filled {
             kind,
             own,
-            all: Bucket::default(),
-            domains: spread.domains.iter().map(|_| Bucket::default()).collect(),
+            all: BucketLoad::default(),
+            domains: spread
+                .domains
+                .iter()
+                .map(|_| BucketLoad::default())
+                .collect(),
             spread,
         });
     }

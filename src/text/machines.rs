@@ -89,7 +89,7 @@ impl<T: Copy + Ord> MachineIndex<T> {
     }
 
     /// Returns whether any known name may mean the same machine as `name`.
-    pub(crate) fn may_have(&self, name: &str) -> bool {
+    pub(crate) fn has_name_like(&self, name: &str) -> bool {
         let mut known = self.with_label_of(name);
         known.any(|(it, _)| is_same_machine(it, name))
     }

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::spread::{Arrivals, Losses};
-use super::{Bucket, Filled, Load, Room, SAME_PERCENT, Shelf, Shortage, Stake, sum};
+use super::{BucketLoad, Filled, Load, Room, SAME_PERCENT, Shelf, Shortage, Stake, sum};
 use crate::facts::OsdId;
 use crate::text::name::Name;
 
@@ -90,11 +90,12 @@ impl<'a> Restored<'a> {
             .collect()
     }
 
-    /// Returns the shelves that lose OSDs, and those that the most that any other receives would fill.
+    /// Returns the shelves that lose OSDs, and those that the steepest rise of any other would fill.
     fn shelves_in_doubt(&self) -> BTreeSet<usize> {
         let room = self.room;
         let per_weight = self.arrivals.iter().flat_map(|(place, arrivals)| {
-            // A host keeps most of the copies of its OSD, which says nothing about other hosts.
+            // A host keeps most of the copies of its OSD, which says nothing about other hosts. Shelves
+            // that lose OSDs are examined anyway.
             let has_others = move |domain: usize| {
                 let mut shelves = room.spreads[*place].domains[domain].shelves.iter();
                 shelves.any(|it| !self.lost.contains_key(it))
@@ -137,8 +138,9 @@ impl<'a> Restored<'a> {
         (load, sender)
     }
 
-    /// Returns whether the bucket would be full if it lost all the OSDs, and received all their copies.
-    fn may_fill(&self, bucket: &Bucket) -> bool {
+    /// Returns whether the bucket would be full if every lost OSD were its own, and it received all
+    /// their copies.
+    fn may_fill(&self, bucket: &BucketLoad) -> bool {
         let arrived: f64 = self.arrivals.values().flatten().map(|it| it.bytes).sum();
         let lost = self.lost.values().flatten();
         let lost: f64 = lost.map(|id| self.room.osds[id].1.total as f64).sum();
@@ -148,7 +150,7 @@ impl<'a> Restored<'a> {
 
     /// Returns the load of a bucket that lacks room as a whole: it has several shelves, and each of
     /// them receives copies.
-    fn shared_lack(&self, bucket: &Bucket) -> Option<Load> {
+    fn shared_lack(&self, bucket: &BucketLoad) -> Option<Load> {
         if bucket.shelves.len() < 2 || !self.may_fill(bucket) {
             return None;
         }

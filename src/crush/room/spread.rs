@@ -23,7 +23,7 @@ pub(super) struct Spread {
     /// The place of each OSD's domain in `domains`.
     pub places: HashMap<OsdId, usize>,
     /// For each weight that domains have: the place of one of them, and their number.
-    sizes: Vec<(usize, usize)>,
+    alike: Vec<(usize, usize)>,
     /// How many domains have a copy of each group.
     copies: usize,
     leaf_tries: i32,
@@ -41,8 +41,8 @@ pub(super) struct Domain {
     pub own: f64,
     /// The share of the groups that have a copy here.
     odds: f64,
-    /// The place of its weight in `Spread::sizes`.
-    size: usize,
+    /// The place of its weight in `Spread::alike`.
+    alike: usize,
 }
 
 /// What a domain loses.
@@ -72,21 +72,21 @@ pub(super) struct Arrivals {
     pub bytes: f64,
     /// The bytes for each unit of weight that is left, by the place of the domain.
     of_domains: BTreeMap<usize, f64>,
-    /// The same for all other domains, in the order of `Spread::sizes`.
-    of_sizes: Vec<f64>,
+    /// The same for all other domains, in the order of `Spread::alike`.
+    of_alike: Vec<f64>,
 }
 
 impl Arrivals {
     /// Returns the bytes for each unit of weight that is left in the domain at this place.
     pub(super) fn per_weight(&self, spread: &Spread, domain: usize) -> f64 {
-        let of_size = self.of_sizes[spread.domains[domain].size];
-        self.of_domains.get(&domain).copied().unwrap_or(of_size)
+        let of_alike = self.of_alike[spread.domains[domain].alike];
+        self.of_domains.get(&domain).copied().unwrap_or(of_alike)
     }
 
     /// Returns an upper bound of [`Self::per_weight`] for the domains that `matter`.
     pub(super) fn most_per_weight(&self, matter: impl Fn(usize) -> bool) -> f64 {
         let domains = self.of_domains.iter().filter(|(place, _)| matter(**place));
-        let all = domains.map(|(_, it)| it).chain(&self.of_sizes);
+        let all = domains.map(|(_, it)| it).chain(&self.of_alike);
         all.copied().fold(0.0, f64::max)
     }
 }
@@ -148,14 +148,14 @@ impl Spread {
             };
             let of_domains: Vec<Alike> = domains.iter().map(|it| (it.weight, 1)).collect();
             let odds = of_being_chosen(&of_domains, wanted);
-            let (mut sizes, mut known) = (Vec::new(), BTreeMap::new());
+            let (mut alike, mut known) = (Vec::new(), BTreeMap::new());
             for (place, it) in domains.iter_mut().enumerate() {
                 it.odds = odds[place];
-                it.size = *known.entry(it.weight.to_bits()).or_insert_with(|| {
-                    sizes.push((place, 0));
-                    sizes.len() - 1
+                it.alike = *known.entry(it.weight.to_bits()).or_insert_with(|| {
+                    alike.push((place, 0));
+                    alike.len() - 1
                 });
-                sizes[it.size].1 += 1;
+                alike[it.alike].1 += 1;
             }
             let places = domains.iter().enumerate();
             let places = places.flat_map(|(place, it)| it.osds.iter().map(move |id| (*id, place)));
@@ -165,7 +165,7 @@ impl Spread {
                 places: places.collect(),
                 copies: wanted.min(domains.len()),
                 domains,
-                sizes,
+                alike,
                 leaf_tries: selection.leaf_tries.max(1).into(),
                 spare_after,
             }
@@ -195,10 +195,10 @@ impl Spread {
             let each: Losses = each.chain(lost.clone()).collect();
             let singles = self.peers(&each);
             let lacking = |it: &Peers<'_>| (once - it.domain.own).max(0.0) + it.lost.own;
-            return self.deliver(&each, &singles, singles.iter().map(lacking));
+            return self.share_out(&each, &singles, singles.iter().map(lacking));
         }
         if self.copies == self.domains.len() {
-            return self.deliver(lost, &peers, peers.iter().map(|it| it.lost.own));
+            return self.share_out(lost, &peers, peers.iter().map(|it| it.lost.own));
         }
         // The balancer has evened out what is there, so the odds only share out what is lost.
         let share_lost = |it: &Peers<'_>| it.domain.odds * it.lost.weight / it.domain.weight;
@@ -207,7 +207,7 @@ impl Spread {
         let odds = of_being_chosen(&weights(&peers), self.copies);
         let gains = peers.iter().zip(odds);
         let gains = gains.map(|(it, after)| (after - it.domain.odds + share_lost(it)).max(0.0));
-        self.deliver(lost, &peers, gains.map(|it| bytes * it))
+        self.share_out(lost, &peers, gains.map(|it| bytes * it))
     }
 
     pub(super) fn lacks_places(&self, lost: &Losses) -> bool {
@@ -223,10 +223,10 @@ impl Spread {
     pub(super) fn spare_arrivals(&self, lost: &Losses, bytes: f64) -> Option<Arrivals> {
         let (present, peers) = (self.spare_after?, self.peers(lost));
         let shares = of_being_drawn(&weights(&peers), present..present + 1);
-        Some(self.deliver(lost, &peers, shares.iter().map(|it| it * bytes)))
+        Some(self.share_out(lost, &peers, shares.iter().map(|it| it * bytes)))
     }
 
-    /// Returns an entry for each of `sizes`, and then one for each of `losses`.
+    /// Returns an entry for each of `alike`, and then one for each of `losses`.
     fn peers(&self, losses: &Losses) -> Vec<Peers<'_>> {
         let new = |place: usize, count, lost: Lost| {
             let domain = &self.domains[place];
@@ -244,19 +244,19 @@ impl Spread {
                 weight,
             }
         };
-        let sizes = self.sizes.iter();
-        let mut peers: Vec<_> = sizes
+        let alike = self.alike.iter();
+        let mut peers: Vec<_> = alike
             .map(|(place, count)| new(*place, *count, Lost::default()))
             .collect();
         for (place, lost) in losses {
-            peers[self.domains[*place].size].count -= 1;
+            peers[self.domains[*place].alike].count -= 1;
             peers.push(new(*place, 1, *lost));
         }
         peers
     }
 
     /// `peers` are those of `lost`, and `amounts` are the bytes that each of their domains should receive.
-    fn deliver(
+    fn share_out(
         &self,
         lost: &Losses,
         peers: &[Peers<'_>],
@@ -272,11 +272,11 @@ impl Spread {
         let of_domains = lost
             .keys()
             .copied()
-            .zip(per_weight.drain(self.sizes.len()..));
+            .zip(per_weight.drain(self.alike.len()..));
         Arrivals {
             bytes: all,
             of_domains: of_domains.collect(),
-            of_sizes: per_weight,
+            of_alike: per_weight,
         }
     }
 }

@@ -66,6 +66,7 @@ impl Evaluation<'_> {
                 }
             }
         }
+        // This ends the borrow of the cluster.
         drop(twins);
         let seen = CategoryObservation {
             problems: wrong,

@@ -366,7 +366,7 @@ impl OsdLiveness {
     /// Returns whether an OSD on `node` is up. Returns `None` if that is uncertain, because Ceph
     /// may report OSDs as up for minutes after their machine has failed.
     pub(crate) fn is_machine_alive(&self, node: &Name) -> Option<bool> {
-        let is_up = self.up.may_have(&node.0);
+        let is_up = self.up.has_name_like(&node.0);
         (self.is_sure || !is_up).then_some(is_up)
     }
 }
