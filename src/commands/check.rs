@@ -183,6 +183,7 @@ fn to_json(context: &Context, summary: &Summary<'_>) -> Value {
         duration_ms,
         alerts,
         sent,
+        dropped,
         ..
     } = summary;
     let cluster = &state.cluster;
@@ -199,9 +200,7 @@ fn to_json(context: &Context, summary: &Summary<'_>) -> Value {
         "checks": checks.collect::<Value>(),
         "impact": cluster.assessment().impact().map(json::impact),
         "alerts": alerts,
-        // `dropped` is always 0, because petanotify never gives up on a mail. Keep the field,
-        // because programs may read it.
-        "mail": {"sent": sent, "queued": queue.len(), "dropped": 0},
+        "mail": {"sent": sent, "queued": queue.len(), "dropped": dropped},
     });
     let silences = silence::silences_to_json(cluster, context.now);
     if !silences.is_empty() {

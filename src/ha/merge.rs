@@ -17,6 +17,7 @@ pub(crate) fn adopt(own: &mut State, shared: State) {
     own.name = shared.name.or(own.name.take());
     own.last_pass = shared.last_pass.or(own.last_pass.take());
     (own.queue, own.notified, own.cluster) = (shared.queue, shared.notified, shared.cluster);
+    own.dropped_mails = shared.dropped_mails;
     (own.changes, own.leader, own.members) = (shared.changes, shared.leader, shared.members);
     own.certificates.adopt(shared.certificates);
     own.identity.adopt(shared.identity);

@@ -60,7 +60,9 @@ pub(super) fn conclude(
             && !routing.is_down(&state.contacts, context.now),
         obstacles: obstacles::of_leader(context, routing, state),
         unsendable: obstacles::why_unsendable(context, routing),
+        dropped_mails: state.dropped_mails,
     };
+    let dropped_before = state.last_pass.as_ref().map_or(0, |it| it.dropped_mails);
     state.own_obstacles.clear();
     state.last_pass = Some(last_pass.clone());
     let has_failed = should_step_down(state, context.settings.smtp.max_attempts, &counts);
@@ -81,6 +83,7 @@ pub(super) fn conclude(
         duration_ms,
         alerts: &evaluation.alerts,
         sent: counts.sent.len(),
+        dropped: last_pass.dropped_mails.saturating_sub(dropped_before),
         ..Summary::of(&locked.state)
     })?;
     saved?;

@@ -30,8 +30,6 @@ pub struct Counters {
     /// Mails that a mail server accepted.
     pub sent: u64,
     pub failed: u64,
-    /// No pass increases it, because no mail is given up.
-    pub dropped: u64,
 }
 
 impl Counters {
@@ -46,7 +44,6 @@ impl Counters {
             },
             sent: read_sample(page, table::MAILS_SENT),
             failed: read_sample(page, table::MAILS_FAILED),
-            dropped: read_sample(page, table::MAILS_DROPPED),
         }
     }
 
@@ -113,7 +110,7 @@ pub fn render(state: &State, pass: &LastPass, carried: &Counters, labels: &Label
     }
     page.add(table::MAILS_SENT, carried.sent);
     page.add(table::MAILS_FAILED, carried.failed);
-    page.add(table::MAILS_DROPPED, carried.dropped);
+    page.add(table::MAILS_DROPPED, state.dropped_mails);
     page.text
 }
 

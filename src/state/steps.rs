@@ -15,6 +15,7 @@ use crate::monitor::evaluation::Observations;
 use crate::monitor::names::missing_pools;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::topic_state::TopicState;
+use crate::notify::deadlines::SendReason;
 use crate::notify::exit::QueueExit;
 use crate::notify::outcome::FailedAttempt;
 use crate::notify::plan::{Plan, Planner};
@@ -79,6 +80,10 @@ impl State {
         for mail in gone.filter(|it| it.to.is_some()) {
             self.history
                 .record_mail(mail, None, MailOutcome::Withdrawn, now);
+            // A recipient's mail about the outage also says that space is no longer urgent.
+            let is_replaced = mail.send_reason.is_some_and(SendReason::is_relief)
+                && self.queue.iter().any(|it| it.to == mail.to);
+            self.dropped_mails = self.dropped_mails.saturating_add((!is_replaced).into());
         }
     }
 

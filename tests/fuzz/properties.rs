@@ -106,6 +106,7 @@ pub fn pass(mut state: State, observed: Observations, now: Timestamp) -> State {
         complete: state.queue.is_empty(),
         obstacles: Default::default(),
         unsendable: None,
+        dropped_mails: 0,
     });
     check_mails(&state, &any_sender(), now);
     check_metrics(&state);

@@ -622,6 +622,7 @@ impl Play {
             complete: self.unseen.is_empty(),
             obstacles: Default::default(),
             unsendable: None,
+            dropped_mails: 0,
         });
         self
     }

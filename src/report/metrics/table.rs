@@ -110,5 +110,5 @@ pub(super) const MAILS_FAILED: Metric = counter(
 );
 pub(super) const MAILS_DROPPED: Metric = counter(
     "petanotify_mails_dropped_total",
-    "Never rises, because no mail is given up.",
+    "Mails that left the queue without being sent or replaced.",
 );

@@ -24,6 +24,7 @@ fn pass(complete: bool) -> LastPass {
         complete,
         obstacles: Default::default(),
         unsendable: None,
+        dropped_mails: 0,
     }
 }
 
@@ -46,9 +47,10 @@ fn metrics_match_the_golden_file() {
         last_success: 1_795_399_980.5,
         sent: 12,
         failed: 3,
-        dropped: 1,
     };
-    let page = render(&error().state, &pass(false), &carried, &Labels::new());
+    let mut state = error().state;
+    state.dropped_mails = 1;
+    let page = render(&state, &pass(false), &carried, &Labels::new());
     assert_golden([("metrics.prom".to_owned(), page)]);
 }
 
@@ -58,7 +60,6 @@ fn counters_round_trip() {
         last_success: 1_795_399_980.5,
         sent: u64::MAX,
         failed: 3,
-        dropped: 1,
     };
     for complete in [false, true] {
         carried.add_pass(&pass(complete));

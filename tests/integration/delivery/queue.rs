@@ -595,6 +595,38 @@ fn unreachable_recipient_is_retried_hourly_until_the_mail_is_dropped() {
 }
 
 #[test]
+fn mails_that_leave_the_queue_unsent_are_counted_once() {
+    let mut cluster = osd_down();
+    let page = cluster.file("petanotify.prom", "", 0o644);
+    cluster.set("metrics.textfile", &format!("{page:?}"));
+    cluster.recipients(&["a@example.org", "b@example.org", "c@example.org"]);
+    cluster.relay.fault(Stage::Greeting, Fault::Drop);
+    let counts = |site: &Cluster| {
+        let document = site.run(&["check", "--json"]).json();
+        let metrics = std::fs::read_to_string(&page).unwrap();
+        let mut lines = metrics.lines();
+        let total = lines.find_map(|it| it.strip_prefix("petanotify_mails_dropped_total "));
+        format!("{} of {}", document["mail"]["dropped"], total.unwrap())
+    };
+    assert_eq!(counts(&cluster), "0 of 0");
+
+    let id = cluster.queue()[0]["id"].as_str().unwrap().to_owned();
+    cluster.run(&["queue", "drop", &id]).exits(0);
+    assert_eq!(counts(&cluster), "1 of 1");
+
+    // The waiting mails change, but stay.
+    cluster.ceph.situation("18.2.7", "two-osds-down");
+    assert_eq!(counts(&cluster), "0 of 1");
+
+    cluster.recipients(&["a@example.org", "b@example.org"]);
+    assert_eq!(counts(&cluster), "1 of 2");
+
+    cluster.relay.heal();
+    assert_eq!(counts(&cluster), "0 of 2");
+    assert_eq!(cluster.relay.take_mails().len(), 2);
+}
+
+#[test]
 fn alerts_wait_without_a_mail_server_and_the_pass_reports_it() {
     let mut cluster = osd_down();
     cluster.unset_section("smtp");

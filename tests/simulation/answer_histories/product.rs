@@ -161,6 +161,7 @@ impl Product {
             complete: true,
             obstacles: Default::default(),
             unsendable: Default::default(),
+            dropped_mails: 0,
         });
         // Screens and later passes know only what is stored. Doing this in every pass would take
         // most of the time.
