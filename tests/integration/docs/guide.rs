@@ -76,7 +76,7 @@ fn commands_of_the_readme_and_of_daily_work_succeed() {
     commands.retain(|it| it.starts_with("petanotify "));
     commands.extend(shell_commands(&page("README.md")));
     for (name, end) in [
-        ("man/setup-ceph.md", "## Add a standby"),
+        ("man/setup-ceph.md", "## What to add next"),
         ("man/setup-petasan.md", "## Replace PetaSAN's"),
     ] {
         let setup = page(name);

@@ -29,7 +29,8 @@ class Watcher:
 
     def __init__(self, host, standby_for=None):
         self.host = host
-        self.config = from_guide("toml", "[smtp]").replace('"localhost"', f'"{OWN_ADDRESS}"')
+        server, _ = from_guide("toml", "[smtp]").split("[[recipient]]")
+        self.config = server.replace('"localhost"', f'"{OWN_ADDRESS}"') + from_guide("toml", "remind_every")
         if standby_for:
             self.config += from_guide("toml", "standby_for").replace("node1", standby_for)
 
