@@ -40,6 +40,7 @@ pub(crate) fn merge(own: &mut State, theirs: State) {
     let our_news = own.cluster.revision;
     let their_news = theirs.cluster.revision;
     let ours = shared_part(own);
+    let dropped_mails = own.dropped_mails.max(theirs.dropped_mails);
     // If neither copy has a new revision, use the copy from the later pass.
     let is_theirs_later = theirs.cluster.last_evaluated > ours.cluster.last_evaluated;
     if their_news == same && !(our_news == same && is_theirs_later) {
@@ -51,6 +52,8 @@ pub(crate) fn merge(own: &mut State, theirs: State) {
     } else {
         merge_diverged(own, ours, theirs, same);
     }
+    // Prometheus takes a count that falls for a restart, and counts all of it again.
+    own.dropped_mails = own.dropped_mails.max(dropped_mails);
     own.normalize();
 }
 
@@ -278,7 +281,25 @@ mod tests {
             ("the all-clear", &all_clear, ended),
         ] {
             for play in merged(&leader, &shared.state) {
-                assert_eq!(play.pass("02:21").due(), [], "{what}");
+                let play = play.pass("02:21");
+                assert_eq!(play.due(), [], "{what}");
+                assert_eq!(play.state.dropped_mails, 0, "{what}");
+            }
+        }
+    }
+
+    #[test]
+    fn mail_that_one_copy_has_dropped_counts_once() {
+        let raised = Play::small().down("osd.1").pass("02:14");
+        let dropped = raised.clone().pass("02:15").with(|play| {
+            let (mails, revision) = (vec![play.due()[0].id.clone()], play.state.cluster.revision);
+            let action = AdminAction::Drop { mails, revision };
+            play.state.record_action(action, play.now);
+        });
+        for other in [raised.clone(), raised.pass("02:16")] {
+            for play in merged(&dropped, &other.state) {
+                let play = play.pass("02:17");
+                assert_eq!((play.due().len(), play.state.dropped_mails), (0, 1));
             }
         }
     }

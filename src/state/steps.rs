@@ -1,7 +1,7 @@
 //! The steps by which a pass changes the state: it evaluates the answers, plans the mails, and
 //! records each attempt to send one.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
@@ -15,12 +15,12 @@ use crate::monitor::evaluation::Observations;
 use crate::monitor::names::missing_pools;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::topic_state::TopicState;
-use crate::notify::deadlines::SendReason;
 use crate::notify::exit::QueueExit;
 use crate::notify::outcome::FailedAttempt;
 use crate::notify::plan::{Plan, Planner};
 use crate::notify::queue::{MailId, MailKind, Queue, QueuedMail};
 use crate::notify::round::MailRules;
+use crate::notify::told::LastNotified;
 use crate::notify::told::{SentMail, recipient_key};
 use crate::text::name::Name;
 
@@ -49,6 +49,8 @@ impl State {
         self.forget_changes(now);
         self.is_changed = false;
         let before = self.queue.clone();
+        let unsent = before.iter().filter(|it| !self.may_have_left(it));
+        let unsent: Vec<&QueuedMail> = unsent.collect();
         let log = &mut self.notified;
         let queue = &mut self.queue;
         let plan = Planner { log, queue }.plan(&mut self.cluster, rules, now);
@@ -60,7 +62,28 @@ impl State {
             });
         }
         self.record_planned_mails(&before, now);
+        self.count_withdrawn(&unsent);
         plan
+    }
+
+    /// Returns whether a server may have taken the mail, or whether only a merge with another node's
+    /// state has brought it back into the queue.
+    fn may_have_left(&self, mail: &QueuedMail) -> bool {
+        let to = mail.address().map(recipient_key).unwrap_or_default();
+        let told = self.notified.get(&to, mail.topic());
+        let ended = self.cluster.topic(mail.topic()).and_then(|it| it.ended);
+        let last = told.and_then(LastNotified::last_activity).max(ended);
+        mail.unconfirmed.is_some() || last >= Some(mail.since)
+    }
+
+    /// Counts those of the `unsent` mails that no queued mail replaces.
+    fn count_withdrawn(&mut self, unsent: &[&QueuedMail]) {
+        let queued: HashSet<&MailId> = self.queue.iter().map(|it| &it.id).collect();
+        let gone = unsent.iter().filter(|it| !queued.contains(&it.id));
+        let dropped = gone.filter(|mail| {
+            mail.to.is_some() && !self.queue.iter().any(|it| it.replaces_relief(mail))
+        });
+        self.dropped_mails = self.dropped_mails.saturating_add(dropped.count() as u64);
     }
 
     /// Records in the history which mails have begun to wait, and which are no longer needed.
@@ -80,10 +103,6 @@ impl State {
         for mail in gone.filter(|it| it.to.is_some()) {
             self.history
                 .record_mail(mail, None, MailOutcome::Withdrawn, now);
-            // A recipient's mail about the outage also says that space is no longer urgent.
-            let is_replaced = mail.send_reason.is_some_and(SendReason::is_relief)
-                && self.queue.iter().any(|it| it.to == mail.to);
-            self.dropped_mails = self.dropped_mails.saturating_add((!is_replaced).into());
         }
     }
 
