@@ -363,3 +363,27 @@ fn second_acknowledgement_in_a_good_minute_does_not_weaken_the_first() {
     assert!(crew.rung(OPS, 4..).is_empty());
     assert!(crew.told(SECOND, ..).is_empty());
 }
+
+/// The table in man/maintenance.md.
+#[test]
+fn acknowledged_outage_rings_for_one_more_group_but_not_for_an_unrelated_problem() {
+    let mut crew = Crew::of(&[OPS]);
+    crew.play(1..=3, block_groups::<10>);
+    crew.run("ack --by Alice");
+    crew.wait([4, 30]);
+    assert!(crew.told(OPS, 4..).is_empty());
+
+    crew.play((31..=34).chain([50]), |world| {
+        warn(
+            world,
+            "MON_DISK_LOW",
+            "mon node1 is low on available space",
+            [],
+        );
+    });
+    assert_says(&crew.text(OPS, 31..), &["Alice"], &["URGENT", "Today:"]);
+    assert!(crew.rung(OPS, 4..).is_empty());
+
+    crew.play(60..=62, block_groups::<11>);
+    assert_eq!(crew.rung(OPS, 4..).len(), 1);
+}
