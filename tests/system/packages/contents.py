@@ -45,7 +45,6 @@ FILES = [
     *PAGES,
     *GUIDE,
     *PROGRAMS,
-    "/etc/petanotify/petanotify.toml",
     "/usr/lib/systemd/system/petanotify.service",
     "/usr/lib/systemd/system/petanotify.timer",
     "/usr/share/bash-completion/completions/petanotify",
@@ -86,7 +85,7 @@ def packaged_program():
 
 class Contents(unittest.TestCase):
     def test_files(self):
-        """the .deb holds what it should, readable for all, and one configuration file"""
+        """the .deb holds what it should, readable for all, and no file that dpkg would ask about"""
         result = subprocess.run(["dpkg-deb", "--fsys-tarfile", deb()], capture_output=True, check=True)
         with tarfile.open(fileobj=io.BytesIO(result.stdout)) as archive:
             members = {member.name.removeprefix("."): member for member in archive if member.isfile()}
@@ -95,12 +94,12 @@ class Contents(unittest.TestCase):
         for name, member in members.items():
             mode = 0o755 if name in PROGRAMS else 0o644
             self.assertEqual((oct(member.mode), member.uid, member.gid), (oct(mode), 0, 0), name)
-        self.assertEqual(run(["dpkg-deb", "--info", deb(), "conffiles"]).split(), [CONFIG])
+        self.assertNotIn("conffiles", run(["dpkg-deb", "--info", deb()]))
 
     def test_rpm(self):
         """the .rpm holds the same, installs whole, and goes again"""
         listed = [name.replace("vendor-completions/_", "site-functions/_") for name in FILES]
-        listed += [LICENCE_OF_RPM, *(f"/usr/share/licenses/petanotify/{name}" for name in NOTICES)]
+        listed += [CONFIG, LICENCE_OF_RPM, *(f"/usr/share/licenses/petanotify/{name}" for name in NOTICES)]
         entries = run(["rpm", "-qp", "--queryformat", r"[%{FILEMODES:perms} %{FILENAMES}\n]", rpm()]).splitlines()
         self.assertEqual([it.split()[1] for it in entries if not it.startswith("drwxr-xr-x")], sorted(listed))
         # Its mode differs between distributions, so owning it would be a conflict.

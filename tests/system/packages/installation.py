@@ -70,6 +70,8 @@ class Life(OnMachine):
         self.assertEqual(self.timer(), ("inactive", "disabled"))
         self.assertIn(field("Version"), machine.run("petanotify", "--version").stdout)
         self.assertIn("default", machine.run("petanotify", "config", "show").stdout)
+        self.assertIn("#[[recipient]]", machine.path(CONFIG).read_text())
+        self.assertEqual(machine.run("stat", "--format=%a", CONFIG).stdout.strip(), "644")
 
         self.configure(self.settings(**{"checks.nodes": {"enabled": False}}))
         self.put_ceph("one-osd-down")
@@ -218,7 +220,11 @@ class Removal(OnMachine):
         self.expect_senders(f"installing {last_release.LAST_RELEASE}", "petanotify", "PetaSAN")
         self.replace_petasan()
         self.expect_senders("replacing PetaSAN's service", "petanotify")
-        self.assertNotIn("PetaSAN", machine.run(*install, deb()).stdout)
+        settings = machine.path(CONFIG).read_text()
+        # If dpkg asks which configuration to keep, it finds no answer, and fails.
+        upgrade = ["dpkg", "--no-triggers", "--no-force-confold,confdef", "--install"]
+        self.assertNotIn("PetaSAN", machine.run(*upgrade, deb()).stdout)
+        self.assertEqual(machine.path(CONFIG).read_text(), settings)
         machine.run("systemctl", "start", PETASAN)
         self.expect_senders(f"the upgrade to {field('Version')}", "petanotify")
         ceph.kill_osd(2)
@@ -226,6 +232,7 @@ class Removal(OnMachine):
         said = self.remove("dpkg", "--no-triggers", "--purge", "petanotify")
         self.expect_senders(f"the purge ({said})", "PetaSAN")
         self.assertFalse(machine.path(f"/etc/systemd/system/{PETASAN}.d").exists())
+        self.assertFalse(machine.path(CONFIG).exists())
 
     def test_rpm(self):
         """the .rpm gives PetaSAN's service back when it goes, and not when it is replaced"""
