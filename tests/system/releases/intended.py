@@ -3,7 +3,7 @@
 A row would also excuse faults that it was not written for. So it states how many lines it matches in the first
 round of stories, which tests/run plays, and any other count fails. For example:
 
-    Row(r"extra: pager gets the takeover ", 3, "An acknowledgement tells a pager who has taken over.")
+    Row(r"extra: pager gets the takeover ", 3, "Issue 12: An acknowledgement tells a pager who has taken over.")
 """
 
 import re
@@ -22,15 +22,16 @@ class Row(NamedTuple):
     reason: str
 
 
-BACK = "The backstop rings for a harm that is back after a pause."
-UNDOCUMENTED = "status --json has lost three undocumented fields, and renamed one."
-ERROR = "An invalid value of these three keys is an error, as for all others."
+BACK = "Issue 159: The backstop rings for a harm that is back after a pause."
+RESOLVED = "Issue 159: The backstop's page is resolved too."
+UNDOCUMENTED = "Issue 163: status --json has lost three undocumented fields, and renamed one."
+ERROR = "Issue 163: An invalid value of these three keys is an error, as for all others."
 INVALID = r"(ceph\.via|checks\.osds\.(host|return)_grace)"
 
 INTENDED = [
     Row(r"extra: \S+ gets the urgent alert «[^»]*» after «MDS_ALL_DOWN [^»]*» began again ", 6, BACK),
     Row(r"flood: \S+ gets 1 repeats, such as «[^»]*» \[[^]]*MDS_ALL_DOWN ", 3, BACK),
-    Row(r"extra: pager gets the all-clear «[^»]*» after «MDS_ALL_DOWN ", 1, "The backstop's page is resolved too."),
+    Row(r"extra: pager gets the all-clear «[^»]*» after «MDS_ALL_DOWN ", 1, RESOLVED),
     Row(r"field: status --json no longer has \.incidents\[\]\.(raised|alerts|last_alert) ", 105, UNDOCUMENTED),
     Row(r"field: status --json no longer has \.down\.health\.\*\.what\.health\.means ", 24, UNDOCUMENTED),
     Row(rf"exit: config show with {INVALID} = .* exits with 78, not 0 ", 9, ERROR),
