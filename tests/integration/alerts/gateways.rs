@@ -220,6 +220,23 @@ fn restart_of_the_last_gateway_beside_an_acknowledged_one_wakes_nobody() {
 }
 
 #[test]
+fn nightly_restart_beside_an_acknowledged_gateway_sends_nothing_but_a_death_does() {
+    let mut crew = with_missing_s3(&[2, 3, 4], &[2, 3], &[OPS]);
+    crew.run("ack");
+    for night in [700, 700 + DAY] {
+        crew.wait([night - 1]);
+        crew.play([night], run_s3_on(&[2]));
+        crew.play([1, 2, 20, 70, 140].map(|it| night + it), run_s3_on(&[2, 3]));
+    }
+    assert!(crew.told(OPS, 21..).is_empty());
+
+    let death = 700 + 2 * DAY;
+    crew.wait([death - 1]);
+    crew.play([0, 1, 14, 15, 16].map(|it| death + it), run_s3_on(&[2]));
+    assert_eq!(crew.told(OPS, 21..), [death + 15]);
+}
+
+#[test]
 fn reboots_under_silences_keep_the_acknowledgement_of_a_dead_gateway() {
     let mut crew = with_missing_s3(&[2, 3, 4], &[2, 3], &[("ops", "wake = \"today\"")]);
     crew.site.cluster.set("notify.remind_every", "\"24h\"");
