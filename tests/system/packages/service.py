@@ -256,7 +256,7 @@ class Service(OnMachine):
         """A pass fails, `config check` says so and why, and after the commands that it names both succeed."""
         self.start(result="exit-code")
         failures = self.failures()
-        self.assertEqual(set(failures), {edge, "service last pass"}, failures)
+        self.assertEqual(set(failures), {edge, "service last run"}, failures)
         for line in failures[edge].splitlines():
             if line.startswith("  "):
                 self.machine.shell(line)
