@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::monitor::age;
 use crate::monitor::assessment::Assessment;
-use crate::monitor::harm::{HarmKind, Harms, Objects};
+use crate::monitor::harm::{HarmKind, HarmKinds, Harms, Objects};
 use crate::notify::deadlines::SendReason;
 use crate::stored::is_default;
 use crate::timing::{FLAP_WINDOW, LONG_REST};
@@ -53,11 +53,15 @@ impl Backstop {
     }
 
     pub(crate) fn observe(&mut self, blocked: &Harms, assessment: &Assessment, now: Timestamp) {
+        // A pass that cannot see a harm has not seen the end of those that it implies either.
+        let kinds = self.said.iter().map(|(kind, _)| kind);
+        let unseen = kinds.filter(|it| !assessment.can_see(*it));
+        let unseen: HarmKinds = unseen.flat_map(HarmKind::with_implied).collect();
         let lasting = self.said.iter().filter_map(|(kind, said)| {
             match blocked.get(kind) {
                 // Names and counts may become known after the mail.
                 Some(it) if said.includes(it) => Some((kind, said.completed_by(it))),
-                None if assessment.can_see(kind) => None,
+                None if !unseen.contains(&kind) => None,
                 _ => Some((kind, said)),
             }
         });
