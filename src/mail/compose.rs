@@ -183,7 +183,11 @@ impl Notification<'_> {
                 self.comparison().has_level_fallen(),
             ),
             self.last_notified.was_relieved,
-            (self.queued.attempts == 0, unreported_ends),
+            (
+                self.queued.attempts == 0,
+                unreported_ends,
+                self.updated_ends().count(),
+            ),
             (
                 calls::is_call(self.cluster, self.queued),
                 self.takeover().is_some(),

@@ -9,6 +9,7 @@ use crate::config::Severity;
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::{HarmLevel, Urgency};
+use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::incident::{Ack, Incident};
 use crate::monitor::problems::problem::Problem;
 use crate::monitor::problems::silence::Holder;
@@ -96,6 +97,13 @@ impl<'a> Notification<'a> {
             && !told.is_awake()
             && self.queued.unconfirmed.is_none();
         (!may_have_ends || problem.changed >= told.said.revision) && !told.has_update_about(problem)
+    }
+
+    /// Returns the solved problems whose end a silent update has reported.
+    pub(super) fn updated_ends(&self) -> impl Iterator<Item = &'a Entity> {
+        let ends = self.diff.resolved.iter();
+        let updated = ends.filter(|(_, it)| self.last_notified.has_update_about(it));
+        updated.map(|(entity, _)| *entity)
     }
 
     /// Returns the worst harm to clients that has come and gone while this mail waited for a
@@ -247,6 +255,7 @@ impl<'a> Notification<'a> {
             topic: self.queued.topic(),
             occasion: self.occasion(),
             diff: self.diff.clone(),
+            updated_ends: self.updated_ends().collect(),
         };
         Outline::new(self.cluster, reader)
     }

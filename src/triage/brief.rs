@@ -1,6 +1,7 @@
 //! All that one alert tells its reader, as data.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use super::action::Step;
 use super::causes::Explanation;
@@ -66,6 +67,7 @@ impl<'a> Brief<'a> {
                     topic,
                     occasion: takeover(topic).map_or(Occasion::News, Occasion::TakenOver),
                     diff,
+                    updated_ends: BTreeSet::new(),
                 },
             );
             (!outline.new.is_empty()).then(|| Brief::new(outline, watcher))

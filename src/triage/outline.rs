@@ -1,5 +1,7 @@
 //! Sorts the problems for one reader: which are news, which have ended, and in which order to mend them.
 
+use std::collections::BTreeSet;
+
 use super::agenda::Agenda;
 use super::groups::{CauseGroup, is_included, partition_active, pending_problems};
 use super::reader::{Occasion, Reader};
@@ -42,6 +44,7 @@ impl<'a> Outline<'a> {
             topic: problems.first().map_or(Topic::Outage, |(it, _)| it.topic()),
             occasion: Occasion::News,
             diff,
+            updated_ends: BTreeSet::new(),
         };
         let agenda = Agenda::among(cluster, &reader, partition_active(problems).0);
         Outline::with_agenda(cluster, agenda, reader)
@@ -87,6 +90,13 @@ impl<'a> Outline<'a> {
     /// Returns the new problems, and then the told ones.
     pub(crate) fn active(&self) -> Vec<ProblemRef<'a>> {
         [&self.new[..], &self.told].concat()
+    }
+
+    /// Returns the ends that are news to the reader, or all of them if none is.
+    pub(crate) fn latest_ends(&self) -> Vec<ProblemRef<'a>> {
+        let (known, news): (Vec<_>, Vec<_>) =
+            (self.ended.iter()).partition(|(entity, _)| self.reader.updated_ends.contains(entity));
+        if news.is_empty() { known } else { news }
     }
 
     /// Sorts groups into the order of the agenda. Those without steps come last.

@@ -4,30 +4,33 @@
 use petanotify::facts::CallReply::Silent;
 use petanotify::facts::{OsdId, Stop};
 use petanotify::simulator::Osd;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::crew::{Crew, DAY, MORNING, OPS, PAGER, PHONE, PROGRAM, REPEATING_OPS, SECOND, SLEEPER};
 use super::known_facts::warn;
 use super::nfs::{HOMES, export, port};
+use super::osd_ports::stop_manager;
 use super::site::{
     self, Site, World, assert_says, start_osds, stop_osds, take_file_system_offline,
 };
 
 /// Makes so many of the 32 placement groups incomplete.
 pub(super) fn block_groups<const NUMBER: usize>(world: &mut World) {
-    world.edit = |question, answer| {
-        if question == "status" {
-            answer["pgmap"]["pgs_by_state"] = json!([
-                {"state_name": "active+clean", "count": 32 - NUMBER},
-                {"state_name": "incomplete", "count": NUMBER},
-            ]);
-        }
-        if question == "pg dump pgs_brief" {
-            (0..NUMBER).for_each(|it| answer["pg_stats"][it]["state"] = json!("incomplete"));
-        }
-        let summary = format!("Reduced data availability: {NUMBER} pgs inactive");
-        site::warn(question, answer, "PG_AVAILABILITY", &summary, &[]);
-    };
+    world.edit = edit_blocked_groups::<NUMBER>;
+}
+
+fn edit_blocked_groups<const NUMBER: usize>(question: &str, answer: &mut Value) {
+    if question == "status" {
+        answer["pgmap"]["pgs_by_state"] = json!([
+            {"state_name": "active+clean", "count": 32 - NUMBER},
+            {"state_name": "incomplete", "count": NUMBER},
+        ]);
+    }
+    if question == "pg dump pgs_brief" {
+        (0..NUMBER).for_each(|it| answer["pg_stats"][it]["state"] = json!("incomplete"));
+    }
+    let summary = format!("Reduced data availability: {NUMBER} pgs inactive");
+    site::warn(question, answer, "PG_AVAILABILITY", &summary, &[]);
 }
 
 fn hang_on(osds: &[i64]) -> impl Fn(&mut World) + use<> {
@@ -246,6 +249,22 @@ fn repair_in_steps_gets_no_update() {
 }
 
 #[test]
+fn restart_of_the_manager_beside_an_acknowledged_block_gets_no_update() {
+    let mut crew = Crew::of(&[OPS]);
+    crew.play(1..=3, block_groups::<1>);
+    crew.run("ack");
+    crew.wait([4, 20, DAY - 1]);
+    crew.play([DAY, DAY + 1], |world| {
+        world.edit = |question, answer| {
+            edit_blocked_groups::<1>(question, answer);
+            stop_manager(question, answer);
+        };
+    });
+    crew.play([2, 3, 12, 13, 80].map(|it| DAY + it), block_groups::<1>);
+    assert_eq!(crew.text(OPS, DAY..), "");
+}
+
+#[test]
 fn silence_holds_the_backstop_back() {
     let mut crew = Crew::of(&[OPS]);
     crew.play(1..=3, block_groups::<10>);
@@ -321,7 +340,7 @@ fn end_that_an_update_has_reported_is_not_reported_again() {
     assert_says(
         &crew.text(OPS, 101..),
         &["Solved:"],
-        &[": osd.4 is up again"],
+        &[": osd.4 is up again", "all OSDs are up again"],
     );
 }
 

@@ -8,7 +8,7 @@ fn all_osds() -> Vec<i64> {
     (0..8).collect()
 }
 
-fn stop_manager(question: &str, answer: &mut Value) {
+pub(super) fn stop_manager(question: &str, answer: &mut Value) {
     if question == "status" {
         answer["mgrmap"]["available"] = json!(false);
     }
