@@ -184,14 +184,20 @@ class Debian12(SickHost):
 
     def test_misspelt_key(self):
         """a misspelt key gives one mail, in each language"""
-        for language, words in {"en": "mistake", "de": "Fehler", "zh": "配置有误"}.items():
+        # Each language gets a key of its own, because the same mistake is told only once a day.
+        for language, words, key in [
+            ("en", "mistake", "remind_every"),
+            ("de", "Fehler", "blind_after"),
+            ("zh", "配置有误", "maintenance_mode"),
+        ]:
+            misspelt = key[:-2] + key[-1]
             settings = self.alone(mail={"language": language})
             self.configure(settings)
             self.start()
-            self.configure(settings | {"notify": settings.get("notify", {}) | {"remind_evry": "2h"}})
+            self.configure(settings | {"notify": settings.get("notify", {}) | {misspelt: "2h"}})
             self.fail_to_start()
             # Instead of waiting ten minutes.
-            backdate = r's/("key[/][^}]*"since":")[0-9]+/\12020/'
+            backdate = r's/("key[/][^}]*"since":")[0-9]+/\12020/g'
             self.machine.run("sed", "--regexp-extended", "--in-place", backdate, f"{STATE}/state.json")
             for _ in range(2):
                 self.fail_to_start()
@@ -200,7 +206,7 @@ class Debian12(SickHost):
             text = mail.get_body(("plain",)).get_content()
             print(mail["Subject"], text, sep="\n")
             self.assertIn(words, mail["Subject"])
-            self.assertIn("notify.remind_every", text)
+            self.assertIn(f"notify.{key}", text)
 
     def test_frozen_name_server(self):
         """while a real name server is frozen, the alert reaches the mail server, and config check fails"""
