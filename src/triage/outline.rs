@@ -92,8 +92,8 @@ impl<'a> Outline<'a> {
         [&self.new[..], &self.told].concat()
     }
 
-    /// Returns the ends that are news to the reader, or all of them if none is.
-    pub(crate) fn latest_ends(&self) -> Vec<ProblemRef<'a>> {
+    /// Returns the ends that no silent update has reported, or all of them if there is none.
+    pub(crate) fn ends_for_subject(&self) -> Vec<ProblemRef<'a>> {
         let (known, news): (Vec<_>, Vec<_>) =
             (self.ended.iter()).partition(|(entity, _)| self.reader.updated_ends.contains(entity));
         if news.is_empty() { known } else { news }

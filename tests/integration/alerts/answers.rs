@@ -259,14 +259,18 @@ fn last_gateway_of_a_zone_is_urgent_although_another_zone_has_one() {
         let status = Status::healthy().with("servicemap", services);
         cluster.ceph.capacity(status.into());
     };
-    show(&[("node1", "east"), ("node2", "west")]);
+    show(&[("node1", "east"), ("node2", "west"), ("node4", "north")]);
     assert!(cluster.run_minutes(1).is_empty());
-    show(&[("node1", "east"), ("node3", "east")]);
+    show(&[("node1", "east"), ("node3", "east"), ("node4", "north")]);
     let lost = [
         "[prod] URGENT: no S3 gateway of zone west is running: s3 on node2",
         "yes, now",
     ];
     assert_says(&cluster.only_mail_within(3), &lost, &[ALL_IS_SERVED]);
+    // A further zone does not get the time that a further gateway has to restart.
+    assert!(cluster.run_minutes(90).is_empty());
+    show(&[("node1", "east"), ("node3", "east")]);
+    assert_says(&cluster.only_mail_within(3), &["URGENT", "north"], &[]);
 }
 
 #[test]

@@ -339,7 +339,7 @@ fn end_that_an_update_has_reported_is_not_reported_again() {
     crew.play([101, 102, 105, 106], |world| world.warnings.clear());
     assert_says(
         &crew.text(OPS, 101..),
-        &["Solved:"],
+        &["[prod] solved: Ceph has found all objects again", "Solved:"],
         &[": osd.4 is up again", "all OSDs are up again"],
     );
 }
