@@ -12,8 +12,8 @@ permissions:
 
 env:
   CARGO_INCREMENTAL: "0"
-  # Pinned, because a newer clippy may report new findings.
-  RUSTUP_TOOLCHAIN: 1.95.0
+  # The rust-version of Cargo.toml. A newer clippy may report new findings.
+  RUSTUP_TOOLCHAIN: 1.100.1
 
 jobs:
   lint:
@@ -50,19 +50,6 @@ jobs:
           persist-credentials: false
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - run: cargo test --locked --no-fail-fast --profile soak --test simulation
-
-  minimum-rust:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 20
-    steps:
-      - uses: actions/checkout@v6
-        with:
-          persist-credentials: false
-      - name: Build the program and its tests with the rust-version of Cargo.toml
-        run: |
-          version=$(sed -n 's/^rust-version = "\(.*\)"$/\1/p' Cargo.toml)
-          rustup toolchain install "$version" --profile minimal
-          cargo "+$version" test --locked --no-run
 
   dependencies:
     runs-on: ubuntu-24.04

@@ -37,8 +37,8 @@ jobs:
           sudo apt-get update
           sudo apt-get install --yes --no-install-recommends rpm
           # Pinned, because the compiler affects the packages' bytes.
-          rustup toolchain install 1.95.0 --profile minimal
-          rustup default 1.95.0
+          rustup toolchain install 1.100.1 --profile minimal
+          rustup default 1.100.1
 
       - name: Build
         run: packaging/build-release

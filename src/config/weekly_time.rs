@@ -19,18 +19,25 @@ impl WeeklyTime {
     /// Returns the last time that this was, which may be `now`. A time that the change to summer
     /// time skips is an hour later.
     pub(crate) fn last(self, now: Timestamp, zone: &TimeZone) -> Option<Timestamp> {
-        let today = now.to_zoned(zone.clone()).date();
+        let today = now.to_zoned_datetime(zone.clone()).date();
         (0..=7)
             .filter_map(|back| today.checked_sub(back.days()).ok())
             .filter(|date| date.weekday() == self.day)
-            .filter_map(|date| date.to_datetime(self.time).to_zoned(zone.clone()).ok())
+            .filter_map(|date| {
+                date.to_datetime(self.time)
+                    .to_zoned_datetime(zone.clone())
+                    .ok()
+            })
             .map(|zoned| zoned.timestamp())
             .find(|at| *at <= now)
     }
 
     /// Returns the first time after `now` that this is.
     pub(crate) fn next(self, now: Timestamp, zone: &TimeZone) -> Option<Timestamp> {
-        let in_a_week = now.to_zoned(zone.clone()).checked_add(7.days()).ok()?;
+        let in_a_week = now
+            .to_zoned_datetime(zone.clone())
+            .checked_add(7.days())
+            .ok()?;
         self.last(in_a_week.timestamp(), zone)
     }
 }

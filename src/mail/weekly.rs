@@ -211,7 +211,7 @@ impl<'a> WeeklyReport<'a> {
             "notes",
             notes = notes.join(&tr!(catalog, "note-separator"))
         );
-        let began = entry.began.to_zoned(self.sender.zone.clone());
+        let began = entry.began.to_zoned_datetime(self.sender.zone.clone());
         let what = began.strftime("%Y-%m-%d %H:%M").to_string();
         tr!(catalog, "title-names", what, names = one_line(&entry.cause)) + &notes
     }

@@ -95,7 +95,7 @@ impl Timeline<'_> {
         let mut text = self.render_head(entry);
         let mut day = None;
         for event in &entry.events {
-            let at = event.at.to_zoned(self.zone.clone());
+            let at = event.at.to_zoned_datetime(self.zone.clone());
             if day.replace(at.date()) != Some(at.date()) {
                 text += &format!("\n{}\n", at.strftime("%Y-%m-%d %Z"));
             }

@@ -50,15 +50,15 @@ pub(crate) fn format_milliseconds(number: u64) -> String {
 
 /// Formats a time in the given time zone: `2026-11-23 02:14 CET`.
 pub(crate) fn format_time(at: Timestamp, zone: &TimeZone) -> String {
-    at.to_zoned(zone.clone())
+    at.to_zoned_datetime(zone.clone())
         .strftime("%Y-%m-%d %H:%M %Z")
         .to_string()
 }
 
 /// Like [`format_time`], but omits the date if it is today.
 pub(crate) fn format_clock_time(at: Timestamp, now: Timestamp, zone: &TimeZone) -> String {
-    let here = at.to_zoned(zone.clone());
-    if here.date() == now.to_zoned(zone.clone()).date() {
+    let here = at.to_zoned_datetime(zone.clone());
+    if here.date() == now.to_zoned_datetime(zone.clone()).date() {
         here.strftime("%H:%M %Z").to_string()
     } else {
         format_time(at, zone)

@@ -69,7 +69,7 @@ impl Authority {
     /// A server certificate that expires in this many days and a half.
     pub(crate) fn issue_for_days(&self, days: i64, names: &[&str]) -> Identity {
         let end = jiff::Timestamp::now() + jiff::SignedDuration::from_hours(24 * days + 12);
-        let end = std::time::SystemTime::from(end);
+        let end = std::time::SystemTime::try_from(end).unwrap();
         let mut params = leaf(names);
         params.not_after = end.into();
         self.sign(params)

@@ -62,7 +62,8 @@ impl Headers<'_> {
         let envelope = Envelope::new(Some(from.clone()), vec![to.clone()])
             .with_context(|| format!("cannot address the mail to {}", self.to))?;
         // lettre does not support times before 1970.
-        let date = self.date.max(Timestamp::UNIX_EPOCH);
+        let date = SystemTime::try_from(self.date.max(Timestamp::UNIX_EPOCH))
+            .with_context(|| format!("cannot date the mail {}", self.date))?;
         let message = Message::builder()
             .envelope(envelope)
             // lettre parses this header again, and would refuse a domain with an underscore. The
@@ -70,7 +71,7 @@ impl Headers<'_> {
             .from(Address::new_dangerous("petanotify", "localhost").into())
             .to(Mailbox::new(None, to))
             .subject(self.subject)
-            .date(SystemTime::from(date))
+            .date(date)
             .message_id(Some(self.id.to_owned()))
             // Prevent automatic replies, such as vacation notices. Exchange ([MS-OXCMAIL], section
             // 2.1.3.2.20) and Sieve obey this header, but still report mails that they cannot

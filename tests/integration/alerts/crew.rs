@@ -63,7 +63,7 @@ impl Crew {
                     .recipient_with(&format!("{name}@example.org"), keys);
             }
         }
-        let today = site.cluster.now().to_zoned(TimeZone::UTC);
+        let today = site.cluster.now().to_zoned_datetime(TimeZone::UTC);
         let midnight = today.tomorrow().unwrap().start_of_day().unwrap();
         let mut crew = Crew {
             site,

@@ -56,7 +56,7 @@ fn parse_time_after(text: &str, after: Timestamp, zone: &TimeZone) -> Result<Tim
         return Err(message);
     }
     let at = |date: civil::DateTime| zone.to_timestamp(date).ok();
-    let today = after.to_zoned(zone.clone()).date();
+    let today = after.to_zoned_datetime(zone.clone()).date();
     // Accept `8:30` as well as `08:30`.
     let of_day = || text.parse().or_else(|_| format!("0{text}").parse());
     let by_clock = |time: civil::Time| {
