@@ -18,7 +18,7 @@ pub(crate) const ATOM_MARKS: &str = "!#$%&'*+-/=?^_`{|}~";
 /// domain, and more than an IP address between brackets, as RFC 5322 does: internal hosts often
 /// have names such as `ceph_node1`.
 pub(crate) fn from_parts(user: &str, domain: &str) -> Option<Address> {
-    let in_brackets = domain.strip_prefix('[').and_then(|it| it.strip_suffix(']'));
+    let in_brackets = domain.strip_circumfix('[', ']');
     // lettre judges a host name in which those characters are replaced.
     let host_name = match in_brackets.filter(|it| it.is_ascii()) {
         Some(literal) => literal.replace(|c| ATOM_MARKS.contains(c) || ".:".contains(c), "x"),

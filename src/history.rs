@@ -36,7 +36,7 @@ use crate::notify::compare::diff::ProblemRef;
 use crate::notify::queue::QueuedMail;
 use crate::stored::is_default;
 
-pub(crate) const RETENTION: Duration = Duration::from_secs(90 * 24 * 3600);
+pub(crate) const RETENTION: Duration = Duration::from_hours(90 * 24);
 
 /// The room for all entries as JSON. Every pass reads and writes them, so they must stay small.
 /// It is enough for about 400 incidents.
@@ -46,11 +46,11 @@ const MAX_BYTES: usize = 96 * 1024;
 const KEPT_TIMELINES: usize = 3;
 
 /// If passes are further apart, nobody knows for how much of that time clients were affected.
-const MAX_COUNTED_GAP: Duration = Duration::from_secs(5 * 60);
+const MAX_COUNTED_GAP: Duration = Duration::from_mins(5);
 
 /// The time between a symptom and its confirmation counts as harm, up to this limit. An older
 /// symptom probably did no harm at first.
-const MAX_UNCONFIRMED_HARM: Duration = Duration::from_secs(30 * 60);
+const MAX_UNCONFIRMED_HARM: Duration = Duration::from_mins(30);
 
 /// Names the causes of these problems in one line.
 pub(crate) type Describe<'a> = &'a dyn Fn(&[ProblemRef<'_>]) -> String;

@@ -7,11 +7,11 @@ pub(crate) mod jump;
 use std::time::Duration;
 
 pub(super) const fn minutes(number: u64) -> Duration {
-    Duration::from_secs(60 * number)
+    Duration::from_mins(number)
 }
 
 pub(super) const fn hours(number: u64) -> Duration {
-    minutes(60 * number)
+    Duration::from_hours(number)
 }
 
 const fn days(number: u64) -> Duration {
@@ -285,18 +285,18 @@ pub(crate) const MAX_REMINDER_PAUSE: Duration = days(30);
 pub(crate) const MAX_SILENCE: Duration = days(30);
 
 /// A silence can be planned this far ahead.
-pub(crate) const MAX_PLANNING: Duration = Duration::from_secs(366 * 24 * 3600);
+pub(crate) const MAX_PLANNING: Duration = days(366);
 
 /// Passes are a minute apart, give or take some seconds. A repeat is due this much early, so that it
 /// does not miss its pass.
 pub(crate) const PASS_JITTER: Duration = Duration::from_secs(30);
 
 /// A mail that has waited this long counts as undeliverable, even if no server could be tried.
-pub(crate) const UNDELIVERABLE_AFTER: Duration = Duration::from_secs(2 * 60);
+pub(crate) const UNDELIVERABLE_AFTER: Duration = minutes(2);
 
 /// What can wait goes to those off duty once it has been undeliverable on duty for this long. A short
 /// failure of the relay, which they all share, does not bother them.
-pub(crate) const STAND_IN_AFTER: Duration = Duration::from_secs(30 * 60);
+pub(crate) const STAND_IN_AFTER: Duration = minutes(30);
 
 // Delivery.
 

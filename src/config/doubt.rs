@@ -115,10 +115,7 @@ fn is_health_code(code: &str) -> bool {
 
 /// Returns whether this is a host name, or an IP address in brackets (RFC 5321, section 4.1.3).
 fn is_ehlo_name(name: &str) -> bool {
-    let Some(literal) = name
-        .strip_prefix('[')
-        .and_then(|rest| rest.strip_suffix(']'))
-    else {
+    let Some(literal) = name.strip_circumfix('[', ']') else {
         return is_host(name) && name.parse::<IpAddr>().is_err();
     };
     match literal.strip_prefix("IPv6:") {

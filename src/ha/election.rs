@@ -19,12 +19,12 @@ const NO_PRESENCE_WINDOW: u32 = 10;
 
 /// How often each node writes the current time into the shared list of `members`, to show that it
 /// still runs petanotify. If a node has not done so for three times this long, it counts as gone.
-pub(crate) const MEMBER_REFRESH: Duration = Duration::from_secs(3600);
+pub(crate) const MEMBER_REFRESH: Duration = Duration::from_hours(1);
 
 /// A leader that can neither check the cluster nor send mail gives up the lead. For this long, it
 /// takes the lead again only if the new leader fails. PetaSAN's leader waits as long after it has
 /// lost the monitors, because each change back costs a pass.
-const STEP_DOWN_PAUSE: Duration = Duration::from_secs(3600);
+const STEP_DOWN_PAUSE: Duration = Duration::from_hours(1);
 
 /// What a node can do in Consul.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

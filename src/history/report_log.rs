@@ -16,9 +16,9 @@ const LONGEST_PERIOD: SignedDuration = SignedDuration::from_hours(31 * 24);
 
 /// No report is due this soon after the last one. Otherwise, setting the clock back would repeat
 /// it.
-const CLOCK_MARGIN: Duration = Duration::from_secs(3600);
+const CLOCK_MARGIN: Duration = Duration::from_hours(1);
 
-const RETRY_PAUSE: Duration = Duration::from_secs(3600);
+const RETRY_PAUSE: Duration = Duration::from_hours(1);
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::monitor::age;
 
-const HOUR: Duration = Duration::from_secs(3600);
+const HOUR: Duration = Duration::from_hours(1);
 
 /// Oldest first.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]

@@ -54,7 +54,7 @@ fn history_that_must_drop_incidents_says_since_when_it_is_complete() {
     let history = history_of(500, 1);
     let first = &history.entries[0];
     assert!(history.entries.len() < 500);
-    assert!(age(history.since.unwrap(), first.began) < Duration::from_secs(3600));
+    assert!(age(history.since.unwrap(), first.began) < Duration::from_hours(1));
     assert!(size(&history) < MAX_BYTES + 8000, "{}", size(&history));
 }
 

@@ -28,7 +28,7 @@ use crate::triage::reader::{Occasion, Reader, Watcher, assessment_for};
 use crate::wording::subjects::Subject;
 
 /// A mail mentions its delay if the delay is longer than this.
-const MIN_MENTIONED_DELAY: Duration = Duration::from_secs(600);
+const MIN_MENTIONED_DELAY: Duration = Duration::from_mins(10);
 
 /// Everything from which a mail is written: the state of the cluster, the mail's entry in the
 /// queue, and what its recipient already knows.

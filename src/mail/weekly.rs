@@ -32,9 +32,9 @@ use crate::tr;
 const MAX_LINES: usize = 6;
 
 /// A longer time without a check is worth mentioning.
-pub(crate) const NOTABLE_GAP: Duration = Duration::from_secs(10 * 60);
+pub(crate) const NOTABLE_GAP: Duration = Duration::from_mins(10);
 
-const LATE_AFTER: Duration = Duration::from_secs(3600);
+const LATE_AFTER: Duration = Duration::from_hours(1);
 
 /// A way to reach people, and what its last test showed.
 #[derive(Debug, Clone)]

@@ -15,7 +15,7 @@ use crate::runtime::context::Context;
 use crate::state::State;
 
 /// For this long after a silence has begun, the cluster may be in the middle of a change.
-const MAINTENANCE_TIME: Duration = Duration::from_secs(24 * 3600);
+const MAINTENANCE_TIME: Duration = Duration::from_hours(24);
 
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Errand {

@@ -12,7 +12,7 @@ use crate::state::{Rescue, State};
 
 /// While the start hangs, a rescue run follows each `TimeoutStartSec=`, which is 9 minutes for two
 /// clusters. After a longer time, something else starts the passes, such as cron.
-const LONGEST_GAP: Duration = Duration::from_secs(15 * 60);
+const LONGEST_GAP: Duration = Duration::from_mins(15);
 
 /// Returns what is known about the service on this node. A pass that was started by hand shows
 /// nothing about it, so the last rescue run counts.

@@ -11,7 +11,7 @@ use crate::state::obstacle::{Obstacle, Obstacles};
 use crate::state::{LastPass, State};
 use crate::tr;
 
-const STUCK_AFTER: Duration = Duration::from_secs(600);
+const STUCK_AFTER: Duration = Duration::from_mins(10);
 
 /// Returns why alerts may not arrive from the leader, or from this node if it takes over.
 pub(super) fn find(state: &State, last_pass: &LastPass) -> Obstacles {

@@ -14,7 +14,7 @@ const ONE_PASS: Duration = Duration::from_secs(90);
 
 /// The limits of [`Identity::patience`].
 const MIN_PATIENCE: Duration = Duration::from_secs(180);
-const MAX_PATIENCE: Duration = Duration::from_secs(2 * 24 * 3600);
+const MAX_PATIENCE: Duration = Duration::from_hours(2 * 24);
 
 #[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -49,7 +49,7 @@ pub(super) const DINGTALK: Service = Service {
     requests: dingtalk_message,
     read: |answer| match answer.json["errcode"].as_i64() {
         // After more than 20 messages in a minute, the robot is blocked for ten minutes.
-        Some(130_101 | 410_100 | 660_026) => Acceptance::Later(Duration::from_secs(600)),
+        Some(130_101 | 410_100 | 660_026) => Acceptance::Later(Duration::from_mins(10)),
         // The system is busy.
         _ => by_code(answer, &answer.json["errcode"], &[-1]),
     },

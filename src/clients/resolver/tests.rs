@@ -3,7 +3,7 @@
 use super::*;
 
 const NOW: Timestamp = Timestamp::constant(1_800_000_000, 0);
-const LONG: Duration = Duration::from_secs(600);
+const LONG: Duration = Duration::from_mins(10);
 const QUERY: Query<'_> = Query {
     host: "relay",
     port: 25,

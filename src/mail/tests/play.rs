@@ -38,7 +38,7 @@ use crate::timing::REST;
 const UP: &str = "up";
 
 /// Ceph marks an OSD as `out` when it has been down for this long (`mon_osd_down_out_interval`).
-const GIVEN_UP_AFTER: Duration = Duration::from_secs(600);
+const GIVEN_UP_AFTER: Duration = Duration::from_mins(10);
 
 /// A simulated cluster, and what petanotify knows about it.
 #[derive(Debug, Clone)]
@@ -348,7 +348,7 @@ impl Play {
             .iter()
             .filter(|(id, osd)| {
                 let given_up = self.down_for(**id);
-                !osd.out || (!given_up.is_zero() && given_up < Duration::from_secs(3600))
+                !osd.out || (!given_up.is_zero() && given_up < Duration::from_hours(1))
             })
             .filter_map(|(_, osd)| {
                 let host = osd.host.as_deref()?;

@@ -112,7 +112,7 @@ pub(crate) const STORIES: &[Story] = &[
     ("osds-at-work", || at_work().down("osd.40").pass("02:31")),
     ("osds-cleared-others-held-back", || {
         let silenced = at_work().with(|play| {
-            play.checks.hold_while_noout = Some(Duration::from_secs(4 * 3600));
+            play.checks.hold_while_noout = Some(Duration::from_hours(4));
         });
         // osd.26 is down, so copies are missing. The all-clear for osd.24 is therefore sent only
         // after an hour.
@@ -202,7 +202,7 @@ pub(crate) const STORIES: &[Story] = &[
         play.stopped("osd.24", Stop::Ended).pass("02:14")
     }),
     ("repair-time", || {
-        let reminded = |play: &mut Play| play.notify.remind_every = Some(Duration::from_secs(3600));
+        let reminded = |play: &mut Play| play.notify.remind_every = Some(Duration::from_hours(1));
         let failed = ended().with(reminded).told("02:14");
         let restoring = (25..60).fold(failed, |play, minute| {
             play.with(|play| play.health.degraded_objects = 30_000 - 100 * minute)
@@ -325,8 +325,8 @@ pub(crate) const STORIES: &[Story] = &[
             .pass("02:31")
     }),
     ("nodes-reminder", || {
-        let reminded = Play::small()
-            .with(|play| play.notify.remind_every = Some(Duration::from_secs(24 * 3600)));
+        let reminded =
+            Play::small().with(|play| play.notify.remind_every = Some(Duration::from_hours(24)));
         let down = reminded.are("node4", Presence::Down(NodeDownReason::Left), "", false);
         down.are("node5", Presence::Down(NodeDownReason::Missing), "", false)
             .told("02:14")

@@ -9,7 +9,7 @@ use crate::config::proxmox::{CEPH_CONF_COPY, COPY_UNIT};
 use crate::config::secret::CREDENTIAL_FOLDERS;
 
 /// The time limit for a command. It is long, because `test-mail` may have many recipients.
-const LONGEST: Duration = Duration::from_secs(600);
+const LONGEST: Duration = Duration::from_mins(10);
 
 /// What the drop-ins `older-than-*.conf` set in place of systemd.
 const VARIABLES_OF_SYSTEMD: [&str; 4] = [

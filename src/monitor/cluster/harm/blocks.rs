@@ -12,7 +12,7 @@ const MAX_BLOCKS: usize = 50;
 
 /// After a longer time without a pass, it is not known whether a block has lasted. A timer may run
 /// only every five minutes.
-const MAX_GAP: Duration = Duration::from_secs(6 * 60);
+const MAX_GAP: Duration = Duration::from_mins(6);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

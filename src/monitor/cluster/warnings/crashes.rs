@@ -175,7 +175,7 @@ mod tests {
     /// crashes are of one daemon.
     fn mails(passes: &[(i64, u64)], is_explained: bool) -> Vec<i64> {
         let mut crashes = CrashCount::default();
-        let hold = Duration::from_secs(3600);
+        let hold = Duration::from_hours(1);
         let due = passes.iter().filter(|(hour, count)| {
             let now = Timestamp::constant(1_800_000_000 + 3600 * hour, 0);
             let line = "osd.3 crashed on host node4 at 2026-12-25T18:36:59Z".to_owned();
