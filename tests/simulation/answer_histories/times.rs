@@ -106,7 +106,7 @@ fn times_in(text: &str, now: Minute) -> Vec<Minute> {
 /// Reads a duration at the start of `text`. `2 d 3 h` may stand for up to 59 minutes more.
 fn duration(text: &str) -> Option<RangeInclusive<Minute>> {
     let words: Vec<&str> = words(text).collect();
-    let parts = words.chunks_exact(2).map_while(|pair| {
+    let parts = words.as_chunks::<2>().0.iter().map_while(|pair| {
         let unit = match pair[1] {
             "s" => 0,
             "min" => 1,

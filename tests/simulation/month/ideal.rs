@@ -153,7 +153,7 @@ impl Reader<'_> {
 
     /// Expects an alert and an all-clear about the finding of one check.
     fn found(self, check: CheckName, name: &str, outage: &Outage) -> Vec<Expected> {
-        let name = Some(name).filter(|_| self.wants(check));
+        let name = self.wants(check).then_some(name);
         raise_and_clear(
             Topic::Outage,
             name.map(Name::from).into_iter().collect(),
@@ -255,7 +255,7 @@ impl Reader<'_> {
     fn of(self, scene: &Scene) -> Vec<Expected> {
         let outages = scene.outages.as_slice();
         let capacity = |name: &str| {
-            let name = Some(name).filter(|_| self.wants(CheckName::Capacity));
+            let name = self.wants(CheckName::Capacity).then_some(name);
             raise_and_clear(
                 Topic::Capacity,
                 name.map(Name::from).into_iter().collect(),

@@ -81,7 +81,7 @@ impl Story {
     ) {
         let mut minutes = self.draw_minutes(pace, random);
         minutes.push(self.end_of_unrest());
-        for pair in minutes.chunks_exact(2) {
+        for pair in minutes.as_chunks::<2>().0 {
             self.events.extend(pair.iter().copied().zip(draw(random)));
         }
     }
