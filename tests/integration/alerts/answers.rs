@@ -247,30 +247,41 @@ fn missing_gateways_are_reported_until_they_return_or_are_forgotten() {
     );
 }
 
+/// Shows an S3 gateway for each host and zone.
+fn show_zones(cluster: &Cluster, gateways: &[(&str, &str)]) {
+    let daemons = gateways.iter().map(|(host, zone)| {
+        let metadata = json!({"hostname": host, "id": "s3", "zone_name": zone});
+        (*host, json!({"metadata": metadata}))
+    });
+    let services = json!({"services": {"rgw": {"daemons": daemons.collect::<Value>()}}});
+    let status = Status::healthy().with("servicemap", services);
+    cluster.ceph.capacity(status.into());
+}
+
 #[test]
 fn last_gateway_of_a_zone_is_urgent_although_another_zone_has_one() {
     let cluster = running(&THREE);
-    let show = |gateways: &[(&str, &str)]| {
-        let daemons = gateways.iter().map(|(host, zone)| {
-            let metadata = json!({"hostname": host, "id": "s3", "zone_name": zone});
-            (*host, json!({"metadata": metadata}))
-        });
-        let services = json!({"services": {"rgw": {"daemons": daemons.collect::<Value>()}}});
-        let status = Status::healthy().with("servicemap", services);
-        cluster.ceph.capacity(status.into());
-    };
-    show(&[("node1", "east"), ("node2", "west"), ("node4", "north")]);
+    show_zones(&cluster, &[("node1", "east"), ("node2", "west")]);
     assert!(cluster.run_minutes(1).is_empty());
-    show(&[("node1", "east"), ("node3", "east"), ("node4", "north")]);
+    show_zones(&cluster, &[("node1", "east"), ("node3", "east")]);
     let lost = [
         "[prod] URGENT: no S3 gateway of zone west is running: s3 on node2",
         "yes, now",
     ];
     assert_says(&cluster.only_mail_within(3), &lost, &[ALL_IS_SERVED]);
-    // A further zone does not get the time that a further gateway has to restart.
-    assert!(cluster.run_minutes(90).is_empty());
-    show(&[("node1", "east"), ("node3", "east")]);
-    assert_says(&cluster.only_mail_within(3), &["URGENT", "north"], &[]);
+}
+
+#[test]
+fn further_lost_zone_rings_at_once_and_only_once() {
+    let cluster = running(&THREE);
+    let gateways = [("node1", "east"), ("node2", "west"), ("node3", "north")];
+    show_zones(&cluster, &gateways);
+    assert!(cluster.run_minutes(1).is_empty());
+    for (left, lost) in [(2, "zone north"), (1, "zones west, north")] {
+        show_zones(&cluster, &gateways[..left]);
+        assert_says(&cluster.only_mail_within(3), &["URGENT", lost], &[]);
+        assert!(cluster.run_minutes(70).is_empty());
+    }
 }
 
 #[test]
