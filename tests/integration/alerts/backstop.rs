@@ -265,6 +265,17 @@ fn restart_of_the_manager_beside_an_acknowledged_block_gets_no_update() {
 }
 
 #[test]
+fn pools_in_doubt_ring_through_silences_beside_an_old_missing_manager() {
+    let mut crew = Crew::of(&[OPS]);
+    crew.wait([1]);
+    crew.play([2, 3, 8, 9, 90], |world| world.edit = stop_manager);
+    crew.run("silence add --node node1 --node node2 --for 2h");
+    crew.play(91..=93, stop_osds(&[0, 2], Stop::Ended));
+    assert_eq!(crew.rung(OPS, 91..).len(), 1);
+    assert_says(&crew.text(OPS, 91..), &["may not reach"], &[]);
+}
+
+#[test]
 fn silence_holds_the_backstop_back() {
     let mut crew = Crew::of(&[OPS]);
     crew.play(1..=3, block_groups::<10>);
@@ -339,7 +350,10 @@ fn end_that_an_update_has_reported_is_not_reported_again() {
     crew.play([101, 102, 105, 106], |world| world.warnings.clear());
     assert_says(
         &crew.text(OPS, 101..),
-        &["[prod] solved: Ceph has found all objects again", "Solved:"],
+        &[
+            "[prod] solved: the blocked data is available again",
+            "Solved:",
+        ],
         &[": osd.4 is up again", "all OSDs are up again"],
     );
 }
