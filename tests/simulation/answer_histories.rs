@@ -253,3 +253,9 @@ fn rare_plain_stories_stay_true() {
         assert!(findings.is_empty(), "{seed}");
     }
 }
+
+#[test]
+fn hang_that_returns_after_a_calm_mail_without_figures_rings() {
+    let findings = find_faults(&Story::draw_restless(5_200_280));
+    assert!(findings.is_empty(), "{findings:#?}");
+}

@@ -6,7 +6,7 @@ use super::{Claims, LastNotified, NotificationLog, Report, SentMail, Wakefulness
 use crate::config::{Destination, Severity};
 use crate::monitor::Topic;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::harm::{HarmKinds, HarmLevel};
+use crate::monitor::harm::{HarmKinds, HarmLevel, Urgency};
 use crate::monitor::problems::topic_state::TopicState;
 use crate::notify::compare::extent::OutageExtent;
 use crate::notify::compare::{Comparison, Knowledge};
@@ -101,7 +101,8 @@ impl SentMail {
     }
 }
 
-/// A mail takes back no harm that this pass cannot see, unless an earlier pass saw its end.
+/// A mail takes back no harm that this pass cannot see, unless an earlier pass saw its end. One that
+/// says that nothing is urgent takes back all that stops clients, so a return rings.
 fn harms_told_after(cluster: &Cluster, log: &NotificationLog, mail: &QueuedMail) -> HarmKinds {
     let assessment = cluster.assessment();
     let to = mail.address().map(recipient_key).unwrap_or_default();
@@ -109,7 +110,8 @@ fn harms_told_after(cluster: &Cluster, log: &NotificationLog, mail: &QueuedMail)
     let unseen = earlier
         .flatten()
         .copied()
-        .filter(|it| !assessment.can_see(*it) && cluster.harm.spells.has_harm(*it));
+        .filter(|it| !assessment.can_see(*it) && cluster.harm.spells.has_harm(*it))
+        .filter(|it| !it.stops_clients() || assessment.urgency() == Urgency::Now);
     unseen.chain(assessment.implied_harms()).collect()
 }
 
