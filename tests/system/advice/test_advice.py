@@ -283,7 +283,8 @@ class Advice(Reader):
         self.throttle_recovery(STOPPED_RECOVERY)
         mails, counts = "", set()
         for turn in range(24):
-            before = self.count_missing()
+            # Ceph 20 writes all copies of a new object, so there only the number of objects changes.
+            before = self.count_missing(), self.ceph.json("status")["pgmap"]["num_objects"]
             names = [f"passing-{turn // 2}-{it}" for it in range(4)]
             for name in names:
                 self.shell(f"rados -p vms rm {name}" if turn % 2 else f"rados -p vms put {name} /etc/passwd")
