@@ -271,6 +271,8 @@ fn observed(
 /// Saves the state as the program does, and asserts that loading returns what was saved.
 pub fn assert_survives(state: &State) {
     let mut saved = state.clone();
+    // The notes of the last load are only logged.
+    saved.dropped.clear();
     saved.normalize();
     let mut again = saved.clone();
     again.normalize();
