@@ -101,8 +101,10 @@ impl SentMail {
     }
 }
 
-/// A mail takes back no harm that this pass cannot see, unless an earlier pass saw its end. One that
-/// says that nothing is urgent takes back all that stops clients, so a return rings.
+/// Returns the harms that the recipient believes in after this mail.
+///
+/// They include those of earlier mails that this pass cannot see, and whose end no pass has seen. If
+/// nothing is urgent, harms that stop clients are left out, so that their return rings.
 fn harms_told_after(cluster: &Cluster, log: &NotificationLog, mail: &QueuedMail) -> HarmKinds {
     let assessment = cluster.assessment();
     let to = mail.address().map(recipient_key).unwrap_or_default();
