@@ -164,9 +164,16 @@ impl News<'_> {
         asked.is_some_and(|(every, last)| 60 * self.mail.at.abs_diff(last.at) >= every.as_secs())
     }
 
+    /// "Whatever is still wrong at its end is reported then."
+    fn has_silence_of_harm_ended(&self) -> bool {
+        let has_ended = |it: &Mail| self.moment.has_silence_ended_since(Thing::Requests, it.at);
+        self.mail.is_urgent() && self.last().is_some_and(has_ended)
+    }
+
     /// Returns whether it has a reason besides the [failures](Self::failures).
     fn has_other_reason(&self) -> bool {
-        let is_overdue = |it: &Mail| it.subject.contains("not back after maintenance");
+        // Beside an outage, the subject has no room for that.
+        let is_overdue = |it: &Mail| it.body.contains("not come back from the maintenance");
         let listing = &self.mail.listing;
         let has_good_news = listing.has_other_good_news
             || [&listing.eased, &listing.over, &listing.down_again]
@@ -182,6 +189,8 @@ impl News<'_> {
         self.has_new_answers()
             || self.has_larger_block()
             || self.is_called_again()
+            || self.has_silence_of_harm_ended()
+            || (self.mail.rings() && self.is_repeat_due())
             || self.has_other_failure()
             || has_good_news
             || is_newly_overdue
@@ -221,7 +230,11 @@ impl News<'_> {
         let News { mail, known, .. } = self;
         let was_urgent = self.last().is_some_and(Mail::is_urgent);
         let may_wake = if mail.is_all_clear() {
-            known.was_woken || self.has_begun_since_last_mail(Thing::Clients)
+            // "The all-clear of any other critical outage passes too."
+            let was_critical = |it: &Mail| it.subject.contains("no active manager");
+            known.was_woken
+                || self.last().is_some_and(was_critical)
+                || self.has_begun_since_last_mail(Thing::Clients)
         } else if mail.is_update {
             known.was_woken
         } else if mail.is_urgent() {
@@ -231,9 +244,7 @@ impl News<'_> {
                 || self.has_other_failure()
                 || self.is_repeat_due()
                 || self.is_called_again()
-                || self
-                    .last()
-                    .is_some_and(|it| self.moment.has_silence_ended_since(Thing::Requests, it.at))
+                || self.has_silence_of_harm_ended()
                 || (mail.is_takeover && was_urgent)
         } else {
             was_urgent

@@ -55,6 +55,8 @@ struct Letter {
     is_unconfirmed: bool,
     is_update: bool,
     is_takeover: bool,
+    /// Set if it says that somebody has acknowledged what is urgent.
+    is_acknowledged: bool,
 }
 
 impl Letter {
@@ -96,6 +98,8 @@ impl Letter {
             is_unconfirmed: mail.is_unconfirmed,
             is_update: mail.is_update,
             is_takeover: mail.is_takeover,
+            is_acknowledged: mail.is_takeover
+                || mail.body.contains("Still urgent, but acknowledged"),
             has_solved: mail.text.details.iter().any(|it| it == "Solved:"),
         }
     }
@@ -517,9 +521,12 @@ impl<'a> Mailbox<'a> {
         let Some((spell, ack)) = spell.zip(moment.world.last_ack) else {
             return false;
         };
-        spell.first_wrong + URGENT_BY * moment.settings.interval <= ack
+        let due = spell.first_wrong + URGENT_BY * moment.settings.interval;
+        // A second acknowledgement of the same outage causes no mail.
+        let has_told = |it: &Letter| it.at >= ack || (it.at >= due && it.is_acknowledged);
+        due <= ack
             && moment.are_all_stops_acknowledged()
-            && self.letters_of_incident().any(|it| it.at >= ack)
+            && self.letters_of_incident().any(has_told)
     }
 
     /// "If you acknowledge while clients briefly work, an outage that returns rings again after 5
