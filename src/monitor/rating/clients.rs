@@ -113,7 +113,11 @@ fn of_harmed_pools(cluster: &Cluster, access: ClientAccess) -> Vec<Clients> {
     let is_worst = |it: ClientAccess| access == it && found.file_system().is_none();
     let is_blocked = is_worst(ClientAccess::Unreachable)
         || (access == ClientAccess::Unreachable && found.has(Restriction::Pools));
-    let in_doubt = !is_blocked && found.pools.in_doubt.count > 0;
+    // The monitors know of a file system by themselves, but only repeat a manager's last figures.
+    let is_outdated = found.file_system().is_some()
+        && cluster.situation().has_no_manager()
+        && lasting_harms(cluster).any(|(code, _)| code == codes::PG_AVAILABILITY);
+    let in_doubt = (!is_blocked || is_outdated) && found.pools.in_doubt.count > 0;
     let are_writes_paused = found.has(Restriction::WritesPaused);
     let is_full =
         found.has(Restriction::Full) || (is_worst(ClientAccess::ReadOnly) && !are_writes_paused);
@@ -127,7 +131,13 @@ fn of_harmed_pools(cluster: &Cluster, access: ClientAccess) -> Vec<Clients> {
             .active(Category::Osds)
             .any(|(_, it)| it.is_acknowledged_cause);
     [
-        is_blocked.then(|| Clients::Blocked(found.pools.blocked.clone())),
+        is_blocked.then(|| {
+            if is_outdated {
+                Clients::WereBlocked(HarmLevel::Unreachable)
+            } else {
+                Clients::Blocked(found.pools.blocked.clone())
+            }
+        }),
         in_doubt.then(|| Clients::InDoubt(found.pools.in_doubt.clone())),
         are_writes_paused.then_some(Clients::WritesPaused),
         is_full.then_some(Clients::PoolsFull),
