@@ -140,10 +140,10 @@ impl TopicState {
         }
     }
 
-    /// Records that the problems of `category` may have ended soon after `last_look`.
-    pub(crate) fn record_gap(&mut self, category: Category, last_look: Timestamp) {
+    /// Records that the unseen problems may have ended soon after `last_look`.
+    pub(crate) fn record_gap(&mut self, is_unseen: impl Fn(&Entity) -> bool, last_look: Timestamp) {
         for (entity, problem) in &mut self.problems {
-            if entity.category() == category && problem.is_active() {
+            if is_unseen(entity) && problem.is_active() {
                 let seen = last_look.max(problem.last_onset());
                 problem.last_seen.get_or_insert(seen);
             }
@@ -179,10 +179,9 @@ impl TopicState {
             .problems
             .values()
             .any(|p| matches!(p.state, ProblemState::Firing(_)) && !p.predates(now));
-        let was_open = is_open;
         let ended = self.ended.filter(|_| self.incident.is_none());
         let may_continue = damps_flapping && ended.is_none_or(|it| age(it, now) <= FLAP_WINDOW);
-        let (previous, mut is_back) = (self.current_thread(), false);
+        let previous = self.current_thread().filter(|_| may_continue);
         for (entity, problem) in &mut self.problems {
             if entity.category() != category || problem.is_resolved() {
                 continue;
@@ -191,7 +190,6 @@ impl TopicState {
             if !problem.announce(revision, now) {
                 continue;
             }
-            is_back |= problem.has_come_back(FAILURE_MEMORY);
             if !is_any_wrong && !problem.predates(now) {
                 is_any_wrong = true;
                 self.begun.retain(|then| age(*then, now) <= FLAP_WINDOW);
@@ -201,10 +199,21 @@ impl TopicState {
                 is_open = true;
                 self.incidents = self.incidents.wrapping_add(1);
                 self.incident = Some(Incident::new(category.topic(), now));
+                self.thread.clone_from(&previous);
             }
         }
-        if is_open && !was_open {
-            self.thread = previous.filter(|_| is_back && may_continue);
+    }
+
+    /// Gives an incident that has begun in this pass a thread of its own, unless a problem is back.
+    /// Must run after all checks, because any of them may find that problem.
+    pub(crate) fn choose_thread(&mut self, now: Timestamp) {
+        let has_begun = self.incident.as_ref().is_some_and(|it| it.began == now);
+        if has_begun
+            && !self
+                .active()
+                .any(|(_, it)| it.has_come_back(FAILURE_MEMORY))
+        {
+            self.thread = None;
         }
     }
 

@@ -145,8 +145,12 @@ impl Problem {
         self.state = ProblemState::Resolved(since);
         if is_removed {
             self.onsets.clear();
-            self.recoveries.clear();
             self.state = ProblemState::Removed(since);
+            // A health code may stay in a harmless form, such as `OSDMAP_FLAGS` with only `noout`
+            // after a pause. A further pause is then still a return.
+            if self.detail.finding().is_none() || self.is_abandoned {
+                self.recoveries.clear();
+            }
         }
         if was_announced {
             self.changed = revision;
