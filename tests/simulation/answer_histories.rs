@@ -30,6 +30,7 @@ mod promises;
 mod reader;
 mod recipients;
 mod record;
+mod regressions;
 mod rota;
 mod story;
 mod tampered;
@@ -240,22 +241,4 @@ fn mails_stay_true_through_a_refusal_a_kill_and_a_clock_jump() {
     let account = jury::judge(&story, &passes, &mails);
     assert!(account.has_settled);
     assert!(account.findings.is_empty(), "{:#?}", account.findings);
-}
-
-#[test]
-fn rare_plain_stories_stay_true() {
-    for seed in [229, 569] {
-        let story = Story::draw_plain(seed);
-        let findings = find_faults(&story);
-        for (kind, finding) in &findings {
-            print_shortened(&story, kind, finding.minute);
-        }
-        assert!(findings.is_empty(), "{seed}");
-    }
-}
-
-#[test]
-fn hang_that_returns_after_a_calm_mail_without_figures_rings() {
-    let findings = find_faults(&Story::draw_restless(5_200_280));
-    assert!(findings.is_empty(), "{findings:#?}");
 }

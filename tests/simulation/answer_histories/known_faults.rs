@@ -28,8 +28,6 @@ pub(super) const JUDGE_ERRORS: KnownFaults = &[
 pub(super) const IN_HISTORIES: KnownFaults = &[
     // `status` dates a `PG_BACKFILL_FULL` of two hours from the manager's return.
     (452, UNREADABLE, 27),
-    // The all-clear for a manager comes in the quiet hours, although nobody was woken.
-    (506, QUIET_HOURS, 1),
     // An OSD fails beside an acknowledged harm, and the mail to a recipient of critical alerts
     // leaves it out.
     (535, NOTHING, 1),
@@ -46,10 +44,6 @@ pub(super) const IN_RESTLESS_HISTORIES: KnownFaults = &[
     (343, "not its own begin (Osd)", 25),
     // A hang returns after "no longer critical", and joins the thread of a node that is down.
     (421, OTHER_THREAD, 1),
-    // A problem returns in the pass that first reports another, and both get a new thread.
-    (297, OTHER_THREAD, 1),
-    (435, OTHER_THREAD, 1),
-    (572, OTHER_THREAD, 3),
     // Twenty minutes after the monitors return, an urgent mail is repeated in the quiet hours.
     (516, QUIET_HOURS, 1),
 ];
@@ -79,7 +73,6 @@ pub(super) const IN_HISTORIES_WITH_ROTA: KnownFaults = &[
     (450, "a mail calls known what nobody has acknowledged", 2),
     // As in the histories without a rota.
     (452, UNREADABLE, 27),
-    (506, QUIET_HOURS, 1),
     (535, NOTHING, 1),
 ];
 
@@ -91,8 +84,6 @@ pub(super) const JUDGE_ERRORS_WITH_ROTA: KnownFaults = &[
     (512, "not its own end (Full)", 1),
     // The news is that somebody has taken over.
     (387, NOTHING, 2),
-    // The thread began with another failure, while this reader was off duty.
-    (586, OTHER_THREAD, 1),
 ];
 
 /// The kinds that only have to stay rare with new seeds. An unreadable line could be any fault.

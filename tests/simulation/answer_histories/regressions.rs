@@ -1,0 +1,60 @@
+//! Rare stories that the pinned seeds lack. None of them may break a rule.
+
+use super::story::Story;
+use super::{find_faults, print_shortened};
+
+fn assert_true(draw: fn(u64) -> Story, seeds: &[u64]) {
+    for story in seeds.iter().copied().map(draw) {
+        let findings = find_faults(&story);
+        for (kind, finding) in &findings {
+            print_shortened(&story, kind, finding.minute);
+        }
+        assert!(findings.is_empty(), "{}", story.seed);
+    }
+}
+
+#[test]
+fn rare_plain_stories_stay_true() {
+    assert_true(Story::draw_plain, &[229, 569]);
+}
+
+#[test]
+fn hang_that_returns_after_a_calm_mail_without_figures_rings() {
+    assert_true(Story::draw_restless, &[5_200_280]);
+}
+
+#[test]
+fn acknowledged_monitors_that_return_to_a_paused_cluster_and_fail_again_ring() {
+    assert_true(Story::draw, &[6_100_057]);
+}
+
+#[test]
+fn acknowledged_quota_that_returns_after_a_calm_mail_about_an_osd_rings() {
+    assert_true(Story::draw, &[7_000_823]);
+}
+
+#[test]
+fn silenced_hang_rings_with_a_further_failure_despite_an_acknowledgement() {
+    assert_true(Story::draw_restless, &[7_001_315]);
+}
+
+#[test]
+fn problem_that_returns_together_with_another_keeps_its_thread() {
+    assert_true(Story::draw, &[7_000_250, 7_000_446, 7_000_500]);
+    assert_true(Story::draw_restless, &[7_000_046]);
+}
+
+#[test]
+fn pause_that_returns_beside_another_flag_keeps_its_thread() {
+    assert_true(Story::draw, &[6_100_188, 7_000_790]);
+}
+
+#[test]
+fn block_is_no_fact_without_a_manager_beside_an_offline_file_system() {
+    assert_true(Story::draw, &[6_100_319, 7_001_398]);
+}
+
+#[test]
+fn time_without_a_manager_does_not_count_as_blocked() {
+    assert_true(Story::draw, &[6_100_025, 6_100_158]);
+}
