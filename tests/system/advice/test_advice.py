@@ -45,6 +45,10 @@ SLOW_RECOVERY = {
 SHOW_THROTTLES = r"ceph config (?:dump|show osd\.N) \| grep -E '.*?'"
 
 
+def ceph_version():
+    return run(["ceph", "--version"]).split()[2]
+
+
 class Advice(Reader):
     def setUp(self):
         self.ceph.command("osd", "in", *self.ceph.osds)
@@ -257,6 +261,11 @@ class Advice(Reader):
     def count_missing(self):
         return self.ceph.json("status")["pgmap"].get("degraded_objects", 0)
 
+    def restored_by_group(self):
+        """Returns the id of each working group, paired with the number of objects that it has restored."""
+        groups = self.ceph.json("pg", "ls", "backfilling", "recovering").get("pg_stats", [])
+        return {(it["pgid"], it["stat_sum"]["num_objects_recovered"]) for it in groups}
+
     def pass_minutes(self, minutes):
         """Makes a pass every four minutes, and returns their mails."""
         mails = ""
@@ -282,9 +291,10 @@ class Advice(Reader):
         """a stopped recovery is reported once, and not called solved, while a client writes and deletes"""
         self.throttle_recovery(STOPPED_RECOVERY)
         mails, counts = "", set()
+        # Ceph 20 writes all copies of a new object, so there only the number of objects changes.
+        writes_all_copies = int(ceph_version().partition(".")[0]) >= 20
         for turn in range(24):
-            # Ceph 20 writes all copies of a new object, so there only the number of objects changes.
-            before = self.count_missing(), self.ceph.json("status")["pgmap"]["num_objects"]
+            before = self.ceph.json("status")["pgmap"]["num_objects"] if writes_all_copies else self.count_missing()
             names = [f"passing-{turn // 2}-{it}" for it in range(4)]
             for name in names:
                 self.shell(f"rados -p vms rm {name}" if turn % 2 else f"rados -p vms put {name} /etc/passwd")
@@ -298,12 +308,13 @@ class Advice(Reader):
         self.assertIn("all copies", self.pass_minutes(12))
 
     def test_recovery_slow(self):
-        """a recovery that restores something in each 40 minutes is not reported"""
+        """a recovery in which each working group restores something in each 40 minutes is not reported"""
         settings = self.throttle_recovery(SLOW_RECOVERY)
         for _ in range(4):
-            before = wait_until(self.count_missing, "missing copies")
             self.pass_minutes(40)
-            wait_until(lambda before=before: self.count_missing() < before, "the count to fall")
+            # Two groups may work at once, and each is judged by itself.
+            before = wait_until(self.restored_by_group, "a working group")
+            wait_until(lambda before=before: not before & self.restored_by_group(), "each of these groups to move")
         self.assertGreater(self.count_missing(), 0)
         self.assertNotRegex(self.text, "Today|stands still")
         # No mail has the commands here. They must also show a throttle that is not a full stop.
@@ -319,7 +330,7 @@ def main():
     if options.suite:
         return run_on_suites(__spec__.name, [options.suite], options.names, packages=["libfaketime"])
     into_private_network()
-    print("advice on Ceph", run(["ceph", "--version"]).split()[2], flush=True)
+    print("advice on Ceph", ceph_version(), flush=True)
     with (
         private_folder("petanotify-advice") as folder,
         Ceph(folder / "ceph", osds=6, hosts=3, configuration=CONFIGURATION) as ceph,
