@@ -208,11 +208,8 @@ impl TopicState {
     /// Must run after all checks, because any of them may find that problem.
     pub(crate) fn choose_thread(&mut self, now: Timestamp) {
         let has_begun = self.incident.as_ref().is_some_and(|it| it.began == now);
-        if has_begun
-            && !self
-                .active()
-                .any(|(_, it)| it.has_come_back(FAILURE_MEMORY))
-        {
+        let is_back = |it: &Problem| it.has_come_back(FAILURE_MEMORY) && !it.is_silenced();
+        if has_begun && !self.active().any(|(_, it)| is_back(it)) {
             self.thread = None;
         }
     }

@@ -115,9 +115,12 @@ impl Cluster {
                     .harms
                     .iter()
                     .filter(|it| it.ended.is_none());
+                // While the monitors answer, a file system is judged by its own statement.
+                let is_stated =
+                    |kind: &HarmKind| self.witness() > Witness::None && kind.is_of_file_system();
                 let mut kinds = lasting
                     .map(|it| it.kind)
-                    .filter(|it| it.stops_clients())
+                    .filter(|it| it.stops_clients() && !is_stated(it))
                     .peekable();
                 kinds.peek().is_some() && kinds.all(is_as_it_was)
             }

@@ -1,9 +1,11 @@
 //! Outages while no manager answers.
 
-use petanotify::facts::OsdId;
+use petanotify::facts::{OsdId, Stop};
 use petanotify::simulator::FailureCause;
 
-use super::site::{Site, World, assert_says, block_groups};
+use super::site::{
+    Site, World, add_group, assert_says, block_groups, stop_osds, take_file_system_offline,
+};
 
 #[test]
 fn outage_is_urgent_while_the_manager_hangs() {
@@ -53,4 +55,39 @@ fn outage_that_has_grown_while_the_manager_was_away_rings() {
         it.edit = |question, answer| block_groups(question, answer, 18);
     });
     assert_says(&grown, &["URGENT", "18 placement groups"], &[]);
+}
+
+#[test]
+fn acknowledged_block_beside_a_silenced_file_system_does_not_ring_when_the_manager_goes() {
+    let site = Site::new();
+    site.play(3, take_file_system_offline);
+    let silence = ["silence", "add", "--check", "health", "--for", "7d"];
+    site.cluster.run(&silence).exits(0);
+    site.play(20, |_| {});
+    let alert = site.play(5, |it| {
+        stop_osds(&[0, 2], Stop::Silent)(it);
+        it.cluster.has_noout = true;
+        let summary = "Reduced data availability: 2 pgs inactive".to_owned();
+        it.warnings.insert("PG_AVAILABILITY", (summary, Vec::new()));
+    });
+    assert_says(&alert, &["URGENT"], &[]);
+    site.cluster.run(&["ack"]).exits(0);
+    site.play(20, |_| {});
+    let blind = site.play(12, |it| it.cluster.has_manager = false);
+    assert_says(&blind, &["no active manager"], &["URGENT"]);
+}
+
+#[test]
+fn block_keeps_its_length_if_the_manager_lacks_only_one_group() {
+    let site = Site::new();
+    site.play(70, |it| {
+        it.edit = |question, answer| add_group(question, answer, "unknown", &[]);
+        let summary = "Reduced data availability: 1 pg inactive".to_owned();
+        it.warnings.insert("PG_AVAILABILITY", (summary, Vec::new()));
+    });
+    let all_clear = site.play(10, |it| {
+        it.edit = |_, _| {};
+        it.warnings.clear();
+    });
+    assert_says(&all_clear, &["after 1 h 10 min"], &["between"]);
 }

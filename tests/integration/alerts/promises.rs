@@ -158,6 +158,22 @@ fn failure_that_comes_back_continues_its_thread() {
     }
 }
 
+#[test]
+fn silenced_repair_gives_its_thread_to_no_other_failure() {
+    let cluster = healthy();
+    cluster.ceph.osds(osds(&[4]));
+    let first = cluster.pass(0).remove(0);
+    cluster.ceph.osds(osds(&[]));
+    assert_eq!(cluster.run_minutes(4).len(), 1);
+    let silence = ["silence", "add", "--osd", "4", "--for", "2h"];
+    cluster.run(&silence).exits(0);
+    cluster.ceph.osds(osds(&[4]));
+    assert!(cluster.run_minutes(5).is_empty());
+    cluster.ceph.osds(osds(&[4, 7]));
+    let second = cluster.pass(0).remove(0);
+    assert_ne!(first.header("References"), second.header("References"));
+}
+
 /// Promise 1, for those who get no mail when "now" is over.
 #[test]
 fn harm_that_returns_is_urgent_without_a_relief_before() {

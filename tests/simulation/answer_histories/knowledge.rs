@@ -138,7 +138,7 @@ impl<'a> Knowledge<'a> {
             let is_held_again = moment.is_wrong(*it) && !moment.has_outlasted_hold(*it);
             let is_named =
                 listing.names(*it) || moment.node_of(*it).is_some_and(|node| listing.names(node));
-            let is_counted_as_solved = listing.is_cut && !moment.is_wrong(*it);
+            let is_counted_as_solved = listing.is_over_cut && !moment.is_wrong(*it);
             !is_named
                 && !is_counted_as_solved
                 && !is_held_again

@@ -7,6 +7,9 @@ use super::texts::unfold_table;
 
 pub(super) type Things = BTreeSet<Thing>;
 
+/// Ends a list that is too long.
+const CUT: &str = "more: petanotify status";
+
 #[derive(Debug, Clone, Default)]
 pub(super) struct Listing {
     pub new: Things,
@@ -24,6 +27,8 @@ pub(super) struct Listing {
     pub down_again: Things,
     /// Set if the mail only counts some things.
     pub is_cut: bool,
+    /// Set if it only counts some of those that are solved.
+    pub is_over_cut: bool,
     /// Set if something else is solved or no longer critical.
     pub has_other_good_news: bool,
 }
@@ -31,13 +36,14 @@ pub(super) struct Listing {
 impl Listing {
     pub(super) fn read(body: &str) -> Self {
         let mut listing = Listing {
-            is_cut: body.contains("more: petanotify status") || body.contains(" more host"),
+            is_cut: body.contains(CUT) || body.contains(" more host"),
             ..Listing::default()
         };
         let also = body.lines().filter_map(|it| it.strip_prefix("Also:"));
         let down = also.filter_map(|it| it.split_once(" down"));
         listing.also_down = down.flat_map(|(names, _)| things_in(names)).collect();
         for (heading, rows) in body.split("\n\n").filter_map(|it| it.split_once(":\n")) {
+            listing.is_over_cut |= heading.starts_with("Solved") && rows.contains(CUT);
             let (list, is_good) = match heading {
                 "Down" => {
                     unfold_table(rows.lines())

@@ -167,7 +167,7 @@ impl News<'_> {
     /// "Whatever is still wrong at its end is reported then."
     fn has_silence_of_harm_ended(&self) -> bool {
         let has_ended = |it: &Mail| self.moment.has_silence_ended_since(Thing::Requests, it.at);
-        self.mail.is_urgent() && self.last().is_some_and(has_ended)
+        self.moment.is_wrong(Thing::Requests) && self.last().is_some_and(has_ended)
     }
 
     /// Returns whether it has a reason besides the [failures](Self::failures).

@@ -161,7 +161,7 @@ impl AcknowledgedHarms {
     }
 
     /// A mail says that these harms are over or much smaller, so their return needs another mail.
-    /// Its answer "Clients" covers the other topic too.
+    /// Every mail answers "Clients", so it also reports the end of the other topic's harms to clients.
     pub(crate) fn record_mail(&mut self, topic: Topic) {
         self.0.retain_mut(|it| {
             let is_in_mail = it.topic() == topic || it.kind.stops_clients();
