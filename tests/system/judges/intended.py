@@ -41,3 +41,10 @@ class IntendedRows(unittest.TestCase):
         self.assertEqual(miscounts({ROUND: 5}, seeds=range(ROUND, 2 * ROUND)), 0)
         self.assertEqual(miscounts({3: 2, ROUND: 5}, seeds=range(2 * ROUND)), 0)
         self.assertEqual(miscounts({3: 1, ROUND: 1}, seeds=range(2 * ROUND)), 1)
+
+    def test_row_with_a_seed(self):
+        """a row with a seed excuses only that story, and is counted there"""
+        rows = [TWICE._replace(seed=ROUND)]
+        self.assertEqual([Tally(rows).unintended(it, [EXTRA]) for it in (0, ROUND)], [[EXTRA], []])
+        self.assertEqual(miscounts({}, rows=rows), 0)
+        self.assertEqual([miscounts({ROUND: count}, seeds=[ROUND], rows=rows) for count in range(4)], [1, 1, 0, 1])

@@ -4,6 +4,8 @@ A row would also excuse faults that it was not written for. So it states how man
 round of stories, which tests/run plays, and any other count fails. For example:
 
     Row(r"extra: pager gets the takeover ", 3, "Issue 12: An acknowledgement tells a pager who has taken over.")
+
+A difference that the first round lacks gets a row with a `seed`. That row is valid and counted only in that story.
 """
 
 import re
@@ -20,12 +22,20 @@ class Row(NamedTuple):
     pattern: str
     matches: int
     reason: str
+    seed: int | None = None
+
+    def excuses(self, seed, line):
+        return self.seed in (None, seed) and re.match(self.pattern, line)
+
+    def counted_seeds(self):
+        return COUNTED_SEEDS if self.seed is None else {self.seed}
 
 
 BACK = "Issue 159: The backstop rings for a harm that is back after a pause."
 RESOLVED = "Issue 159: The backstop's page is resolved too."
 UNDOCUMENTED = "Issue 163: status --json has lost three undocumented fields, and renamed one."
 ERROR = "Issue 163: An invalid value of these three keys is an error, as for all others."
+NOT_SLACK = "Issue 163: A webhook that looks like Pushover's and lacks its token is a mistake, and no longer Slack's."
 INVALID = r"(ceph\.via|checks\.osds\.(host|return)_grace)"
 
 INTENDED = [
@@ -35,6 +45,13 @@ INTENDED = [
     Row(r"field: status --json no longer has \.incidents\[\]\.(raised|alerts|last_alert) ", 105, UNDOCUMENTED),
     Row(r"field: status --json no longer has \.down\.health\.\*\.what\.health\.means ", 24, UNDOCUMENTED),
     Row(rf"exit: config show with {INVALID} = .* exits with 78, not 0 ", 9, ERROR),
+    Row(r"exit: .* exits with 78, not [01] ", 63, NOT_SLACK, seed=43),
+    Row(r"heartbeat: no longer sent ", 55, NOT_SLACK, seed=43),
+    Row(r"(missing: own no longer gets|untold: own never hears of) ", 21, NOT_SLACK, seed=43),
+    Row(r"extra: \S+ gets the notice «\[lab\] mistake in petanotify's settings ", 2, NOT_SLACK, seed=43),
+    Row(r"extra: \S+ gets the (urgent alert|notice) «[^»]*» after «OSDMAP_FLAGS [^»]*» began again ", 6, BACK, seed=50),
+    Row(r"flood: \S+ gets 1 repeats, such as «[^»]*» \[[^]]*OSDMAP_FLAGS ", 3, BACK, seed=50),
+    Row(r"extra: pager gets the all-clear «[^»]*» after «OSDMAP_FLAGS ", 1, RESOLVED, seed=50),
 ]
 
 # For test_settings.py. The count is that of its files.
@@ -52,21 +69,21 @@ class Tally:
         """Takes the differences of a story, and returns those that no row matches."""
         self._seeds.add(seed)
         for row, matches in self._matches_by_seed.items():
-            matches.update(seed for line in lines if re.match(row.pattern, line))
-        return [line for line in lines if not any(re.match(row.pattern, line) for row in self._matches_by_seed)]
+            matches.update(seed for line in lines if row.excuses(seed, line))
+        return [line for line in lines if not any(row.excuses(seed, line) for row in self._matches_by_seed)]
 
     def miscounts(self):
         """Returns a line for each row with a wrong count.
 
-        A part of the first round may have fewer matches, but not more. For later rounds no count is known.
+        A part of the first round may have fewer matches, but not more. In later rounds, only rows with a seed count.
         """
         lines = []
         for row, matches in self._matches_by_seed.items():
-            counted = {seed: count for seed, count in matches.items() if seed in COUNTED_SEEDS}
+            counted = {seed: count for seed, count in matches.items() if seed in row.counted_seeds()}
             total = sum(counted.values())
             if row.matches < 1:
                 lines.append(f"a row must match at least once: {row.pattern}")
-            elif total > row.matches or (total < row.matches and self._seeds >= COUNTED_SEEDS):
+            elif total > row.matches or (total < row.matches and self._seeds >= row.counted_seeds()):
                 lines.append(f"a row matches {total} times, not {row.matches} (by seed: {counted}): {row.pattern}")
         return lines
 
@@ -74,4 +91,5 @@ class Tally:
         return [
             f"intended, {matches.total()} times in {len(matches)} of {len(self._seeds)} stories: {row.reason}"
             for row, matches in self._matches_by_seed.items()
+            if row.seed is None or row.seed in self._seeds
         ]
