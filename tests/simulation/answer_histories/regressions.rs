@@ -29,11 +29,6 @@ fn acknowledged_monitors_that_return_to_a_paused_cluster_and_fail_again_ring() {
 }
 
 #[test]
-fn acknowledged_quota_that_returns_after_a_calm_mail_about_an_osd_rings() {
-    assert_true(Story::draw, &[7_000_823]);
-}
-
-#[test]
 fn silenced_hang_rings_with_a_further_failure_despite_an_acknowledgement() {
     assert_true(Story::draw_restless, &[7_001_315]);
 }

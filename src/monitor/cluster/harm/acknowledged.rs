@@ -161,12 +161,9 @@ impl AcknowledgedHarms {
     }
 
     /// A mail says that these harms are over or much smaller, so their return needs another mail.
-    /// Every mail answers "Clients", so it also reports the end of the other topic's harms to clients.
     pub(crate) fn record_mail(&mut self, topic: Topic) {
-        self.0.retain_mut(|it| {
-            let is_in_mail = it.topic() == topic || it.kind.stops_clients();
-            !is_in_mail || it.current_rest() != REST || it.end_rest()
-        });
+        self.0
+            .retain_mut(|it| it.topic() != topic || it.current_rest() != REST || it.end_rest());
     }
 
     /// The rest allows for a harm that only pauses. What returns with a new failure is another outage.
