@@ -45,7 +45,7 @@ INTENDED = [
     Row(r"field: status --json no longer has \.incidents\[\]\.(raised|alerts|last_alert) ", 105, UNDOCUMENTED),
     Row(r"field: status --json no longer has \.down\.health\.\*\.what\.health\.means ", 24, UNDOCUMENTED),
     Row(rf"exit: config show with {INVALID} = .* exits with 78, not 0 ", 9, ERROR),
-    Row(r"exit: .* exits with 78, not [01] ", 63, NOT_SLACK, seed=43),
+    Row(r"exit: .* exits with 78, not [01] ", 64, NOT_SLACK, seed=43),
     Row(r"heartbeat: no longer sent ", 55, NOT_SLACK, seed=43),
     Row(r"(missing: own no longer gets|untold: own never hears of) ", 21, NOT_SLACK, seed=43),
     Row(r"extra: \S+ gets the notice «\[lab\] mistake in petanotify's settings ", 2, NOT_SLACK, seed=43),
