@@ -172,7 +172,7 @@ impl News<'_> {
 
     /// Returns whether it has a reason besides the [failures](Self::failures).
     fn has_other_reason(&self) -> bool {
-        // Beside an outage, the subject has no room for that.
+        // While clients are blocked, only the body says that an OSD is overdue.
         let is_overdue = |it: &Mail| it.body.contains("not come back from the maintenance");
         let listing = &self.mail.listing;
         let has_good_news = listing.has_other_good_news
