@@ -5,8 +5,9 @@ use jiff::Timestamp;
 use super::{Claims, LastNotified, NotificationLog, Report, SentMail, Wakefulness, recipient_key};
 use crate::config::{Destination, Severity};
 use crate::monitor::Topic;
+use crate::monitor::assessment::statement::Clients;
 use crate::monitor::cluster::Cluster;
-use crate::monitor::harm::{HarmKinds, HarmLevel, Urgency};
+use crate::monitor::harm::{HarmKind, HarmKinds, HarmLevel, Urgency};
 use crate::monitor::problems::topic_state::TopicState;
 use crate::notify::compare::extent::OutageExtent;
 use crate::notify::compare::{Comparison, Knowledge};
@@ -109,9 +110,20 @@ fn harms_told_after(cluster: &Cluster, log: &NotificationLog, mail: &QueuedMail)
     let assessment = cluster.assessment();
     let to = mail.address().map(recipient_key).unwrap_or_default();
     let earlier = Topic::all().filter_map(|it| Some(&log.get(&to, it)?.said.harms));
+    // A block implies a hang only as long as the mails speak of that block.
+    let recalls_block = assessment.clients().any(|it| {
+        matches!(
+            it,
+            Clients::WereBlocked(_) | Clients::InDoubt(_) | Clients::NoMonitor { .. }
+        )
+    });
     let unseen = earlier
-        .flatten()
-        .copied()
+        .flat_map(|told| {
+            let has_hang = recalls_block || HarmKind::Waiting.is_stated_in(told);
+            told.iter()
+                .copied()
+                .filter(move |it| *it != HarmKind::Waiting || has_hang)
+        })
         .filter(|it| !assessment.can_see(*it) && cluster.harm.spells.has_harm(*it))
         .filter(|it| !it.stops_clients() || assessment.urgency() == Urgency::Now);
     unseen.chain(assessment.implied_harms()).collect()

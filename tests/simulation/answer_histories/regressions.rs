@@ -29,6 +29,21 @@ fn acknowledged_monitors_that_return_to_a_paused_cluster_and_fail_again_ring() {
 }
 
 #[test]
+fn acknowledged_monitors_that_fail_again_after_a_mail_about_a_quota_ring() {
+    assert_true(Story::draw, &[55_645_166]);
+}
+
+#[test]
+fn acknowledged_quota_that_returns_after_a_calm_mail_about_an_osd_rings() {
+    assert_true(Story::draw, &[7_000_823]);
+}
+
+#[test]
+fn hang_rings_after_a_quota_has_replaced_an_unseen_block() {
+    assert_true(Story::draw, &[55_645_224]);
+}
+
+#[test]
 fn silenced_hang_rings_with_a_further_failure_despite_an_acknowledgement() {
     assert_true(Story::draw_restless, &[7_001_315]);
 }
