@@ -152,7 +152,8 @@ impl State {
         }
         let sent = SentMail::new(&self.cluster, &self.notified, mail, id, now);
         if !sent.is_on_call {
-            self.cluster.forget_ended_harms(mail.topic());
+            self.cluster
+                .forget_ended_harms(mail.topic(), |it| mail.subscription.reads(it));
         }
         sent
     }

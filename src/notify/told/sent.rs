@@ -110,7 +110,7 @@ fn harms_told_after(cluster: &Cluster, log: &NotificationLog, mail: &QueuedMail)
     let assessment = cluster.assessment();
     let to = mail.address().map(recipient_key).unwrap_or_default();
     let earlier = Topic::all().filter_map(|it| Some(&log.get(&to, it)?.said.harms));
-    // A block implies a hang only as long as the mails speak of that block.
+    // A block implies a hang only as long as the mails say that clients may still be blocked.
     let recalls_block = assessment.clients().any(|it| {
         matches!(
             it,
@@ -119,10 +119,10 @@ fn harms_told_after(cluster: &Cluster, log: &NotificationLog, mail: &QueuedMail)
     });
     let unseen = earlier
         .flat_map(|told| {
-            let has_hang = recalls_block || HarmKind::Waiting.is_stated_in(told);
+            let keeps_hang = recalls_block || HarmKind::Waiting.is_stated_in(told);
             told.iter()
                 .copied()
-                .filter(move |it| *it != HarmKind::Waiting || has_hang)
+                .filter(move |it| *it != HarmKind::Waiting || keeps_hang)
         })
         .filter(|it| !assessment.can_see(*it) && cluster.harm.spells.has_harm(*it))
         .filter(|it| !it.stops_clients() || assessment.urgency() == Urgency::Now);

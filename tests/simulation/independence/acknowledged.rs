@@ -364,6 +364,21 @@ fn disk_does_not_end_the_acknowledgement_of_a_quota_that_dips() {
 }
 
 #[test]
+fn mail_to_a_reader_of_capacity_does_not_end_the_acknowledgement_of_a_hang_that_pauses() {
+    let mut site = Site::with_keys("checks = [\"nodes\", \"osds\", \"health\"]");
+    site.add_recipient("buyer", "slack", "checks = [\"capacity\"]");
+    site.begin(Hang);
+    site.passes([0, 1, 2]);
+    site.run("ack").exits(0);
+    site.passes([0, 30]);
+    site.end(Hang);
+    site.begin(Quota("backup", 96));
+    assert!(site.passes([0]).iter().any(|it| it.is_to("buyer")));
+    site.begin(Hang);
+    assert!(!rings(&site.passes([0, 1, 2])));
+}
+
+#[test]
 fn dead_hosts_ring_beside_an_acknowledged_hang_without_a_manager() {
     let site = with_acknowledged(Hang);
     site.begin(Manager);

@@ -161,15 +161,9 @@ impl AcknowledgedHarms {
     }
 
     /// A mail says that these harms are over or much smaller, so their return needs another mail.
-    ///
-    /// Every mail answers "Clients", so it also reports the end of the other topic's harms to them.
-    /// Storage that `is_nearly_full` has only dipped, and an unrelated failure must not make it ring.
-    pub(crate) fn record_mail(&mut self, topic: Topic, is_nearly_full: bool) {
-        self.0.retain_mut(|it| {
-            let has_dipped = it.topic() == Topic::Capacity && is_nearly_full;
-            let is_in_mail = it.topic() == topic || (it.kind.stops_clients() && !has_dipped);
-            !is_in_mail || it.current_rest() != REST || it.end_rest()
-        });
+    pub(crate) fn record_mail(&mut self, is_in_mail: impl Fn(HarmKind) -> bool) {
+        self.0
+            .retain_mut(|it| !is_in_mail(it.kind) || it.current_rest() != REST || it.end_rest());
     }
 
     /// The rest allows for a harm that only pauses. What returns with a new failure is another outage.
