@@ -477,6 +477,13 @@ impl<'a> Mailbox<'a> {
         ))
     }
 
+    /// An urgent mail without figures cannot see a hang, so it takes back none that was stated.
+    fn has_standing_hang(&self) -> bool {
+        let is_blind = |it: &Letter| it.is_urgent && it.claims.contains(&Claim::DataUnknown);
+        let last = self.letters.iter().rfind(|it| !is_blind(it));
+        last.is_some_and(|it| it.is_urgent && it.claims.contains(&Claim::ClientsWaiting))
+    }
+
     /// Promise 1.
     fn judge_stop(
         &self,
@@ -498,6 +505,7 @@ impl<'a> Mailbox<'a> {
         };
         if passes < due
             || letters.any(|it| it.says(stop))
+            || (stop == Stop::Hanging && self.has_standing_hang())
             || self.has_heard_of_acknowledged(stop, moment)
             || self.is_just_back_after_acknowledgement(stop, since, moment)
             || self.takes_turns(stop, since, moment)

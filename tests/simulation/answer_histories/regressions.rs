@@ -44,6 +44,11 @@ fn hang_rings_after_a_quota_has_replaced_an_unseen_block() {
 }
 
 #[test]
+fn stated_hang_stands_through_a_mail_about_a_quota_without_figures() {
+    assert_true(Story::draw, &[81_000_433]);
+}
+
+#[test]
 fn silenced_hang_rings_with_a_further_failure_despite_an_acknowledgement() {
     assert_true(Story::draw_restless, &[7_001_315]);
 }
