@@ -18,6 +18,7 @@ use serde_json::{Value, json};
 use super::schema::Schema;
 use crate::support::ceph::Status;
 use crate::support::cluster::Cluster;
+use crate::support::in_process::is_end_to_end;
 use crate::support::lab::recorded;
 
 /// The fields and variants that are never written, each with the reason. An entry is the type and the
@@ -123,11 +124,16 @@ impl Fixture {
         serde_json::from_slice(&self.document).unwrap()
     }
 
-    /// Returns a node that has this state, at the time of the state's last pass.
+    fn last_pass(&self) -> Option<Timestamp> {
+        let state = self.json();
+        Some(state["last_pass"]["started"].as_str()?.parse().unwrap())
+    }
+
+    /// Returns a node that has this state, at the time of the state's last pass. The built program
+    /// keeps the machine's clock.
     fn install(&self) -> Cluster {
         let mut node = Cluster::for_story();
-        if let Some(started) = self.json()["last_pass"]["started"].as_str() {
-            let then: Timestamp = started.parse().unwrap();
+        if let Some(then) = self.last_pass() {
             node.advance_time(then.duration_since(node.now()));
         }
         match &self.consul_value {
@@ -330,7 +336,12 @@ fn lists_and_problems_of_1_12_keep_their_names() {
 fn status_of_the_recorded_states_has_the_published_fields_and_words() {
     let mut shape = BTreeSet::new();
     for fixture in Fixture::of("1.12") {
-        let status = fixture.install().run(&["status", "--json"]).exits(0).json();
+        let node = fixture.install();
+        // By the machine's clock, the recorded silences have ended.
+        if let Some(then) = fixture.last_pass().filter(|_| is_end_to_end()) {
+            node.set_clock_ahead(then.duration_since(node.now()));
+        }
+        let status = node.run(&["status", "--json"]).exits(0).json();
         for (path, value) in leaves("", &status) {
             let mut names: Vec<&str> = path.split('/').skip(1).collect();
             if names[0] == "down" {
