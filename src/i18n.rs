@@ -225,8 +225,12 @@ pub(crate) fn find_mistakes(written: &str, language: Language) -> Vec<String> {
 }
 
 fn is_removed(name: &str) -> bool {
-    let lines = REMOVED.lines().filter(|line| !line.starts_with('#'));
-    lines.flat_map(str::split_whitespace).any(|it| it == name)
+    names_in(REMOVED).any(|it| it == name)
+}
+
+fn names_in(list: &str) -> impl Iterator<Item = &str> {
+    let lines = list.lines().filter(|line| !line.starts_with('#'));
+    lines.flat_map(str::split_whitespace)
 }
 
 /// Returns the messages in an administrator's file that [`REMOVED`] lists.
@@ -310,10 +314,13 @@ pub(crate) mod tests {
 
     #[test]
     fn removed_message_is_no_mistake_but_a_misspelt_one_is() {
-        let written = "step-retire-gateways = None\nnodes-dwon-title = Gone\n";
-        assert_eq!(find_removed(written), ["step-retire-gateways"]);
+        assert!(names_in("# a comment\none two\nthree\n").eq(["one", "two", "three"]));
+        let removed: BTreeSet<&str> = names_in(REMOVED).collect();
+        let mut written: String = removed.iter().map(|it| format!("{it} = None\n")).collect();
+        written.push_str("nodes-dwon-title = Gone\n");
+        assert_eq!(find_removed(&written), Vec::from_iter(removed));
         assert_eq!(
-            replacing(written).1,
+            replacing(&written).1,
             ["there is no message nodes-dwon-title"]
         );
         assert_eq!(find_removed(builtin_source(Language::English)), [""; 0]);

@@ -13,8 +13,8 @@ from pathlib import Path
 from . import REPOSITORY
 from .processes import PartFailed, run
 
-# Release 1.12. After a release, name its commit here, and empty the table in releases/intended.py.
-LAST_RELEASE = "ea9c0d56"
+# Release 1.13. After a release, name its commit here, and empty the table in releases/intended.py.
+LAST_RELEASE = "c8963018"
 
 BUILD = Path(os.environ.get("CARGO_TARGET_DIR", REPOSITORY / "target")).resolve()
 BUILD_LIMIT_S = 3600

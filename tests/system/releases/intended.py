@@ -3,7 +3,7 @@
 A row would also excuse faults that it was not written for. So it states how many lines it matches in the first
 round of stories, which tests/run plays, and any other count fails. For example:
 
-    Row(r"extra: pager gets the takeover ", 3, "Issue 12: An acknowledgement tells a pager who has taken over.")
+    Row(r"extra: pager gets the takeover ", 3, "An acknowledgement tells a pager who has taken over.")
 
 A difference that the first round lacks gets a row with a `seed`. That row is valid and counted only in that story.
 """
@@ -31,31 +31,10 @@ class Row(NamedTuple):
         return COUNTED_SEEDS if self.seed is None else {self.seed}
 
 
-BACK = "Issue 159: The backstop rings for a harm that is back after a pause."
-RESOLVED = "Issue 159: The backstop's page is resolved too."
-UNDOCUMENTED = "Issue 163: status --json has lost three undocumented fields, and renamed one."
-ERROR = "Issue 163: An invalid value of these three keys is an error, as for all others."
-NOT_SLACK = "Issue 163: A webhook that looks like Pushover's and lacks its token is a mistake, and no longer Slack's."
-INVALID = r"(ceph\.via|checks\.osds\.(host|return)_grace)"
-
-INTENDED = [
-    Row(r"extra: \S+ gets the urgent alert «[^»]*» after «MDS_ALL_DOWN [^»]*» began again ", 6, BACK),
-    Row(r"flood: \S+ gets 1 repeats, such as «[^»]*» \[[^]]*MDS_ALL_DOWN ", 3, BACK),
-    Row(r"extra: pager gets the all-clear «[^»]*» after «MDS_ALL_DOWN ", 1, RESOLVED),
-    Row(r"field: status --json no longer has \.incidents\[\]\.(raised|alerts|last_alert) ", 105, UNDOCUMENTED),
-    Row(r"field: status --json no longer has \.down\.health\.\*\.what\.health\.means ", 24, UNDOCUMENTED),
-    Row(rf"exit: config show with {INVALID} = .* exits with 78, not 0 ", 9, ERROR),
-    Row(r"exit: .* exits with 78, not [01] ", 64, NOT_SLACK, seed=43),
-    Row(r"heartbeat: no longer sent ", 55, NOT_SLACK, seed=43),
-    Row(r"(missing: own no longer gets|untold: own never hears of) ", 21, NOT_SLACK, seed=43),
-    Row(r"extra: \S+ gets the notice «\[lab\] mistake in petanotify's settings ", 2, NOT_SLACK, seed=43),
-    Row(r"extra: \S+ gets the (urgent alert|notice) «[^»]*» after «OSDMAP_FLAGS [^»]*» began again ", 6, BACK, seed=50),
-    Row(r"flood: \S+ gets 1 repeats, such as «[^»]*» \[[^]]*OSDMAP_FLAGS ", 3, BACK, seed=50),
-    Row(r"extra: pager gets the all-clear «[^»]*» after «OSDMAP_FLAGS ", 1, RESOLVED, seed=50),
-]
+INTENDED = []
 
 # For test_settings.py. The count is that of its files.
-INTENDED_SETTINGS = [Row(rf"{INVALID} = \S+: exit 0 -> 78$", 10, ERROR)]
+INTENDED_SETTINGS = []
 
 
 class Tally:
