@@ -13,7 +13,7 @@ use serde_path_to_error::Segment;
 use super::{State, migration};
 use crate::notify::told::StoredLists;
 
-pub const VERSION: u64 = 7;
+pub const VERSION: u64 = 8;
 
 /// If one of these fields cannot be read, it is dropped with a message, and the rest of the state
 /// is used. Later passes learn them again, or they are only details or records. Damage to anything
@@ -87,7 +87,7 @@ pub(super) fn parse_beside(bytes: &[u8], files: &[&Path]) -> Result<State, Parse
         older => {
             let mut document = migration::upgrade(older, bytes, files)?;
             let mut state = from_value(&mut document)?;
-            migration::fill_in(&mut state, &document);
+            migration::fill_in(older, &mut state, &document);
             Ok(state)
         }
     }
@@ -281,7 +281,7 @@ mod tests {
     #[test]
     fn later_version_is_known_whatever_else_it_holds() {
         for (text, expected) in [
-            (r#"{"version": 8}"#, ParseError::Newer(8)),
+            (r#"{"version": 9}"#, ParseError::Newer(9)),
             (r#"{"queue": 7, "version": 99}"#, ParseError::Newer(99)),
         ] {
             assert_eq!(parse(text.as_bytes()), Err(expected), "{text}");

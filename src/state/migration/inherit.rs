@@ -20,7 +20,7 @@ use crate::state::State;
 use crate::state::admin_changes::AdminAction;
 use crate::stored::is_default;
 
-pub(in crate::state) fn fill_in(state: &mut State, document: &Value) {
+pub(super) fn fill_in(state: &mut State, document: &Value) {
     let recorded = (state.changes.iter_mut()).filter_map(|change| match &mut change.action {
         AdminAction::Silence(silence) => Some(silence),
         _ => None,

@@ -62,6 +62,9 @@ const CONVERTED: &[(&str, &str)] = &[
     ("/removed", "it is a variant of `state`"),
 ];
 
+/// The fields of version 7 whose values version 8 has in another form.
+const CONVERTED_FROM_7: &[(&str, &str)] = &[("/version", "it is raised")];
+
 const CONSUL_KEY: &str = "petanotify/state";
 
 struct Fixture {
@@ -204,6 +207,20 @@ fn without_list_keys(mut values: Vec<(String, Value)>) -> BTreeSet<String> {
         None => format!("{path}: {value}"),
     };
     values.into_iter().map(line).collect()
+}
+
+#[test]
+fn states_of_version_7_lose_no_value() {
+    let values = |document: &Value| {
+        let mut values = leaves("", document);
+        values.retain(|(path, _)| !CONVERTED_FROM_7.iter().any(|(it, _)| path.starts_with(it)));
+        without_list_keys(values)
+    };
+    let compare = |fixture: Fixture| {
+        let [old, new] = [fixture.json(), fixture.saved()].map(|it| values(&it));
+        similar_asserts::assert_eq!(old, new, "{}", fixture.name);
+    };
+    assert!(Fixture::of("1.13").map(compare).count() > 0);
 }
 
 #[test]

@@ -14,7 +14,7 @@ class CephScenarios(Scenario):
         self.check_quiet()
         self.check_states()
         self.assertEqual(self.queue(), [])
-        self.assertEqual(self.petanotify.state()["version"], 7)
+        self.assertEqual(self.petanotify.state()["version"], 8)
 
         status = self.petanotify.run("status", "--json")
         self.assertEqual((status.status, status.stderr, status.json["version"]), (0, "", 1))
