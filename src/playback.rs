@@ -12,7 +12,7 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
 use crate::config::{Checks, Notify, Recipient};
-use crate::mail::Notification;
+use crate::mail::{MessageIds, Notification};
 use crate::monitor::checks::EvaluationRules;
 use crate::monitor::evaluation::{Observations, answered};
 use crate::monitor::settling::Settling;
@@ -161,7 +161,7 @@ impl PlayedPass<'_> {
 
     /// Returns what the recipient will know from the mail. Call it before the mail is sent.
     pub fn prepare(&self, state: &mut State, mail: &QueuedMail) -> SentMail {
-        state.prepare_mail(mail, self.now)
+        state.prepare_mail(mail, &mut MessageIds::default(), self.now)
     }
 
     /// Records the attempt. `sent` comes from [`Self::prepare`].

@@ -94,6 +94,17 @@ impl Subjects {
     }
 }
 
+/// Remembers ids, as [`Subjects`] does subjects.
+#[derive(Debug, Default)]
+pub(crate) struct MessageIds(HashMap<String, String>);
+
+impl MessageIds {
+    pub(crate) fn of(&mut self, notification: &Notification<'_>) -> &str {
+        let known = self.0.entry(notification.text_key());
+        known.or_insert_with(|| notification.message_id())
+    }
+}
+
 /// Returns a mail for reading on a terminal: the headers and the plain text, without encoding.
 pub(crate) fn format_for_terminal(
     notification: &Notification<'_>,

@@ -21,7 +21,7 @@ use crate::notify::news::calls;
 use crate::notify::queue::{MailKind, QueuedMail};
 use crate::notify::receivers::check_events::CheckEvent;
 use crate::notify::receivers::pages;
-use crate::notify::told::{LastNotified, NotificationLog, recipient_key};
+use crate::notify::told::{LastNotified, NotificationLog, SentMail, recipient_key};
 use crate::triage::brief::Brief;
 use crate::triage::outline::Outline;
 use crate::triage::reader::{Occasion, Reader, Watcher, assessment_for};
@@ -44,6 +44,8 @@ pub struct Notification<'a> {
     pub(super) was_woken: bool,
     pub diff: ProblemDiff<'a>,
     pub now: Timestamp,
+    /// The `Message-ID`, if it is known already. To derive it takes as long as to write the mail.
+    pub(super) id: Option<String>,
 }
 
 /// The data that all mails of one pass have in common. [`Notification::new`] adds what differs: the
@@ -79,7 +81,14 @@ impl<'a> Notification<'a> {
                 .filter_map(|it| source.log.get(&to, it))
                 .any(|it| it.was_woken(source.cluster, pending.subscription.wake)),
             now: source.now,
+            id: None,
         })
+    }
+
+    /// Gives the mail the id under which it was recorded as possibly sent.
+    pub(crate) fn recorded_as(self, sent: Option<&SentMail>) -> Self {
+        let id = sent.map(|it| it.id.clone());
+        Notification { id, ..self }
     }
 
     pub(super) fn is_resolved_before_first_mail(&self) -> bool {
@@ -195,10 +204,10 @@ impl<'a> Notification<'a> {
         thread.filter(is_own).unwrap_or(&self.incident.id)
     }
 
-    /// Returns whether the mail reports only recoveries. Returns `false` if the previous mail may
-    /// be lost, because this mail then repeats the problems.
+    /// Returns whether the mail reports only recoveries. Returns `false` if an alert may be lost,
+    /// because this mail then repeats the problems.
     pub(crate) fn has_only_recoveries(&self) -> bool {
-        self.queued.unconfirmed.is_none()
+        !self.queued.may_have_lost_alert()
             && self.comparison().is_good_news()
             && (self.is_relief() || !self.rings_for_today())
     }

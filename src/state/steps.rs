@@ -9,7 +9,7 @@ use jiff::tz::TimeZone;
 use super::{DEFAULT_CLUSTER_NAME, State};
 use crate::config::MaintenanceWindow;
 use crate::history::event::MailOutcome;
-use crate::mail::{MailSource, Notification};
+use crate::mail::{MailSource, MessageIds, Notification};
 use crate::monitor::checks::EvaluationRules;
 use crate::monitor::evaluation::Observations;
 use crate::monitor::names::missing_pools;
@@ -130,9 +130,19 @@ impl State {
     }
 
     /// Calls [`Self::record_for_sending`] with the `Message-ID` that the mail will have.
-    pub(crate) fn prepare_mail(&mut self, mail: &QueuedMail, now: Timestamp) -> SentMail {
-        let id = Notification::new(self.mail_source(now), mail).map(|it| it.message_id());
-        self.record_for_sending(mail, id.unwrap_or_default(), now)
+    pub(crate) fn prepare_mail(
+        &mut self,
+        mail: &QueuedMail,
+        ids: &mut MessageIds,
+        now: Timestamp,
+    ) -> SentMail {
+        // The id comes last, because the record can end an acknowledgement that the text would name.
+        let sent = self.record_for_sending(mail, String::new(), now);
+        let id = Notification::new(self.mail_source(now), mail).map(|it| ids.of(&it).to_owned());
+        SentMail {
+            id: id.unwrap_or_default(),
+            ..sent
+        }
     }
 
     /// Returns what the recipient will know from this mail. The caller records it once the mail is

@@ -26,6 +26,7 @@ mod known_facts;
 mod language;
 mod last_mail;
 mod late_mails;
+mod message_ids;
 mod missing_manager;
 mod monitors;
 mod name_and_link;

@@ -12,7 +12,7 @@ pub(crate) fn render_text(content: &[Block], catalog: &Catalog) -> String {
 }
 
 /// Returns the text for readers that wrap lines themselves, such as phones.
-pub(super) fn render_flowing_text(content: &[Block], catalog: &Catalog) -> String {
+pub(in crate::mail) fn render_flowing_text(content: &[Block], catalog: &Catalog) -> String {
     render(content, catalog, usize::MAX)
 }
 

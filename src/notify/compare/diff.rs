@@ -331,7 +331,7 @@ impl<'a> ProblemDiff<'a> {
             ('-', &self.resolved),
         ] {
             for (entity, problem) in list {
-                // Message-IDs contain this hash, so it must not depend on the names of variants.
+                // The state stores this hash, so it must not depend on the names of variants.
                 let announced = match problem.announced_severity() {
                     None => "None",
                     Some(Severity::Warning) => "Some(Warning)",

@@ -96,7 +96,7 @@ impl SentMail {
             digest: diff.digest(),
             is_reminder: mail.kind == MailKind::Reminder,
             is_on_call: mail.send_reason.is_some_and(SendReason::is_on_call),
-            is_good_news: found.is_good_news(),
+            is_good_news: found.is_good_news() && !mail.may_have_lost_alert(),
             is_update: mail.is_update(),
         }
     }

@@ -31,6 +31,8 @@ struct Message {
     minute: i64,
     to: String,
     rings: bool,
+    /// The `Message-ID` of a mail.
+    id: Option<String>,
     /// The subject and the text.
     text: String,
 }
@@ -135,6 +137,11 @@ impl Crew {
             .collect()
     }
 
+    pub(super) fn ids(&self, who: Recipient, minutes: impl RangeBounds<i64>) -> Vec<&str> {
+        let messages = self.messages(who, minutes);
+        messages.filter_map(|it| it.id.as_deref()).collect()
+    }
+
     pub(super) fn has_open_page(&self) -> bool {
         !self.open_pages.is_empty()
     }
@@ -181,6 +188,7 @@ fn read_mail(minute: i64, mail: &Mail) -> Message {
         minute,
         to: mail.to[0].replace("@example.org", ""),
         rings: mail.header("X-Priority").is_some_and(|it| it == "1"),
+        id: Some(mail.id()),
         text: format!("{} {}", mail.subject(), mail.text()),
     }
 }
@@ -194,6 +202,7 @@ fn read_post(minute: i64, format: &str, request: &Request) -> Message {
             .headers
             .get("x-priority")
             .is_some_and(|it| it == "urgent"),
+        id: None,
         text: format!("{subject} {text}"),
     }
 }
@@ -210,6 +219,7 @@ fn read_page(minute: i64, request: &Request, open: &mut BTreeSet<String>) -> Mes
         minute,
         to: PAGER.0.to_owned(),
         rings: action == "trigger",
+        id: None,
         text: format!("{action} {key}"),
     }
 }
