@@ -294,8 +294,8 @@ pub(crate) const PASS_JITTER: Duration = Duration::from_secs(30);
 /// A mail that has waited this long counts as undeliverable, even if no server could be tried.
 pub(crate) const UNDELIVERABLE_AFTER: Duration = minutes(2);
 
-/// What can wait goes to those off duty once it has been undeliverable on duty for this long. A short
-/// failure of the relay, which they all share, does not bother them.
+/// What can wait goes to the next person once it has reached nobody for this long. A short failure
+/// of the mail server does not bother them.
 pub(crate) const STAND_IN_AFTER: Duration = minutes(30);
 
 // Delivery.

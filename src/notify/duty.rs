@@ -1,6 +1,9 @@
 //! Whose turn it is: the first and the second person, the rota, and the standby.
 
+use std::cell::LazyCell;
+
 use self::cover::Cover;
+use self::stand_in::Readers;
 use super::case::Case;
 use super::compare::Comparison;
 use super::compare::diff::Subscription;
@@ -11,9 +14,10 @@ use super::round::Round;
 use super::told::{LastNotified, recipient_key};
 use crate::config::{Recipient, Turn};
 use crate::monitor::Topic;
-use crate::timing::{STAND_IN_AFTER, UNDELIVERABLE_AFTER};
+use crate::timing::UNDELIVERABLE_AFTER;
 
 mod cover;
+mod stand_in;
 
 /// Returns the news that reaches this recipient in their turn, or in spite of it.
 pub(super) fn in_turn(case: &Case<'_>, mut news: Vec<News>) -> Vec<News> {
@@ -95,7 +99,7 @@ pub(super) fn escalations<'a>(round: Round<'a>) -> impl Fn(&Recipient) -> Escala
         ..Escalation::default()
     };
     let (mut awake, mut reachable, mut failed) = (0, Vec::new(), Vec::new());
-    let (mut cover, mut slow_cover) = (Cover::default(), Cover::default());
+    let (mut reached, mut subscribed) = (Cover::default(), Cover::default());
     for recipient in rules.recipients {
         let escalation = own(recipient);
         if escalation.call == Call::Calm && escalation.shift.is_none() {
@@ -109,11 +113,9 @@ pub(super) fn escalations<'a>(round: Round<'a>) -> impl Fn(&Recipient) -> Escala
             mail.is_some_and(is_stuck) && !told.is_some_and(|it| escalation.has_reached(it));
         let is_reachable = is_subscribed(recipient, topic) && !has_failed;
         if escalation.shift.is_some_and(|it| it.is_on) {
+            subscribed.add(recipient);
             if !has_failed {
-                cover.add(recipient);
-            }
-            if !(has_failed && mail.is_some_and(|it| it.has_waited(STAND_IN_AFTER, now))) {
-                slow_cover.add(recipient);
+                reached.add(recipient);
             }
         }
         if escalation.call == Call::Calm {
@@ -126,16 +128,18 @@ pub(super) fn escalations<'a>(round: Round<'a>) -> impl Fn(&Recipient) -> Escala
         }
     }
     let [reachable, failed] = [reachable, failed].map(|it| it.into_iter().min());
+    let readers = LazyCell::new(move || Readers::new(round));
     move |recipient| {
         let is_before = |turn: Turn| turn < recipient.turn();
         Escalation {
             are_several_awake: awake > 1,
             is_first_unreached: if recipient.is_off_duty() {
-                !cover.relieves(recipient, cluster, topic)
+                !reached.relieves(recipient, cluster, topic)
             } else {
                 failed.is_some_and(is_before) && !reachable.is_some_and(is_before)
             },
-            stands_in: recipient.is_off_duty() && !slow_cover.relieves(recipient, cluster, topic),
+            stands_in: (recipient.is_off_duty() && !subscribed.relieves(recipient, cluster, topic))
+                || (stand_in::can_stand_in(recipient) && readers.leave_a_problem_to(recipient)),
             is_awake_elsewhere: is_awake_elsewhere(round, recipient),
             ..own(recipient)
         }

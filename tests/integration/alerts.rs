@@ -51,6 +51,7 @@ mod sentences;
 mod silences;
 pub(crate) mod site;
 mod slow_requests;
+mod stand_in;
 mod standby;
 mod standstill;
 mod timed_acks;

@@ -118,7 +118,8 @@ pub(crate) struct Escalation<'a> {
     /// Set if a message to somebody who comes before this recipient cannot be delivered, nor to any
     /// other of them. For a recipient who is off duty, only those on duty count.
     pub is_first_unreached: bool,
-    /// Set if the recipient is off duty, and gets even what can wait because nobody on duty does.
+    /// Set if the recipient gets even what can wait out of their turn, because it reaches nobody
+    /// who comes before them.
     pub stands_in: bool,
     /// Set if the recipient believes that the other topic needs somebody now.
     pub is_awake_elsewhere: bool,
