@@ -48,6 +48,7 @@ mod rescue;
 mod restarts;
 mod root_cause;
 mod sentences;
+mod silenced_capacity;
 mod silences;
 pub(crate) mod site;
 mod slow_requests;

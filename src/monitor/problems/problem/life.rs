@@ -35,10 +35,14 @@ impl Problem {
         if was_reported && entity.is_node_or_osd() && self.earlier.is_none() {
             self.earlier = Some(Box::new(self.clone()));
         }
+        let both = self.detail.fullness().zip(detail.fullness());
+        if both.is_some_and(|(old, new)| new.refuses_more_than(old)) {
+            self.refused_more_at = Some(now);
+        }
+        let has_new_subject = both.is_some_and(|(old, new)| old.is_of_other_subject(new));
         if !self.is_active() {
             self.record_onset(now);
-            let both = self.detail.fullness().zip(detail.fullness());
-            self.has_new_subject = both.is_some_and(|(old, new)| old.is_of_other_subject(new));
+            self.has_new_subject = has_new_subject;
         }
         self.last_seen = None;
         match self.state {
