@@ -234,3 +234,51 @@ fn upgrade_of_a_pool_with_two_copies_sends_no_mail() {
     let site = upgrade_with_min_size_1(2);
     assert_eq!(restart(&site, &[2, 3]) + &site.play(4, |_| {}), "");
 }
+
+/// Returns a site with `noout` on the whole cluster, whose pool serves clients from its last copy.
+fn patch_day() -> Site {
+    let mut site = Site::set_up(|world| {
+        world.cluster.has_noout = true;
+        world.cluster.pools[0].min_size = 1;
+    });
+    site.cluster.set("checks.osds.hold_while_noout", "\"2h\"");
+    site
+}
+
+#[test]
+fn noout_holds_a_slow_reboot_back_but_a_silent_host_for_only_15_minutes() {
+    for how in [Stop::Orderly, Stop::Ended] {
+        assert_eq!(patch_day().play(25, stop_osds(&[6, 7], how)), "");
+    }
+    let site = patch_day();
+    assert_eq!(site.play(15, stop_osds(&[6, 7], Stop::Silent)), "");
+    assert_says(&site.play(1, |_| {}), &["2 OSDs down on node4"], &[]);
+}
+
+#[test]
+fn crash_report_ends_each_hold() {
+    for site in [patch_day(), flagged(), Site::with_edit(paused_upgrade)] {
+        let crash = |it: &mut World| it.cluster.stop_osd(OsdId(2), FailureCause::DiskError);
+        assert_says(&site.play(2, crash), &["osd.2", "disk error"], &[]);
+    }
+}
+
+#[test]
+fn noout_does_not_hide_the_last_copy_that_a_second_host_leaves() {
+    let site = patch_day();
+    assert_eq!(site.play(3, stop(&[6, 7])), "");
+    let alert = site.play(2, stop_osds(&[0], Stop::Ended));
+    assert_says(&alert, &["osd.0", "1 of 3 copies"], &[]);
+}
+
+#[test]
+fn noout_does_not_hide_blocked_clients_from_a_reader_of_only_osds() {
+    let mut site = patch_day();
+    site.cluster.recipients(&[]);
+    site.cluster.recipient_for("ops@example.org", "[\"osds\"]");
+    let mails = site.play(1, |world| {
+        world.cluster.pools[0].min_size = 2;
+        stop(&[0, 1, 2, 3])(world);
+    });
+    assert_says(&mails, &["URGENT: 4 OSDs down"], &[]);
+}
