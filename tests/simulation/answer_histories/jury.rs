@@ -22,8 +22,8 @@ use super::times::TimeJudge;
 /// The judges of one recipient's mails.
 struct Panel<'a> {
     recipient: &'a Recipient,
-    /// Each `Message-ID`, and whether petanotify may send it again.
-    ids: HashMap<&'a str, bool>,
+    /// The last mail with each `Message-ID`.
+    ids: HashMap<&'a str, &'a Mail>,
     last_all_clear: Option<Minute>,
     reader: Reader<'a>,
     mailbox: Mailbox<'a>,
@@ -51,10 +51,10 @@ impl<'a> Panel<'a> {
 
     fn receive(&mut self, mail: &'a Mail, moment: Moment<'_>) -> Vec<Result<(), Fault>> {
         // Mail servers drop a second mail with the same `Message-ID`.
-        if let Some(may_repeat) = self.ids.insert(&mail.id, mail.is_unconfirmed) {
+        if let Some(earlier) = self.ids.insert(&mail.id, mail) {
             self.mailbox.note_copy(mail);
             return vec![ensure(
-                may_repeat,
+                earlier.is_unconfirmed && earlier.subject == mail.subject,
                 "a mail has the id of another",
                 &mail.subject,
             )];
