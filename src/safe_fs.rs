@@ -115,7 +115,8 @@ pub(crate) fn check_writable(path: &Path) -> io::Result<()> {
 /// never a part of it.
 ///
 /// The new content is first written to a temporary file (mode 0600, suffix `.new`), which is then
-/// renamed. The old file becomes `backup`, which must be in the same folder.
+/// renamed. The old file becomes `backup`, which must be in the same folder. Without a backup,
+/// this waits for the disk twice, so a pass should call it only if the content has changed.
 ///
 /// # Errors
 /// The error names the step that failed. The old content is still in `file` or in `backup`.
@@ -124,10 +125,13 @@ pub(crate) fn replace_atomically(
     content: &[u8],
     backup: Option<&Path>,
 ) -> anyhow::Result<()> {
-    // Wait until the new content is on the disk. On ext4, XFS and btrfs, this also saves the new
-    // name of the file. If the power fails earlier, the backup still exists.
-    let synced = replace_without_sync(file, content, backup)?.sync_all();
-    synced.with_context(|| format!("cannot sync {}", file.display()))
+    let sync =
+        |new: &File| (new.sync_all()).with_context(|| format!("cannot sync {}", file.display()));
+    // A power failure soon after the rename may leave an empty file, for example on XFS. A backup
+    // makes up for that, which saves the state a second sync in each pass.
+    let before_rename = |new: &File| backup.map_or_else(|| sync(new), |_| Ok(()));
+    // On ext4, XFS and btrfs, this also saves the new name of the file.
+    sync(&replace(file, content, backup, before_rename)?)
 }
 
 /// Like [`replace_atomically`], but does not wait for the disk. Returns the new file.
@@ -136,10 +140,20 @@ pub(crate) fn replace_without_sync(
     content: &[u8],
     backup: Option<&Path>,
 ) -> anyhow::Result<File> {
+    replace(file, content, backup, |_| Ok(()))
+}
+
+fn replace(
+    file: &Path,
+    content: &[u8],
+    backup: Option<&Path>,
+    before_rename: impl FnOnce(&File) -> anyhow::Result<()>,
+) -> anyhow::Result<File> {
     let place = PinnedPath::resolve(file)?;
     let new = with_suffix(file, ".new");
     let written = write_new(&place.sibling(&new), content)
         .with_context(|| format!("cannot write {}", new.display()))?;
+    before_rename(&written)?;
     if let Some(backup) = backup {
         link_backup(place.path(), &place.sibling(backup))
             .with_context(|| format!("cannot keep the old one as {}", backup.display()))?;

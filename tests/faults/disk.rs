@@ -805,7 +805,7 @@ fn quiet_pass_writes_once_and_syncs_once() {
     assert_eq!([count(0), count(0)], [(1, 1); 2]);
     bench.osds(&[0]);
     // The queue, a mark before each of the two mails, the server's last answer, the end, and the
-    // server's address.
-    assert_eq!(count(2), (6, 6));
+    // server's address. That has no backup, and so is synced before its rename, too.
+    assert_eq!(count(2), (6, 7));
     assert_eq!(count(0), (1, 1), "a failure that was reported is no news");
 }
