@@ -106,10 +106,13 @@ impl Catalog {
     ) -> Self {
         let theirs = move || {
             let written = written();
-            tell(find_mistakes(&written, language));
             let mut bundle = builtin_bundle(language);
-            if !has_too_many_brackets(&written) {
-                bundle.add_resource_overriding(parse_resource(written));
+            match check_catalog(&written, language) {
+                Ok(mistakes) => {
+                    tell(mistakes);
+                    bundle.add_resource_overriding(parse_resource(written));
+                }
+                Err(refusal) => tell(vec![refusal]),
             }
             bundle
         };
@@ -188,22 +191,36 @@ fn has_too_many_brackets(written: &str) -> bool {
     })
 }
 
+/// A file with more mistakes than this is of another kind, and is not used at all.
+const MAX_MISTAKES: usize = 1000;
+
 /// Returns the mistakes in an administrator's file: syntax errors, and messages and variables that
 /// petanotify does not have.
 pub(crate) fn find_mistakes(written: &str, language: Language) -> Vec<String> {
+    check_catalog(written, language).unwrap_or_else(|refusal| vec![refusal])
+}
+
+/// Returns the mistakes in a file that can be used, or else why the whole file is refused.
+fn check_catalog(written: &str, language: Language) -> Result<Vec<String>, String> {
     if has_too_many_brackets(written) {
-        return vec![format!("a message has more than {MAX_BRACKETS} brackets")];
+        return Err(format!("a message has more than {MAX_BRACKETS} brackets"));
     }
+    let within_limit = |mistakes: Vec<String>| match &mistakes[..] {
+        [first, ..] if mistakes.len() > MAX_MISTAKES => Err(format!(
+            "the file is not used, because it has more than {MAX_MISTAKES} mistakes (the first: {first})"
+        )),
+        _ => Ok(mistakes),
+    };
     let (parsed, errors) = match parser::parse(written) {
         Ok(parsed) => (parsed, Vec::new()),
         Err(both) => both,
     };
-    let mut mistakes = Vec::new();
-    for error in errors {
-        let before = written.bytes().take(error.pos.start);
-        let line = 1 + before.filter(|byte| *byte == b'\n').count();
-        mistakes.push(format!("line {line}: {}", error.kind));
-    }
+    let line_ends: Vec<usize> = written.match_indices('\n').map(|(at, _)| at).collect();
+    let of_syntax = errors.iter().take(MAX_MISTAKES + 1).map(|error| {
+        let line = 1 + line_ends.partition_point(|end| *end < error.pos.start);
+        format!("line {line}: {}", error.kind)
+    });
+    let mut mistakes = within_limit(of_syntax.collect())?;
     let ours = builtin_bundle(language);
     for entry in parsed.body {
         if let Entry::Message(message) = entry
@@ -221,7 +238,7 @@ pub(crate) fn find_mistakes(written: &str, language: Language) -> Vec<String> {
             .flat_map(|it| used.difference(it));
         mistakes.extend(unknown.map(|it| format!("the message {name} has no variable ${it}")));
     }
-    mistakes
+    within_limit(mistakes)
 }
 
 fn is_removed(name: &str) -> bool {
@@ -411,6 +428,26 @@ pub(crate) mod tests {
             if !is_refused {
                 assert_ne!(parse_resource(written).entries().count(), 0);
             }
+        }
+    }
+
+    #[test]
+    fn file_with_too_many_mistakes_is_refused_as_a_whole() {
+        for (line, first) in [
+            ("a b c = \n", "line 2: "),
+            ("a = b\n", "there is no message a"),
+        ] {
+            let with = |count| replacing(&format!("minutes = own\n{}", line.repeat(count)));
+            let (catalog, mistakes) = with(MAX_MISTAKES);
+            assert_eq!(mistakes.len(), MAX_MISTAKES);
+            assert_eq!(tr!(catalog, "minutes", number = 3), "own");
+            let (catalog, mistakes) = with(MAX_MISTAKES + 1);
+            let cause = format!("more than 1000 mistakes (the first: {first}");
+            assert!(
+                mistakes.len() == 1 && mistakes[0].contains(&cause),
+                "{mistakes:?}"
+            );
+            assert_eq!(tr!(catalog, "minutes", number = 3), "3 min");
         }
     }
 
