@@ -9,6 +9,7 @@ use serde_json::Value as Json;
 use ureq::http::Uri;
 use ureq::http::uri::Authority;
 
+use super::hours::DoubtfulRange;
 use super::keys::Key;
 use super::switch::is_switch_word;
 use super::value::{RawValue, ValueKind, is_host, split_port, split_scheme};
@@ -41,6 +42,10 @@ pub(super) fn likely_mistake(key: &Key, given: &RawValue, value: &Json) -> Optio
                 quote(written)
             ))
         }
+        "recipient.quiet_hours" | "recipient.duty" | "maintenance.hours" => match given {
+            RawValue::Many(texts) => texts.iter().find_map(|it| likely_mistake_in_hours(it)),
+            _ => likely_mistake_in_hours(written),
+        },
         "checks.health.report" => likely_mistake_in_codes(value, "reports"),
         "checks.health.ignore" => likely_mistake_in_codes(value, "ignores"),
         "checks.capacity.pools" => {
@@ -78,6 +83,14 @@ pub(super) fn likely_mistake(key: &Key, given: &RawValue, value: &Json) -> Optio
         }
         _ => None,
     }
+}
+
+fn likely_mistake_in_hours(written: &str) -> Option<String> {
+    Some(format!(
+        "{} {}",
+        quote(written),
+        DoubtfulRange::find(written)?
+    ))
 }
 
 fn likely_mistake_in_codes(list: &Json, verb: &str) -> Option<String> {

@@ -11,8 +11,8 @@ use super::hours::{find_day, parse_time};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct WeeklyTime {
-    day: Weekday,
-    time: Time,
+    pub(crate) day: Weekday,
+    pub(crate) time: Time,
 }
 
 impl WeeklyTime {
@@ -30,15 +30,6 @@ impl WeeklyTime {
             })
             .map(|zoned| zoned.timestamp())
             .find(|at| *at <= now)
-    }
-
-    /// Returns the first time after `now` that this is.
-    pub(crate) fn next(self, now: Timestamp, zone: &TimeZone) -> Option<Timestamp> {
-        let in_a_week = now
-            .to_zoned_datetime(zone.clone())
-            .checked_add(7.days())
-            .ok()?;
-        self.last(in_a_week.timestamp(), zone)
     }
 }
 

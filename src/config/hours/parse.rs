@@ -9,7 +9,7 @@ use std::str::FromStr;
 use jiff::civil::{Time, Weekday};
 
 use super::days::{Days, find_day};
-use super::{DAY, Hours, Span, WEEK};
+use super::{DAY, Hours, Span, WEEK, clock};
 use crate::text::sanitize_name;
 
 /// A week has no room for more parts that make sense. Each costs time in every pass.
@@ -103,6 +103,39 @@ impl FromStr for Hours {
     type Err = ParseError;
 
     fn from_str(text: &str) -> Result<Self, ParseError> {
+        Hours::parse(text, &mut Vec::new())
+    }
+}
+
+/// A range such as `9-5`. It lasts from 09:00 to 05:00 the next day, but its writer has probably
+/// used the 12-hour clock.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct DoubtfulRange {
+    from: i32,
+    until: i32,
+}
+
+impl DoubtfulRange {
+    pub(crate) fn find(text: &str) -> Option<Self> {
+        let mut found = Vec::new();
+        Hours::parse(text, &mut found).ok()?;
+        found.first().copied()
+    }
+}
+
+/// Continues a sentence that begins with the text.
+impl fmt::Display for DoubtfulRange {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let [from, until, afternoon] = [self.from, self.until, self.until + DAY / 2].map(clock);
+        write!(
+            f,
+            "lasts from {from} to {until} the next day; write \"{from}-{afternoon}\" for the daytime, or am or pm after both times"
+        )
+    }
+}
+
+impl Hours {
+    fn parse(text: &str, doubts: &mut Vec<DoubtfulRange>) -> Result<Self, ParseError> {
         let text = text
             .to_lowercase()
             .replace(['–', '—', '−'], "-")
@@ -111,7 +144,7 @@ impl FromStr for Hours {
         for part in text.split([';', '\n']) {
             let mut items = Vec::new();
             for item in part.split(',').filter(|it| !it.trim().is_empty()) {
-                for tokens in split_at_and(&read_tokens(item)?) {
+                for tokens in split_at_and(&read_tokens(item, doubts)?) {
                     items.push(read_item(&tokens)?);
                 }
             }
@@ -150,7 +183,7 @@ fn split_words(mut text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-fn read_tokens(text: &str) -> Result<Vec<Token>, ParseError> {
+fn read_tokens(text: &str, doubts: &mut Vec<DoubtfulRange>) -> Result<Vec<Token>, ParseError> {
     let is_number = |word: &str| word.starts_with(char::is_numeric);
     let mut words = split_words(text).peekable();
     let (mut tokens, mut lacks_half, mut is_half_unclear) = (Vec::new(), false, false);
@@ -168,6 +201,17 @@ fn read_tokens(text: &str) -> Result<Vec<Token>, ParseError> {
                 is_half_unclear |= has_half && lacks_half && tokens.last() == Some(&Token::Dash);
                 let minutes = read_minutes(&time)?;
                 lacks_half = !has_half && minutes < 13 * 60 && !time.starts_with('0');
+                // Whoever writes `05` or `10:00` uses the 24-hour clock.
+                if let [.., Token::Time(from), Token::Dash] = tokens[..]
+                    && lacks_half
+                    && time.len() < "10:00".len()
+                    && (minutes + 1..13 * 60).contains(&from)
+                {
+                    doubts.push(DoubtfulRange {
+                        from,
+                        until: minutes,
+                    });
+                }
                 Token::Time(minutes)
             }
             "." | ":" | "&" | "+" | "/" => continue,
@@ -259,7 +303,7 @@ fn read_item(mut tokens: &[Token]) -> Result<Item, ParseError> {
                 (Days::default(), Some(read_range(from, until)?), 3)
             }
             [AllDay, ..] => (Days::default(), Some((0, DAY)), 1),
-            [Time(time), ..] => return Err(ParseError::NoEnd(super::clock(time))),
+            [Time(time), ..] => return Err(ParseError::NoEnd(clock(time))),
             _ => return Err(ParseError::Malformed),
         };
         item.days = item.days.and(days);

@@ -230,3 +230,31 @@ fn each_week_of_a_year_has_its_window_once() {
         }
     }
 }
+
+#[test]
+fn range_in_the_12_hour_clock_is_doubtful() {
+    for text in [
+        "9-5",
+        "Mon-Fri 9:00 to 5:30",
+        "9am-5",
+        "noon-1",
+        "sat 2-4; sun 09-5",
+    ] {
+        assert!(DoubtfulRange::find(text).is_some(), "{text}");
+    }
+    for text in [
+        "22-7",
+        "sat 2-4",
+        "9-17",
+        "9am-5pm",
+        "10pm-7",
+        "9am-5am",
+        "09:00-05:00",
+        "12:00-10:00",
+        "9-0",
+        "fri 9-mon 5",
+    ] {
+        hours(text);
+        assert_eq!(DoubtfulRange::find(text), None, "{text}");
+    }
+}

@@ -21,7 +21,7 @@ impl Layout<'_> {
     pub(super) fn find_targets(&self, names: &[String]) -> Targets {
         let mut targets = Targets::default();
         for name in names {
-            if let Some(id) = OsdId::from_name(name) {
+            if let Some(id) = OsdId::from_name(&name.to_ascii_lowercase()) {
                 if self.survey.osd_map.osds.contains_key(&id) {
                     targets.loss.osds.insert(id);
                 } else {

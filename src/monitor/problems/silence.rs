@@ -116,7 +116,8 @@ impl FromStr for OsdRange {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let number = |id: &str| -> Option<i64> {
-            let digits = id.strip_prefix("osd.").unwrap_or(id);
+            let id = id.to_ascii_lowercase();
+            let digits = id.strip_prefix("osd.").unwrap_or(&id);
             let plain = digits.bytes().all(|byte| byte.is_ascii_digit());
             digits.parse().ok().filter(|_| plain)
         };
@@ -417,6 +418,7 @@ mod tests {
         for (text, shown) in [
             ("4", "osd.4"),
             ("osd.4", "osd.4"),
+            ("OSD.4-Osd.9", "osd.4-9"),
             ("4-9", "osd.4-9"),
             ("osd.4-9", "osd.4-9"),
             ("osd.4-osd.9", "osd.4-9"),

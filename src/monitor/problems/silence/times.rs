@@ -2,12 +2,15 @@
 
 use std::time::Duration;
 
-use jiff::tz::TimeZone;
-use jiff::{Timestamp, ToSpan as _, civil};
+use jiff::tz::{AmbiguousOffset, TimeZone};
+use jiff::{SignedDuration, Timestamp, ToSpan as _, civil};
 
-use crate::config::hours::parse_time;
+use crate::config::hours::{DoubtfulRange, parse_time};
 use crate::config::weekly_time::WeeklyTime;
 use crate::timing::{MAX_PLANNING, MAX_SILENCE};
+
+/// A script names the present minute or second, which is over when petanotify reads it.
+const PRESENT: SignedDuration = SignedDuration::from_mins(1);
 
 /// Parses the beginning of a planned silence. It is an error if that is over, or more than a year
 /// ahead.
@@ -20,8 +23,7 @@ pub(crate) fn parse_from(text: &str, now: Timestamp, zone: &TimeZone) -> Result<
     match Duration::try_from(from.duration_since(now)) {
         Ok(wait) if wait <= MAX_PLANNING => Ok(from),
         Ok(_) => Err(format!("{text} is more than a year ahead")),
-        // A script names the present minute or second.
-        Err(_) if now.duration_since(from).as_secs() < 60 => Ok(now),
+        Err(_) if now.duration_since(from) < PRESENT => Ok(now),
         Err(_) => Err(format!(
             "{text} is over already; to begin at once, write --from now"
         )),
@@ -37,6 +39,14 @@ pub(crate) fn parse_until(
 ) -> Result<Timestamp, String> {
     let text = text.trim();
     let until = parse_time_after(text, since, zone)?;
+    if is_overtaken_by_summer_time(text, since, zone) {
+        let begin = since.to_zoned_datetime(zone.clone());
+        return Err(format!(
+            "clocks are set forward on that day, so the silence begins at {}, when {text} is over; \
+             write a later time, a date, or --for",
+            begin.strftime("%H:%M")
+        ));
+    }
     match Duration::try_from(until.duration_since(since)) {
         Ok(length) if length.is_zero() => Err(format!(
             "{text} is now the beginning, and cannot be the end"
@@ -49,31 +59,84 @@ pub(crate) fn parse_until(
     }
 }
 
-/// Accepts `14:00` and `sat 14:00` (the first such time after `after`), `2026-11-24 14:00`, and times
-/// with an offset as in RFC 3339. Times without an offset are in `zone`.
+/// Accepts `14:00`, `2pm` and `sat 14:00` (the first such time after `after`), `2026-11-24 14:00`,
+/// and times with an offset as in RFC 3339. Times without an offset are in `zone`.
 fn parse_time_after(text: &str, after: Timestamp, zone: &TimeZone) -> Result<Timestamp, String> {
     if let Some(message) = describe_range(text) {
         return Err(message);
     }
-    let at = |date: civil::DateTime| zone.to_timestamp(date).ok();
-    let today = after.to_zoned_datetime(zone.clone()).date();
-    // Accept `8:30` as well as `08:30`.
-    let of_day = || text.parse().or_else(|_| format!("0{text}").parse());
-    let by_clock = |time: civil::Time| {
-        let days = [today, today.checked_add(1.day()).ok()?];
-        days.into_iter()
-            .filter_map(|day| at(day.to_datetime(time)))
-            .find(|next| *next > after)
+    let by_date = |local| {
+        let [first, second] = occurrences(local, zone)?;
+        let is_over = after.duration_since(first) >= PRESENT;
+        Some(if is_over { second } else { first })
+    };
+    let begin = zone.to_datetime(after);
+    let by_clock = || {
+        // A skipped time counts as an hour later, but not once the clock has jumped over it.
+        let is_jumped_over = |local: &civil::DateTime| {
+            let offset = zone.to_ambiguous_timestamp(*local).offset();
+            *local < begin && matches!(offset, AmbiguousOffset::Gap { .. })
+        };
+        local_times(text, begin.date())
+            .filter(|it| !is_jumped_over(it))
+            .flat_map(|it| occurrences(it, zone).into_iter().flatten())
+            .find(|it| *it > after)
     };
     let found = (text.parse::<Timestamp>().ok())
-        .or_else(|| text.parse::<civil::DateTime>().ok().and_then(at))
-        .or_else(|| by_clock(of_day().ok()?))
-        .or_else(|| text.parse::<WeeklyTime>().ok()?.next(after, zone));
+        .or_else(|| parse_date_time(text).and_then(by_date))
+        .or_else(by_clock);
     found.ok_or_else(|| {
         format!(
             "\"{text}\" is no time; write e.g. 14:00, \"2026-11-24 14:00\" or 2026-11-24T14:00:00Z"
         )
     })
+}
+
+/// Accepts `08:30`, `8:30` and `9am`, but not `2h` or `1.5`, which may be meant as durations.
+fn parse_time_of_day(text: &str) -> Option<civil::Time> {
+    let text = text.trim().to_lowercase();
+    if text.ends_with("am") || text.ends_with("pm") {
+        return parse_time(&text);
+    }
+    text.parse().or_else(|_| format!("0{text}").parse()).ok()
+}
+
+fn parse_date_time(text: &str) -> Option<civil::DateTime> {
+    text.parse().ok().or_else(|| {
+        let (date, time) = text.split_once(' ')?;
+        let date: civil::Date = date.parse().ok()?;
+        Some(date.to_datetime(parse_time_of_day(time)?))
+    })
+}
+
+/// Returns the days, from `today` to a week later, that a text without a date can mean, each with
+/// the time.
+fn local_times(text: &str, today: civil::Date) -> impl Iterator<Item = civil::DateTime> {
+    let weekly = text.parse::<WeeklyTime>().ok();
+    let time = weekly.map(|it| it.time).or_else(|| parse_time_of_day(text));
+    (today.series(1.day()).take(8))
+        .filter(move |date| weekly.is_none_or(|it| it.day == date.weekday()))
+        .filter_map(move |date| Some(date.to_datetime(time?)))
+}
+
+/// Returns the first and the last time at which clocks show `local`. These differ in the hour that
+/// occurs twice at the end of summer time. A time that its beginning skips is an hour later.
+fn occurrences(local: civil::DateTime, zone: &TimeZone) -> Option<[Timestamp; 2]> {
+    let time = zone.to_ambiguous_timestamp(local);
+    Some([time.compatible().ok()?, time.later().ok()?])
+}
+
+/// When summer time begins, `--from 02:30` may be 03:30. `--until 03:00` would then be tomorrow.
+fn is_overtaken_by_summer_time(text: &str, since: Timestamp, zone: &TimeZone) -> bool {
+    let begin = zone.to_datetime(since);
+    let Some(jump) = zone.preceding(since + SignedDuration::from_nanos(1)).next() else {
+        return false;
+    };
+    let offset_before = zone.to_offset(jump.timestamp() - SignedDuration::from_secs(1));
+    let skipped = jump.offset().duration_since(offset_before);
+    let overtaken = offset_before.to_datetime(jump.timestamp())..=begin;
+    since.duration_since(jump.timestamp()) < skipped
+        && local_times(text, begin.date()).any(|it| overtaken.contains(&it))
 }
 
 /// Returns an error message if the text looks like a range of hours.
@@ -89,6 +152,8 @@ fn describe_range(text: &str) -> Option<String> {
     let (first, second) = hours.split_once('-')?;
     let is_midnight = matches!(second.trim(), "24" | "24:00");
     let end = parse_time(second).or(is_midnight.then_some(civil::Time::midnight()))?;
+    let is_afternoon = DoubtfulRange::find(hours).is_some();
+    let end = end.wrapping_add(if is_afternoon { 12 } else { 0 }.hours());
     let [from, until] = [parse_time(first)?, end].map(|it| it.strftime("%H:%M"));
     Some(match date {
         Some(date) => format!(
@@ -115,6 +180,12 @@ mod tests {
             // It is 13:00 now, so the silence ends at 13:00 tomorrow.
             ("13:00", "2026-11-24T12:00:00Z"),
             ("8:30", "2026-11-24T07:30:00Z"),
+            ("9am", "2026-11-24T08:00:00Z"),
+            ("10:30 PM", "2026-11-23T21:30:00Z"),
+            ("12am", "2026-11-23T23:00:00Z"),
+            ("mon 13:00", "2026-11-30T12:00:00Z"),
+            ("2026-11-25 9am", "2026-11-25T08:00:00Z"),
+            ("2026-11-25 9:15", "2026-11-25T08:15:00Z"),
             (" 2026-11-24 14:00 ", "2026-11-24T13:00:00Z"),
             ("2026-11-24T14:00", "2026-11-24T13:00:00Z"),
             ("2026-11-24T14:00:00Z", "2026-11-24T14:00:00Z"),
@@ -127,6 +198,9 @@ mod tests {
         for (text, reason) in [
             ("", "is no time"),
             ("2h", "is no time"),
+            ("30m", "is no time"),
+            ("13pm", "is no time"),
+            ("9-5", "--from 09:00 --until 17:00"),
             ("25:00", "is no time"),
             ("2026-11-23 12:59", "is over already"),
             ("2026-11-23T12:00:00Z", "is now"),
@@ -190,5 +264,48 @@ mod tests {
                 .unwrap_err()
                 .contains("more than a year")
         );
+    }
+
+    fn berlin() -> TimeZone {
+        TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap()
+    }
+
+    /// Berlin has 02:00 at 00:00 UTC, and again at 01:00 UTC.
+    #[test]
+    fn time_that_occurs_twice_is_the_next_of_the_two() {
+        for (now, expected) in [("00:10", "00:30"), ("00:40", "01:30"), ("01:10", "01:30")] {
+            let [now, expected]: [Timestamp; 2] =
+                [now, expected].map(|it| format!("2026-10-25T{it}Z").parse().unwrap());
+            for text in ["02:30", "2:30am", "sun 02:30", "2026-10-25 02:30"] {
+                assert_eq!(parse_until(text, now, &berlin()), Ok(expected), "{text}");
+                assert_eq!(parse_from(text, now, &berlin()), Ok(expected), "{text}");
+            }
+        }
+        for now in ["2026-10-25T00:10:30Z", "2026-10-25T01:10:30Z"] {
+            let now = now.parse().unwrap();
+            assert_eq!(parse_from("2026-10-25 02:10", now, &berlin()), Ok(now));
+        }
+    }
+
+    /// Berlin's clocks jump from 02:00 to 03:00 at 01:00 UTC.
+    #[test]
+    fn skipped_time_is_an_hour_later_and_makes_no_silence_last_a_day() {
+        let at = |time: &str| format!("2026-03-{time}Z").parse::<Timestamp>().unwrap();
+        let from = |text, now| parse_from(text, at(now), &berlin());
+        let until = |text, since| parse_until(text, at(since), &berlin());
+        assert_eq!(from("02:30", "29T00:50"), Ok(at("29T01:30")));
+        assert_eq!(until("02:30", "29T00:50"), Ok(at("29T01:30")));
+        assert_eq!(from("02:30", "29T01:10"), Ok(at("30T00:30")));
+        assert_eq!(until("04:00", "29T01:30"), Ok(at("29T02:00")));
+        assert_eq!(until("01:00", "29T01:30"), Ok(at("29T23:00")));
+        assert_eq!(until("03:00", "29T09:00"), Ok(at("30T01:00")));
+        for (text, since) in [
+            ("03:00", "29T01:00"),
+            ("02:45", "29T01:30"),
+            ("sun 03:30", "29T01:30"),
+        ] {
+            let error = until(text, since).unwrap_err();
+            assert!(error.contains("clocks are set forward"), "{error}");
+        }
     }
 }
