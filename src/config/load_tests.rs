@@ -298,6 +298,10 @@ const LIKELY_MISTAKES: &str = r#"
 [checks.osds.hosts] / hold = "5m" => line 2, checks.osds.hosts.hold: this is read as a name in checks.osds.hosts, not as the setting checks.osds.hold; move the line to the section of that setting
 [checks.capacity.pools] / a = 70 / a = 80 => line 3, checks.capacity.pools: this name is there twice; the last one counts
 mail.link = https://a/b # ours => none
+[[maintenance]] / hours = "mon 9-5" => line 2, maintenance[0].hours: "mon 9-5" lasts from 09:00 to 05:00 the next day; write "09:00-17:00" for the daytime, or am or pm after both times
+[[recipient]] / address = "a@b.c" / duty = "8:30-4" => line 3, recipient[0].duty: "8:30-4" lasts from 08:30 to 04:00 the next day; write "08:30-16:00" for the daytime, or am or pm after both times
+[[recipient]] / address = "a@b.c" / quiet_hours = "10-6" => line 3, recipient[0].quiet_hours: "10-6" lasts from 10:00 to 06:00 the next day; write "10:00-18:00" for the daytime, or am or pm after both times
+[[recipient]] / address = "a@b.c" / quiet_hours = "22-7" => none
 [[recipient]] / address = "a@b.c" / quiet_hours = false / webhook = false / mention = "off" => none
 [[maintenance]] / hours = "sat 2-4" / nodes = false => line 1, maintenance[0]: silences nothing, because its list of nodes is empty
 ha.mode = "" => line 1, ha.mode: the value is empty, so the default counts; write "off" to switch it off, or remove the line
@@ -986,8 +990,10 @@ fn webhook_is_a_recipient_with_an_address_that_shows_no_secret() {
     assert_eq!(from.to_string(), "petanotify@example.org");
     assert!(!format!("{settings:?}").contains("s3cret"));
 
-    let alone = self::settings(&format!("[[recipient]]\nwebhook = \"{WEBHOOK}\""));
-    assert!(!alone.needs_import(), "nobody wants mail");
+    let mut alone = self::settings(&format!("[[recipient]]\nwebhook = \"{WEBHOOK}\""));
+    assert!(!alone.lacks_own_mail(), "a webhook needs no mail server");
+    alone.checks.nodes = None;
+    assert!(!alone.needs_import(), "without PetaSAN, nobody wants mail");
 }
 
 #[test]

@@ -33,8 +33,7 @@ pub struct Settings {
     pub smtp: Smtp,
     /// The section `[fallback]`, or `None` if it sets no `command`.
     pub fallback: Option<Fallback>,
-    /// The sections `[[recipient]]`. If there are none, mails go to the users of PetaSAN who want
-    /// notifications.
+    /// The sections `[[recipient]]`. See also [`Settings::uses_petasan_users`].
     pub recipients: Vec<Recipient>,
     /// The sections `[[maintenance]]`.
     pub maintenance: Vec<MaintenanceWindow>,
@@ -46,17 +45,37 @@ pub struct Settings {
     pub errors: Vec<String>,
     /// Messages about other problems, for example a password file that everybody may read.
     pub warnings: Vec<String>,
+    /// Set if PetaSAN is installed on this machine.
+    pub(crate) is_on_petasan: bool,
     /// The values of all settings by key, from which the other fields were made. PetaSAN's settings
     /// are not among them, because petanotify reads those from Consul later.
     pub(super) raw: RawSettings,
 }
 
 impl Settings {
+    fn has_mail_address(&self) -> bool {
+        self.recipients.iter().any(|to| to.webhook.is_none())
+    }
+
+    /// Returns whether the cluster may be a PetaSAN. Without the check of nodes, it may have no
+    /// Consul to ask. A second cluster that a PetaSAN node watches has `ha.mode = "off"`, too.
+    fn may_be_petasan(&self) -> bool {
+        let has_petasan_nodes =
+            self.checks.nodes.is_some() && self.consul.nodes_prefix.starts_with("PetaSAN/");
+        has_petasan_nodes || (self.is_on_petasan && self.ha.mode != HaMode::Off)
+    }
+
+    /// Returns whether the users who want notifications in PetaSAN are recipients. Only a mail
+    /// address replaces them, so that adding a phone or a chat does not end all mail.
+    pub(crate) fn uses_petasan_users(&self) -> bool {
+        self.recipients.is_empty() || (!self.has_mail_address() && self.may_be_petasan())
+    }
+
     /// Returns whether the first mail server is the one in PetaSAN's settings. This is the default,
     /// except in these cases:
     /// * `[smtp]` sets `host`.
     /// * `[smtp]` sets `from`, and there is a `[[smtp.relay]]` or a `[fallback]`.
-    /// * All recipients are webhooks, so no mail server is needed.
+    /// * All recipients are webhooks, and PetaSAN's users are not added, so no server is needed.
     pub(crate) fn uses_petasan_relay(&self) -> bool {
         let has_relay = self
             .raw
@@ -65,9 +84,7 @@ impl Settings {
             .skip(1)
             .any(|(section, _)| self.raw.is_set(&key!("smtp.host").of(&section)));
         let has_other_way = has_relay || self.fallback.is_some();
-        let mut recipients = self.recipients.iter();
-        let is_mail_wanted =
-            self.recipients.is_empty() || recipients.any(|to| to.webhook.is_none());
+        let is_mail_wanted = self.has_mail_address() || self.uses_petasan_users();
         let is_other_named = self.raw.is_set(key!("smtp.host"))
             || (self.raw.is_set(key!("smtp.from")) && has_other_way);
         is_mail_wanted && !is_other_named
@@ -131,13 +148,14 @@ impl Settings {
         self.raw.origin(key)
     }
 
-    /// Returns whether the mail server or the recipients must come from PetaSAN.
+    /// Returns whether the mail server or the recipients must come from PetaSAN. Webhooks alone
+    /// work without either.
     pub(crate) fn lacks_own_mail(&self) -> bool {
-        self.uses_petasan_relay() || self.recipients.is_empty()
+        self.recipients.is_empty() || (self.has_mail_address() && self.uses_petasan_relay())
     }
 
     pub(crate) fn needs_import(&self) -> bool {
-        self.needs_petasan_login() || self.recipients.is_empty()
+        self.needs_petasan_login() || self.uses_petasan_users()
     }
 
     pub(crate) fn uses_consul(&self) -> bool {

@@ -16,7 +16,7 @@ pub(crate) fn are_recipients_complete(
     // If a setting is invalid, it may be the one that names a recipient. The list is then
     // incomplete.
     settings.errors.is_empty()
-        && (!settings.recipients.is_empty()
+        && (!settings.uses_petasan_users()
             || matches!(read, Some(Ok(fresh)) if fresh.has_all_users))
 }
 
@@ -27,7 +27,7 @@ pub(crate) fn are_recipients_complete(
 pub(crate) fn read_from_consul(agent: &Agent, context: &Context) -> Result<FreshImport, String> {
     let words = |error: anyhow::Error| format!("{error:#}");
     let wants_server = context.settings.needs_petasan_login();
-    let wants_users = context.settings.recipients.is_empty();
+    let wants_users = context.settings.uses_petasan_users();
     let mut config = None;
     let mut users = Vec::new();
     if wants_server {
@@ -70,7 +70,8 @@ pub(crate) fn fresh_or_cached(
             invalid
                 .iter()
                 .for_each(|warning| context.log.warning(warning));
-            let is_good = !context.settings.uses_petasan_relay() || import.smtp.is_ok();
+            let is_good =
+                import.smtp.is_ok() || !petasan::needs_relay(&context.settings, Some(&import));
             if cache == CacheUse::Write
                 && is_good
                 && let Err(error) =

@@ -82,13 +82,14 @@ pub(crate) struct Separation {
 impl Context {
     /// Reads the clock. `catalog` has the texts of mails.
     pub(crate) fn new(
-        settings: Settings,
+        mut settings: Settings,
         environment: Environment,
         store: StateStore,
         catalog: Catalog,
         style: Style,
         log: Log,
     ) -> Self {
+        settings.is_on_petasan = Path::new(petasan::FOLDER).is_dir();
         let zone = settings.mail.time_zone.clone();
         let now = wall_clock();
         Context {
@@ -118,6 +119,7 @@ impl Context {
 
     /// Lets the next command run in `simulation`.
     pub(crate) fn simulate(&mut self, simulation: Simulation) {
+        self.settings.is_on_petasan = false;
         self.now = simulation.now;
         self.clock = Clock {
             wall: self.now,
@@ -166,7 +168,7 @@ impl Context {
     }
 
     pub(crate) fn is_on_petasan(&self) -> bool {
-        self.simulation.is_none() && Path::new(petasan::FOLDER).is_dir()
+        self.settings.is_on_petasan
     }
 
     pub(crate) fn node_name(&self) -> String {

@@ -12,6 +12,7 @@ mod health_codes;
 mod hosts;
 mod mail;
 mod ports;
+mod proxy;
 mod schedules;
 pub(crate) mod service;
 mod standby;
@@ -33,6 +34,7 @@ use crate::console::Console;
 use crate::error::from_anyhow;
 use crate::logging::Log;
 use crate::monitor::age;
+use crate::pass::import;
 use crate::pass::self_monitoring::describe_clash;
 use crate::runtime::as_service::{Output, Privileges, ServiceUnit, run_in_unit};
 use crate::runtime::context::Context;
@@ -80,10 +82,11 @@ pub(crate) fn check(
     let before: [Edge; 4] = [
         |it, _| check_settings(it, Subject::warning),
         |it, _| health_codes::diagnose(&it.settings.checks),
-        |it, _| schedules::diagnose(it),
+        |it, _| schedules::diagnose(it, || may_have_petasan_users(it)),
         ceph::diagnose,
     ];
-    let after: [Edge; 3] = [
+    let after: [Edge; 4] = [
+        |it, _| proxy::diagnose(it),
         |it, _| check_metrics(it),
         |it, _| check_heartbeat(it),
         |it, _| check_state(it),
@@ -107,6 +110,14 @@ pub(crate) fn check(
     print_diagnostics(context.console(), checks, format, &context.style)
 }
 
+/// Another test reports a Consul that cannot be read.
+fn may_have_petasan_users(context: &Context) -> bool {
+    context.settings.uses_petasan_users()
+        && import::read_if_needed(context)
+            .and_then(Result::ok)
+            .is_none_or(|it| !it.import.subscribed_users.is_empty())
+}
+
 /// Tests what needs no server, no secret and no state. Nobody reads the warnings of a script, so a
 /// mistake in the own texts is a failure here.
 pub(crate) fn check_offline(
@@ -116,7 +127,9 @@ pub(crate) fn check_offline(
     let checks = [
         check_settings(context, Subject::failed),
         health_codes::diagnose(&context.settings.checks),
-        schedules::diagnose(context),
+        schedules::diagnose(context, || {
+            context.is_on_petasan() && context.settings.uses_petasan_users()
+        }),
         mail::diagnose_offline(&context.settings),
     ];
     print_diagnostics(context.console(), checks.concat(), format, &context.style)

@@ -6,6 +6,7 @@ use std::fs;
 use jiff::SignedDuration;
 use serde_json::{Value, json};
 
+use crate::delivery::webhook::Service;
 use crate::support::ceph::status_used;
 use crate::support::certificates::Authority;
 use crate::support::cluster::{Cluster, mode};
@@ -485,4 +486,70 @@ fn empty_password_is_tried_and_its_refusal_stops_no_mail() {
         set_up(&cluster.relay);
         assert_eq!(cluster.pass(0).len(), 1);
     }
+}
+
+/// Adds a phone with these further lines of TOML.
+fn add_phone(cluster: &mut Cluster, keys: &str) -> Service {
+    let phone = Service::start("ntfy");
+    cluster.recipient_from_toml(&(phone.recipient(cluster) + keys));
+    phone
+}
+
+#[test]
+fn phone_is_added_to_the_users_and_an_address_replaces_them() {
+    let mut cluster = petasan();
+    let phone = add_phone(&mut cluster, "");
+    assert_eq!(recipients_of(&cluster.pass(0)), ["admin@example.org"]);
+    assert_eq!(phone.take().len(), 1);
+    let shown = cluster.run(&["config", "show"]).stdout;
+    assert!(shown.contains("admin@example.org"), "{shown}");
+
+    cluster.recipient_with("ops@example.org", "");
+    cluster.ceph.capacity(status_used(75.0));
+    let mut told = recipients_of(&cluster.pass(0));
+    told.dedup();
+    assert_eq!(told, ["ops@example.org"]);
+}
+
+#[test]
+fn users_beside_a_phone_get_mail_while_consul_is_down() {
+    let mut cluster = petasan();
+    let _phone = add_phone(&mut cluster, "");
+    cluster.pass(0);
+    cluster.consul.fault_everywhere(&Fault::Close);
+    cluster.ceph.capacity(status_used(75.0));
+    cluster.check();
+    let mails = cluster.relay.take_mails();
+    assert!(recipients_of(&mails).contains(&"admin@example.org".to_owned()));
+}
+
+#[test]
+fn phone_needs_no_mail_server_if_no_user_wants_mail() {
+    for has_server in [false, true] {
+        let mut cluster = Cluster::petasan();
+        if has_server {
+            let settings = mail_settings(&cluster, &json!(4));
+            cluster.consul.put("PetaSAN/Config", &settings);
+        }
+        cluster.consul.put_user("admin", "admin@example.org", false);
+        cluster.ceph.situation("18.2.7", "one-osd-down");
+        let phone = add_phone(&mut cluster, "");
+        assert_eq!(cluster.check().exits(0).line_with(&["warning"]), None);
+        assert_eq!(phone.take().len(), 1);
+        cluster.run(&["config", "check"]).exits(0);
+        assert!(cluster.relay.connections().is_empty());
+    }
+}
+
+#[test]
+fn phone_with_after_is_late_only_if_no_user_is_first() {
+    let mut cluster = petasan();
+    let _phone = add_phone(&mut cluster, "after = \"20m\"");
+    let is_warned = || {
+        let found = cluster.run(&["config", "check", "--json"]).stdout;
+        found.contains("every recipient has after")
+    };
+    assert!(!is_warned());
+    cluster.consul.put_user("admin", "admin@example.org", false);
+    assert!(is_warned());
 }
