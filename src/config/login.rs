@@ -1,6 +1,12 @@
 //! The login to a mail server: a password, or OAuth 2.
 
+use jiff::Timestamp;
 use jiff::civil::Date;
+use jiff::tz::Offset;
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject as _;
+use x509_cert::Certificate;
+use x509_cert::der::Decode as _;
 
 use super::keys::keys_of;
 use super::raw::RawSettings;
@@ -35,6 +41,7 @@ pub struct OAuth2 {
     /// provider must allow petanotify to send mails without a user.
     pub refresh_token: Option<Secret>,
     pub scope: Option<String>,
+    /// The setting of this name, or the end of the certificate if that is earlier.
     pub secret_expires: Option<Date>,
 }
 
@@ -138,14 +145,25 @@ fn read_oauth2(raw: &RawSettings, server: &str) -> Result<OAuth2, String> {
     if client_secret.is_none() && refresh_token.is_none() {
         return Err("client_secret_file or refresh_token_file".to_owned());
     }
+    let configured_end = raw.value::<Option<Date>>(&key!("smtp.oauth2.secret_expires").of(server));
+    let certificate_end = client_secret.as_ref().and_then(certificate_end);
     Ok(OAuth2 {
         token_url: text(key!("smtp.oauth2.token_url"))?,
         client_id: text(key!("smtp.oauth2.client_id"))?,
         client_secret,
         refresh_token,
         scope: raw.value(&key!("smtp.oauth2.scope").of(server)),
-        secret_expires: raw.value(&key!("smtp.oauth2.secret_expires").of(server)),
+        secret_expires: configured_end.into_iter().chain(certificate_end).min(),
     })
+}
+
+/// Returns the day, in UTC, on which the certificate in a client secret expires.
+fn certificate_end(secret: &Secret) -> Option<Date> {
+    let der = CertificateDer::from_pem_slice(secret.reveal().as_bytes()).ok()?;
+    let certificate = Certificate::from_der(&der).ok()?;
+    let end = certificate.tbs_certificate().validity().not_after;
+    let end = Timestamp::try_from(end.to_system_time()).ok()?;
+    Some(Offset::UTC.to_datetime(end).date())
 }
 
 #[cfg(test)]
@@ -175,6 +193,25 @@ mod tests {
             ] {
                 assert_eq!(login.secret_expires_in(today.parse().unwrap()), reported);
             }
+        }
+    }
+
+    #[test]
+    fn certificate_ends_on_its_own_date_unless_the_setting_is_earlier() {
+        let pem = include_str!("../../tests/fixtures/application.pem");
+        for (setting, end) in [
+            ("", "2126-12-12"),
+            ("secret_expires = 2200-01-01", "2126-12-12"),
+            ("secret_expires = 2028-01-15", "2028-01-15"),
+        ] {
+            let text = format!(
+                "[smtp.oauth2]\ntoken_url = \"https://a/token\"\nclient_id = \"app\"\n{setting}"
+            );
+            let written = (std::path::Path::new("petanotify.toml"), text.as_str());
+            let mut raw = crate::config::parse(Some(written), &Environment::default()).raw;
+            raw.set_secret(key!("smtp.oauth2.client_secret_file"), pem, Origin::Default);
+            let source = read_oauth2(&raw, "smtp").unwrap();
+            assert_eq!(source.secret_expires, end.parse().ok(), "{setting}");
         }
     }
 }

@@ -4,6 +4,8 @@ use std::collections::HashMap;
 use std::net::{SocketAddr, TcpStream};
 use std::sync::{Arc, Mutex};
 
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use rustls::ServerConfig;
 use serde_json::{Value, json};
 
@@ -13,6 +15,9 @@ use crate::support::socket::{Closed, Socket, listen};
 pub(crate) const CLIENT: &str = "11111111-2222-4333-8444-555555555555";
 pub(crate) const SCOPE: &str = "https://outlook.office365.com/.default";
 
+/// As an HTTP date, and in seconds.
+const OTHER_TIME: (&str, i64) = ("Sun, 09 Sep 2001 01:46:40 GMT", 1_000_000_000);
+
 #[derive(Clone, Debug)]
 pub(crate) enum Fault {
     /// The client's secret has expired.
@@ -21,6 +26,11 @@ pub(crate) enum Fault {
     Status(u16),
     /// Asks for a pause of 170 seconds.
     Busy,
+    /// Its clock shows [`OTHER_TIME`], and it takes only an assertion of that time. With `false`,
+    /// its answers do not show the time.
+    OtherTime {
+        has_date: bool,
+    },
     Hang,
 }
 
@@ -104,12 +114,34 @@ fn serve(stream: TcpStream, script: &Mutex<Script>) -> Result<(), Closed> {
             Some(Fault::Busy) => {
                 return respond_with("Retry-After: 170\r\n", &mut socket, 429, b"", 0);
             }
+            Some(Fault::OtherTime { has_date }) => {
+                let date = has_date.then(|| format!("Date: {}\r\n", OTHER_TIME.0));
+                let (status, answer) = answer_at_other_time(&request);
+                let (headers, body) = (date.unwrap_or_default(), answer.to_string());
+                return respond_with(&headers, &mut socket, status, body.as_bytes(), body.len());
+            }
             Some(Fault::Status(status)) => (status, Value::Null),
             other => script.lock().unwrap().answer(&request, other.is_some()),
         };
         let body = answer.to_string();
         respond(&mut socket, status, body.as_bytes(), body.len())?;
     }
+}
+
+fn answer_at_other_time(request: &Request) -> (u16, Value) {
+    let body = String::from_utf8(request.body.clone()).unwrap();
+    let (_, assertion) = body.split_once("client_assertion=").unwrap();
+    let claims = URL_SAFE_NO_PAD.decode(assertion.split('.').nth(1).unwrap());
+    let claims: Value = serde_json::from_slice(&claims.unwrap()).unwrap();
+    let [begin, end] = ["nbf", "exp"].map(|it| claims[it].as_i64().unwrap());
+    if (begin..end).contains(&OTHER_TIME.1) {
+        return (200, json!({"access_token": TokenEndpoint::token()}));
+    }
+    let words = "AADSTS700024: Client assertion is not within its valid time range.";
+    (
+        401,
+        json!({"error": "invalid_client", "error_description": words}),
+    )
 }
 
 impl Script {

@@ -3,14 +3,14 @@
 
 mod assertion;
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use jiff::Timestamp;
 use serde_json::Value;
 use ureq::http::header::CONTENT_TYPE;
-use ureq::http::{Request, StatusCode};
+use ureq::http::{Request, Response, StatusCode};
 
 use super::failure::{SmtpError, SmtpFault};
 use super::stage::Stage;
@@ -35,6 +35,9 @@ const EXPIRED_SECRET: &str = "AADSTS7000222";
 /// Entra's code for a client secret that it does not know.
 const WRONG_SECRET: &str = "AADSTS7000215";
 
+/// Entra's code for an assertion that is not valid at this time.
+const WRONG_TIME: &str = "AADSTS700024:";
+
 /// Decodes the reason why a server refused a token. The server sends it as JSON in base64.
 pub(super) fn decode_challenge(question: &str) -> String {
     let decoded = STANDARD.decode(question.trim()).ok();
@@ -47,6 +50,28 @@ pub(super) fn fetch_token(
     source: &OAuth2,
     time: Duration,
 ) -> Result<Secret, SmtpError> {
+    let begun = Instant::now();
+    let mut answer = request_token(resolver, source, Timestamp::now(), time)?;
+    // A wrong clock must not stop the alerts, one of which is about that clock.
+    if answer.status().is_client_error()
+        && answer.body().contains(WRONG_TIME)
+        && let Some(now) = http::server_time(&answer).and_then(|it| it.try_into().ok())
+    {
+        answer = request_token(resolver, source, now, time.saturating_sub(begun.elapsed()))?;
+    }
+    parse_token_response(answer.status(), answer.body(), source).map_err(|mut failure| {
+        failure.pause = http::retry_after(&answer).min(http::MAX_RETRY_AFTER);
+        failure
+    })
+}
+
+/// `now` is the time in the assertion, if the login is by certificate.
+fn request_token(
+    resolver: &Resolver,
+    source: &OAuth2,
+    now: Timestamp,
+    time: Duration,
+) -> Result<Response<String>, SmtpError> {
     let mut form = vec![("client_id", source.client_id.as_str())];
     match &source.refresh_token {
         Some(token) => {
@@ -58,7 +83,7 @@ pub(super) fn fetch_token(
     let assertion;
     match &source.client_secret {
         Some(pem) if pem.is_pem() => {
-            assertion = assertion::sign(source, pem, Timestamp::now()).map_err(|error| {
+            assertion = assertion::sign(source, pem, now).map_err(|error| {
                 token_error(source, SmtpFault::Other, &format!("{error:#}")).with_advice(
                     "put the certificate and its RSA key, without a passphrase, into {smtp}.oauth2.client_secret_file",
                 )
@@ -75,25 +100,17 @@ pub(super) fn fetch_token(
         .finish();
     let request =
         Request::post(&source.token_url).header(CONTENT_TYPE, "application/x-www-form-urlencoded");
-    match http::send_request(resolver, request, &form, time) {
-        Ok(answer) => {
-            let token = parse_token_response(answer.status(), answer.body(), source);
-            token.map_err(|mut failure| {
-                failure.pause = http::retry_after(&answer).min(http::MAX_RETRY_AFTER);
-                failure
-            })
+    let answer = http::send_request(resolver, request, &form, time);
+    answer.map_err(|http::HttpError { error, fault }| {
+        let failure = token_error(source, SmtpFault::Other, &error.message);
+        match error.advice {
+            Some(advice) if fault == http::HttpErrorKind::Redirected => {
+                failure.with_advice(format!("{advice} in {{smtp}}.oauth2.token_url"))
+            }
+            Some(advice) => failure.with_advice(advice),
+            None => failure,
         }
-        Err(http::HttpError { error, fault }) => {
-            let failure = token_error(source, SmtpFault::Other, &error.message);
-            Err(match error.advice {
-                Some(advice) if fault == http::HttpErrorKind::Redirected => {
-                    failure.with_advice(format!("{advice} in {{smtp}}.oauth2.token_url"))
-                }
-                Some(advice) => failure.with_advice(advice),
-                None => failure,
-            })
-        }
-    }
+    })
 }
 
 /// Returns the access token from the answer of the token service (RFC 6749, section 5.1).
@@ -145,6 +162,9 @@ fn refusal_error(status: StatusCode, answer: &Value, source: &OAuth2) -> SmtpErr
         }
         _ if description.contains(WRONG_SECRET) => {
             "the client secret is wrong: make a new one in Entra, and put its value, not its ID, in the place of the old one ({smtp}.oauth2.client_secret_file)"
+        }
+        _ if description.contains(WRONG_TIME) => {
+            "a login by certificate needs the right time, so check this node's clock: timedatectl"
         }
         "invalid_grant" if source.refresh_token.is_some() => {
             "the refresh token is not valid any more: have a new one handed out ({smtp}.oauth2.refresh_token_file)"

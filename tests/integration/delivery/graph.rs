@@ -279,6 +279,21 @@ fn certificate_in_place_of_the_secret_signs_the_login() {
 }
 
 #[test]
+fn certificate_logs_in_with_the_time_of_entra_if_the_clock_is_wrong() {
+    let site = Site::new();
+    let pem = include_str!("../../fixtures/application.pem");
+    site.cluster.file("secret", pem, 0o600);
+    site.tokens.fault(Some(Fault::OtherTime { has_date: true }));
+    site.alert(202, "", "").exits(0);
+    assert_eq!(site.posts().len(), 1);
+
+    site.tokens
+        .fault(Some(Fault::OtherTime { has_date: false }));
+    let run = site.cluster.run(&["test-mail"]);
+    run.exits(1).logs(&["AADSTS700024", "this node's clock"]);
+}
+
+#[test]
 fn second_server_takes_what_graph_refuses() {
     let mut site = Site::new();
     let second = crate::support::relay::Relay::start();
