@@ -24,6 +24,7 @@ use serde_json::Value;
 use ureq::http::Method;
 
 use self::custom::Template;
+use self::escaping::{ENCODED_HEADER, encode_header};
 use self::markup::Limit;
 
 pub(crate) use self::answer::{Acceptance, Answer};
@@ -326,8 +327,15 @@ impl Request {
     fn with_header(mut self, name: &str, value: impl Into<String>) -> Self {
         self.headers
             .retain(|(known, _)| !known.eq_ignore_ascii_case(name));
-        self.headers.push((name.to_owned(), value.into()));
+        self.headers
+            .push((name.to_owned(), encode_header(value.into())));
         self
+    }
+
+    /// Returns the values of the headers that are encoded, in which no secret can be recognized.
+    pub(crate) fn encoded_headers(&self) -> impl Iterator<Item = &str> {
+        let values = self.headers.iter().map(|(_, value)| value.as_str());
+        values.filter(|it| it.starts_with(ENCODED_HEADER))
     }
 
     fn with_bearer(self, token: Option<&str>) -> Self {

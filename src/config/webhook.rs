@@ -78,7 +78,13 @@ impl Webhook {
         let of_body = template.body.iter().flat_map(|body| secrets_in_body(body));
         let encoded = key.map(encode).filter(|it| key != Some(it));
         let plain = [url.0].into_iter().chain(key).chain(words).chain(of_body);
-        plain.map(str::to_owned).chain(encoded).collect()
+        // Matrix gets this decoded, in a header.
+        let token = url.parameter("access_token");
+        plain
+            .map(str::to_owned)
+            .chain(encoded)
+            .chain(token)
+            .collect()
     }
 }
 
@@ -218,6 +224,12 @@ fn report_mistakes(
     if is_service_known && webhook.key.is_some() && !service.takes_key && user_of_key.is_none() {
         let message = format!("has no effect with the format {format}, unless {{{{key}}}} is used");
         raw.warn(&key, &message);
+    }
+    let has_key_in_header =
+        (template.headers.iter()).any(|(_, value)| placeholders(value).any(|it| it == "key"));
+    if has_key_in_header && webhook.target().key.is_some_and(|it| !it.is_ascii()) {
+        let message = "the key has a character outside ASCII, so the header has it encoded; if the service refuses that, choose another key";
+        raw.warn(&key, message);
     }
     if !template.mentions.is_empty() && !service.can_mention {
         let message = format!("has no effect with the format {format}, which is no chat");

@@ -72,14 +72,14 @@ impl<'a> WebhookTransport<'a> {
             Ok(response) => response,
             Err(error) => return self.classify_error(error),
         };
-        let outcome = self.classify_response(&response);
+        let outcome = self.classify_response(request, &response);
         self.post_with_remedy(&response, request, alert, until)
             .unwrap_or(outcome)
     }
 
     fn post_once(&self, request: &webhook::Request, until: Instant) -> DeliveryOutcome {
         match exchange(&self.resolver, request, until) {
-            Ok(response) => self.classify_response(&response),
+            Ok(response) => self.classify_response(request, &response),
             Err(error) => self.classify_error(error),
         }
     }
@@ -124,7 +124,11 @@ impl<'a> WebhookTransport<'a> {
         }
     }
 
-    fn classify_response(&self, response: &Response<String>) -> DeliveryOutcome {
+    fn classify_response(
+        &self,
+        request: &webhook::Request,
+        response: &Response<String>,
+    ) -> DeliveryOutcome {
         let status = response.status();
         let answer = to_answer(response);
         let Webhook {
@@ -137,7 +141,8 @@ impl<'a> WebhookTransport<'a> {
             acceptance == Acceptance::Accepted && answer.text.len() > MAX_CONFIRMATION_BYTES;
         if !answer.text.is_empty() && !is_echo {
             let secrets = self.webhook.secrets();
-            let secrets: Vec<&str> = secrets.iter().map(String::as_str).collect();
+            let secrets = secrets.iter().map(String::as_str);
+            let secrets: Vec<&str> = secrets.chain(request.encoded_headers()).collect();
             let words = http::quote_without_secrets(answer.text, &secrets);
             message += &format!(": {words}");
         }
@@ -156,7 +161,10 @@ impl<'a> WebhookTransport<'a> {
             }
             Acceptance::Later(pause) => DeliveryOutcome::Deferred(ClientError {
                 pause: pause.max(retry_after(response)).min(MAX_RETRY_AFTER),
-                ..error((status == StatusCode::NOT_FOUND).then_some(of_settings))
+                ..error(
+                    matches!(status, StatusCode::BAD_REQUEST | StatusCode::NOT_FOUND)
+                        .then_some(of_settings),
+                )
             }),
             Acceptance::Refused => DeliveryOutcome::Refused(error(Some(of_settings))),
             Acceptance::Unconfirmed => {

@@ -51,6 +51,14 @@ impl<'a> Answer<'a> {
         text.starts_with('<') && PAGE_TAGS.iter().any(|tag| text.contains(tag))
     }
 
+    /// Services say what is wrong with a request. A 400 without a reason comes from a proxy in
+    /// front of them, which may work again in a minute.
+    fn is_bare_bad_request(&self) -> bool {
+        let words = self.text.trim_start_matches("400").trim();
+        self.status == 400
+            && (words.is_empty() || words.eq_ignore_ascii_case("bad request") || self.is_web_page())
+    }
+
     fn is_sign_in_page(&self) -> bool {
         let text = self.text.to_lowercase();
         let tags = text.replace(['"', '\'', ' '], "");
@@ -117,6 +125,7 @@ pub(super) fn by_status(answer: &Answer<'_>) -> Acceptance {
         || json["success"] == false
         || json["errcode"].as_i64().is_some_and(|code| code != 0);
     match Acceptance::of_status(answer.status) {
+        Acceptance::Refused if answer.is_bare_bad_request() => LATER,
         Acceptance::Accepted if is_refused => Acceptance::Refused,
         Acceptance::Accepted if answer.is_sign_in_page() => Acceptance::Unconfirmed,
         acceptance => acceptance,

@@ -298,11 +298,26 @@ fn matrix_event(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
         "m.mentions": mentions::matrix(alert, target),
     });
     let transaction = fnv1a(format!("{} {}", alert.id, target.url).as_bytes());
+    let token = matrix_bearer(target);
+    // Synapse refuses a token in both places.
+    let moved = token.as_ref().map(|_| ("access_token", None));
     let url = target
         .url
-        .changed(&format!("/petanotify-{transaction:016x}"), &[]);
+        .changed(&format!("/petanotify-{transaction:016x}"), moved.as_slice());
     vec![Request {
         method: Method::PUT,
-        ..Request::json(url, &event).with_bearer(target.key)
+        ..Request::json(url, &event).with_bearer(token.as_deref())
     }]
+}
+
+/// Returns the token for the header `Authorization`. Matrix 1.20 has dropped the parameter
+/// `access_token`, so that stays in the URL only if a proxy's login takes up the header.
+fn matrix_bearer(target: &Target<'_>) -> Option<String> {
+    let mut headers = target.template.headers.iter();
+    let is_header_taken = target.url.has_login()
+        || headers.any(|(name, _)| name.eq_ignore_ascii_case("authorization"));
+    match target.url.parameter("access_token") {
+        Some(_) if is_header_taken => None,
+        of_url => target.key.map(str::to_owned).or(of_url),
+    }
 }

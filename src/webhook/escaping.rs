@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use percent_encoding::percent_decode_str;
 use serde_json::json;
 
@@ -58,6 +60,19 @@ impl Escaping {
             Escaping::Header => one_line(&Limit::Bytes(MAX_HEAD_VALUE).cut(value)),
             Escaping::Plain => value.to_owned(),
         }
+    }
+}
+
+/// How a header begins that is encoded as in mails (RFC 2047).
+pub(super) const ENCODED_HEADER: &str = "=?UTF-8?B?";
+
+/// Encodes the value of a header unless it is printable ASCII. Servers may refuse other bytes, and
+/// do not agree on their character set (RFC 9110, section 5.5).
+pub(super) fn encode_header(value: String) -> String {
+    if value.chars().all(|c| matches!(c, '\t' | ' '..='~')) {
+        value
+    } else {
+        format!("{ENCODED_HEADER}{}?=", STANDARD.encode(value))
     }
 }
 

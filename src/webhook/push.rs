@@ -1,7 +1,5 @@
 //! Services that notify phones. Their priorities decide whether a phone makes a sound.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use serde_json::json;
 
 use super::answer::{if_confirmed, unless_web_page};
@@ -38,19 +36,12 @@ fn ntfy_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
         Mood::Critical => "rotating_light",
         Mood::Warning => "warning",
     };
-    let subject = alert.subject_beside_priority;
-    let title = if subject.is_ascii() {
-        subject.to_owned()
-    } else {
-        // Headers must be ASCII, so encode the title as in mails (RFC 2047).
-        format!("=?UTF-8?B?{}?=", STANDARD.encode(subject))
-    };
     // ntfy turns a longer text into an attachment.
     let request = Request::post(
         target.url,
         alert.fit_with_link(alert.flowing_text, Limit::Bytes(4095)),
     )
-    .with_header("Title", title)
+    .with_header("Title", alert.subject_beside_priority)
     // ntfy also reads `Priority`, but some proxies set that with another meaning (RFC 9218).
     .with_header("X-Priority", priority)
     .with_header("Tags", tag);

@@ -634,3 +634,76 @@ fn link_survives_when_the_text_is_cut() {
         );
     }
 }
+
+#[test]
+fn own_header_outside_ascii_is_encoded_as_in_mails() {
+    let alert = Alert {
+        subject: "größer",
+        ..Alert::example()
+    };
+    for (written, sent) in [
+        ("{{subject}}", "=?UTF-8?B?Z3LDtsOfZXI=?="),
+        ("größer", "=?UTF-8?B?Z3LDtsOfZXI=?="),
+        ("a\u{1}", "=?UTF-8?B?YQE=?="),
+        ("{{cluster}}\t~", "prod\t~"),
+    ] {
+        let template = Template {
+            headers: vec![("X-Note".to_owned(), written.to_owned())],
+            ..Template::default()
+        };
+        for service in FORMATS.map(|it| it.split(' ').next().unwrap()) {
+            let alert = Alert {
+                documents: vec![json!({})],
+                pages: &["page".to_owned()],
+                ..alert.clone()
+            };
+            let request = request_with(&template, service, "https://h/", None, &alert);
+            assert_eq!(header(&request, "X-Note"), Some(sent), "{service}");
+        }
+    }
+}
+
+#[test]
+fn bad_request_without_a_reason_is_tried_again_at_every_service() {
+    for service in SERVICES {
+        let read = |text| {
+            service.read(
+                &Answer::new(400, text),
+                &Url("https://h/"),
+                Certainty::Known,
+            )
+        };
+        for text in [
+            "",
+            "Bad Request",
+            "400 Bad Request",
+            "<html><h1>400</h1></html>",
+        ] {
+            assert_eq!(read(text), LATER, "{service:?}: {text}");
+        }
+        for text in ["invalid_payload", r#"{"error":"too long"}"#] {
+            assert_eq!(read(text), Acceptance::Refused, "{service:?}: {text}");
+        }
+    }
+}
+
+#[test]
+fn token_in_the_url_of_matrix_moves_to_the_header_if_that_is_free() {
+    let basic = Template {
+        headers: vec![("authorization".to_owned(), "Basic x".to_owned())],
+        ..Template::default()
+    };
+    let plain = &Template::default();
+    for (template, host, key, bearer) in [
+        (plain, "h", None, Some("Bearer a/b")),
+        (plain, "h", Some("key"), Some("Bearer key")),
+        (plain, "me:word@h", None, None),
+        (&basic, "h", None, None),
+    ] {
+        let url = format!("https://{host}/send/m.room.message?access_token=a%2Fb&user_id=u");
+        let sent = request_with(template, "matrix", &url, key, &Alert::example());
+        assert_eq!(header(&sent, "Authorization"), bearer, "{url}");
+        assert_eq!(sent.url.contains("access_token"), bearer.is_none());
+        assert!(sent.url.ends_with("user_id=u"), "{}", sent.url);
+    }
+}

@@ -56,6 +56,10 @@ impl<'a> Url<'a> {
         }
     }
 
+    pub(super) fn has_login(self) -> bool {
+        (self.uri().authority()).is_some_and(|it| it.as_str().contains('@'))
+    }
+
     pub(super) fn ends_with(self, end: &str) -> bool {
         let path = self.without_query().trim_end_matches('/');
         path.to_lowercase().ends_with(end)

@@ -717,3 +717,78 @@ fn full_mailbox_is_no_failure_of_the_server() {
         assert_eq!(chat_texts(&server).contains("ops@example.org"), is_reported);
     }
 }
+
+#[test]
+fn subject_with_an_umlaut_in_a_header_arrives() {
+    let server = Server::start((200, "ok"));
+    let url = format!("http://{}/alerts", server.address);
+    let headers = r#"headers = ["Title: {{subject}}", "X-Team: Büro", "X-Key: {{key}}"]"#;
+    let mut cluster = cluster_with(&url, &format!("key_file = \"key\"\n{headers}"));
+    cluster.set("cluster.name", "\"München\"");
+    cluster.file("key", "Schlüssel", 0o600);
+    cluster
+        .check()
+        .exits(0)
+        .logs(&["key_file", "outside ASCII"]);
+    let request = server.only_request();
+    assert!(request.headers["title"].starts_with("=?UTF-8?B?W03DvG5jaGVu"));
+    assert!(has_header(&request, "x-team", "=?UTF-8?B?QsO8cm8=?="));
+
+    server.answers((401, "no key =?UTF-8?B?U2NobMO8c3NlbA==?="), "");
+    cluster
+        .run(&["test-mail"])
+        .exits(1)
+        .logs(&["no key (secret)"]);
+}
+
+#[test]
+fn token_in_the_url_of_matrix_is_sent_as_a_header_and_never_shown() {
+    let server = Server::start((401, r#"{"error":"syt_s3cr+t_token is unknown"}"#));
+    let path = "_matrix/client/v3/rooms/!a/send/m.room.message?access_token=syt_s3cr%2Bt_token";
+    let cluster = cluster_with(&format!("http://{}/{path}", server.address), "");
+    cluster.check().exits(1).logs(&["(secret) is unknown"]);
+    let request = server.only_request();
+    assert!(has_header(
+        &request,
+        "authorization",
+        "Bearer syt_s3cr+t_token"
+    ));
+    assert!(!format!("{request:?}").contains("access_token"));
+    cluster.assert_no_secret_leaks(&["syt_s3cr"]);
+}
+
+/// Returns a proxy that gives this answer, and a cluster whose chat is behind it.
+fn behind_proxy(status: u16, headers: &'static str) -> (Server, Cluster) {
+    let proxy = Server::start((200, "ok"));
+    proxy.answers((status, "<html>"), headers);
+    let mut cluster = cluster_with("http://chat.example.org/hooks/abc", "");
+    cluster.env("http_proxy", &format!("http://{}", proxy.address));
+    (proxy, cluster)
+}
+
+#[test]
+fn config_check_names_a_proxy_that_lets_nothing_through() {
+    for (status, headers, outcome) in [
+        (403, "Server: tinyproxy/1.11.1\r\n", Some("failed")),
+        (500, "Server: tinyproxy/1.11.1\r\n", Some("failed")),
+        (403, "", Some("warning")),
+        (502, "", Some("warning")),
+        (404, "", None),
+    ] {
+        let (_proxy, cluster) = behind_proxy(status, headers);
+        let document = cluster.run(&["config", "check", "--json"]).json();
+        let checks = document["checks"].as_array().unwrap().iter();
+        let named = checks.filter(|it| it["detail"].as_str().unwrap().contains("(http_proxy)"));
+        let outcomes: Vec<&str> = named.filter_map(|it| it["outcome"].as_str()).collect();
+        assert_eq!(outcomes, outcome.as_slice(), "{status} {headers}");
+    }
+}
+
+#[test]
+fn message_at_which_a_receiver_behind_squid_hangs_up_may_have_arrived() {
+    let (proxy, cluster) = behind_proxy(502, "X-Squid-Error: ERR_ZERO_SIZE_OBJECT 0\r\n");
+    cluster.check();
+    cluster.check();
+    assert_eq!(proxy.take().len(), 1);
+    assert!(waits(&cluster).0 > 60);
+}

@@ -540,6 +540,7 @@ fn rejected_request_is_retried_as_the_service_asks() {
             "429 Too Many Requests: \"rate_limited\"",
         ),
         (429, "", "", 0..=0, "429 Too Many Requests"),
+        (400, "", "", 0..=0, "400 Bad Request; are URL, format"),
         (
             500,
             "",
