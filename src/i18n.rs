@@ -441,13 +441,13 @@ pub(crate) mod tests {
             let (catalog, mistakes) = with(MAX_MISTAKES);
             assert_eq!(mistakes.len(), MAX_MISTAKES);
             assert_eq!(tr!(catalog, "minutes", number = 3), "own");
-            let (catalog, mistakes) = with(MAX_MISTAKES + 1);
+            let (builtin, refusal) = with(MAX_MISTAKES + 1);
             let cause = format!("more than 1000 mistakes (the first: {first}");
             assert!(
-                mistakes.len() == 1 && mistakes[0].contains(&cause),
-                "{mistakes:?}"
+                refusal.len() == 1 && refusal[0].contains(&cause),
+                "{refusal:?}"
             );
-            assert_eq!(tr!(catalog, "minutes", number = 3), "3 min");
+            assert_eq!(tr!(builtin, "minutes", number = 3), "3 min");
         }
     }
 
