@@ -102,7 +102,12 @@ impl Inquiry {
             });
         let lacks_copies = answers.health.is_some_and(has_missing_copies);
         let is_data_affected = answers.tree.is_some() && (is_blocked || lacks_copies);
-        if detailed.is_empty() && down.0.is_empty() && !is_filling && !is_data_affected {
+        if detailed.is_empty()
+            && down.0.is_empty()
+            && !is_filling
+            && !is_data_affected
+            && !lacks_copies
+        {
             return Inquiry::default();
         }
         let conditions = [is_filling, is_blocked, lacks_copies];
@@ -124,7 +129,9 @@ impl Inquiry {
             || (is_small
                 && (is_data_affected || (is_any_down && !has_manager))
                 && figures != before.diagnosis.figures);
-        let recovered = groups
+        // Unlike the maps, the groups of a recovery need no tree.
+        let recovered = has_manager
+            && (is_blocked || lacks_copies)
             && (answers.health).is_some_and(|it| is_look_due(it, before, is_due, is_small, now));
         let mut questions = Questions {
             osd_map: needs_maps && (is_any_down || is_filling || groups),

@@ -28,7 +28,15 @@ impl Copies {
         if let Some(watch) = &mut self.recovery {
             jump.shift_past([&mut watch.asked, &mut watch.answered, &mut watch.moved]);
             jump.shift_past(watch.stirred.iter_mut().chain(&mut watch.unanswered_since));
-            jump.shift_past(watch.groups.values_mut().flat_map(|it| &mut it.hangs_since));
+            jump.shift_past(watch.baseline.iter_mut().map(|it| &mut it.at));
+            for group in watch.groups.values_mut() {
+                jump.shift_past(
+                    group
+                        .hangs_since
+                        .iter_mut()
+                        .chain(&mut group.counted_from_log),
+                );
+            }
         }
     }
 }

@@ -1,8 +1,9 @@
 //! Notices that a recovery stands still, by following single placement groups.
 //!
-//! The number of missing copies cannot tell: clients that write and delete change it, and it stays
-//! the same while copies wait behind a rebalance. So it counts only after an hour without an answer
-//! about the groups.
+//! The number of missing copies alone cannot tell: clients that write and delete change it, and it
+//! stays the same while copies wait behind a rebalance. A clear fall keeps a standstill from
+//! beginning, because a backfill that finds its objects in place copies none. But it ends no
+//! standstill that the groups have shown, because a deleted image lowers the number, too.
 
 #[cfg(test)]
 mod tests;
@@ -13,8 +14,9 @@ use std::time::Duration;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::pg_states::{UNKNOWN, has_any};
-use crate::facts::{Evidence, OsdId, PlacementGroup};
+use super::pg_states::{self, UNKNOWN, has_any};
+use super::repair::RepairProgress;
+use crate::facts::{Evidence, Health, OsdId, PlacementGroup};
 use crate::monitor::age;
 use crate::stored::is_default;
 use crate::timing::{MAX_LOOK_GAP, PASS_JITTER, STANDSTILL};
@@ -22,6 +24,12 @@ use crate::timing::{MAX_LOOK_GAP, PASS_JITTER, STANDSTILL};
 const LACKING: [&str; 2] = ["degraded", "undersized"];
 /// Groups in these states have had their turn. Those that hang keep the state.
 pub(crate) const WORKING: [&str; 2] = ["backfilling", "recovering"];
+/// The states of a group that gets its copies from its log, and not by a backfill.
+const FROM_LOG: [&str; 2] = pg_states::RECOVERING;
+
+/// A change by this many objects in an hour is progress. Clients that write and delete cause
+/// smaller ones while a recovery stands still.
+const CLEAR_PROGRESS: u64 = 100;
 
 /// The most groups that are watched of each kind: those that lack copies, and those that they may
 /// be waiting for.
@@ -31,7 +39,7 @@ const MAX_WATCHED: usize = 100;
 pub struct RecoveryWatch {
     pub asked: Timestamp,
     pub answered: Timestamp,
-    /// When a watched group last made progress. It stays as it is during a standstill.
+    /// When the recovery last made progress. It stays as it is during a standstill.
     pub moved: Timestamp,
     /// When a group last made progress that did not end the standstill.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -42,8 +50,21 @@ pub struct RecoveryWatch {
     /// Set if the last answer followed a gap. Two gaps in a row are the pace of a slow timer.
     #[serde(default, skip_serializing_if = "is_default")]
     pub followed_gap: bool,
+    /// The count from which a clear fall is measured. It does not follow a rise, or the fall after
+    /// the restart of an OSD would count.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub baseline: Option<MissingCopies>,
     /// By id. They are chosen anew at each look, but not during a standstill.
     pub groups: BTreeMap<String, WatchedGroup>,
+}
+
+/// The number of missing copies in one pass.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MissingCopies {
+    pub at: Timestamp,
+    count: u64,
+    /// The number of placement groups whose copies `count` may leave out.
+    idle_groups: u64,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,6 +77,9 @@ pub struct WatchedGroup {
     recovered: Option<u64>,
     /// Since when it works without progress.
     pub hangs_since: Option<Timestamp>,
+    /// When `recovered` was read, if the group was recovering from its log when it was chosen.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub counted_from_log: Option<Timestamp>,
     /// Set once it has made progress during the standstill.
     #[serde(default, skip_serializing_if = "is_default")]
     has_resumed: bool,
@@ -74,7 +98,47 @@ enum Stage {
 struct Look<'a> {
     groups: &'a [PlacementGroup],
     recovered: &'a BTreeMap<String, u64>,
+    missing: MissingCopies,
     now: Timestamp,
+}
+
+/// Returns whether so many objects are more than clients restore or delete in this time.
+fn is_clear_progress(objects: u64, time: Duration) -> bool {
+    let hours = (time.as_secs() / STANDSTILL.as_secs()).max(1);
+    objects / hours >= CLEAR_PROGRESS
+}
+
+impl MissingCopies {
+    /// Takes the higher count of this pass and the last, because the count dips while groups peer.
+    pub(crate) fn read(health: &Health, before: Option<RepairProgress>, now: Timestamp) -> Self {
+        MissingCopies {
+            at: now,
+            count: (health.degraded_objects).max(before.map_or(0, RepairProgress::count)),
+            idle_groups: pg_states::idle(health),
+        }
+    }
+
+    /// Returns 0 if the counts cannot be compared.
+    fn fall_since(self, baseline: Self) -> u64 {
+        if self.idle_groups > baseline.idle_groups {
+            return 0;
+        }
+        baseline.count.saturating_sub(self.count)
+    }
+
+    fn is_clearly_below(self, baseline: Self) -> bool {
+        is_clear_progress(self.fall_since(baseline), age(baseline.at, self.at))
+    }
+
+    /// Returns the baseline after a look without progress. It is renewed each hour, so that the
+    /// deletions of many hours do not add up to progress.
+    fn renewed(self, seen: Self) -> Self {
+        if age(self.at, seen.at) < STANDSTILL || seen.idle_groups > self.idle_groups {
+            return self;
+        }
+        let count = self.count.min(seen.count);
+        MissingCopies { count, ..seen }
+    }
 }
 
 impl RecoveryWatch {
@@ -87,6 +151,7 @@ impl RecoveryWatch {
             stirred: None,
             unanswered_since: None,
             followed_gap: false,
+            baseline: None,
             groups: BTreeMap::new(),
         }
     }
@@ -105,23 +170,27 @@ impl RecoveryWatch {
     pub(crate) fn next(
         before: Option<Self>,
         evidence: &Evidence,
+        missing: MissingCopies,
         count_fell: Timestamp,
-        now: Timestamp,
     ) -> Self {
+        let now = missing.at;
         let before = before.unwrap_or_else(|| Self::between(now, now));
         let (Some(groups), Some(recovered)) = (&evidence.groups, &evidence.recovered) else {
-            return before.without_answer(count_fell, now);
+            return before.without_answer(missing, count_fell);
         };
         let look = Look {
             groups,
             recovered,
+            missing,
             now,
         };
         let follows_gap = age(before.answered, now) > MAX_LOOK_GAP + PASS_JITTER;
         let is_comparable = !follows_gap || before.followed_gap;
+        let slow_look = (follows_gap && before.followed_gap).then_some(before.answered);
         let begin = || RecoveryWatch {
             groups: look.choose(),
             followed_gap: follows_gap,
+            baseline: Some(missing),
             ..Self::between(now, now)
         };
         let watch = RecoveryWatch {
@@ -137,21 +206,30 @@ impl RecoveryWatch {
                 ..watch
             },
             (Some(_), false) => watch
-                .go_on_standing(look, follows_gap)
+                .go_on_standing(look, follows_gap, slow_look)
                 .unwrap_or_else(begin),
             (None, false) if is_comparable => watch.follow(look).unwrap_or_else(begin),
             (None, _) => begin(),
         }
     }
 
-    /// A standstill that the groups have shown lasts until they show its end.
-    fn without_answer(self, count_fell: Timestamp, now: Timestamp) -> Self {
+    /// A standstill that the groups have shown lasts until they show its end. Without them, any fall
+    /// of the count keeps a standstill from beginning, but only a clear one ends it.
+    fn without_answer(self, missing: MissingCopies, count_fell: Timestamp) -> Self {
+        let now = missing.at;
         let since = self.unanswered_since.unwrap_or(now);
-        let is_shown = self.standstill().is_some() && !self.groups.is_empty();
-        let watch = if age(since, now) >= STANDSTILL && !is_shown {
-            Self::between(count_fell, now)
-        } else {
-            self
+        let baseline = self.baseline.unwrap_or(missing);
+        let judged = |moved, from| RecoveryWatch {
+            baseline: Some(from),
+            ..Self::between(moved, now)
+        };
+        let watch = match self.standstill() {
+            Some(_) if !self.groups.is_empty() => self,
+            Some(_) if missing.is_clearly_below(baseline) => judged(now, missing),
+            Some(moved) => judged(moved, baseline.renewed(missing)),
+            None if age(since, now) < STANDSTILL => self,
+            None if count_fell > baseline.at => judged(count_fell, missing),
+            None => judged(count_fell, baseline),
         };
         RecoveryWatch {
             asked: now,
@@ -164,35 +242,43 @@ impl RecoveryWatch {
     /// Follows a recovery that has been running. Returns `None` if no group is left to watch.
     fn follow(mut self, look: Look<'_>) -> Option<Self> {
         let mut chosen = look.choose();
+        let mut has_moved = (self.baseline).is_some_and(|it| look.missing.is_clearly_below(it));
         for group in look.reporting() {
             let Some(old) = self.groups.get(&group.id) else {
                 continue;
             };
             let new = look.note(group);
-            if new.stage > old.stage || new.has_recovered_more_than(old) {
-                self.moved = look.now;
+            if new.stage > old.stage || new.recovered_since(old) > 0 {
+                has_moved = true;
             } else if let Some(kept) = chosen.get_mut(&group.id) {
                 kept.hangs_since = kept.hangs_since.and(old.hangs_since).or(kept.hangs_since);
             }
         }
-        // The progress of other groups must not hide one that has its turn, and restores nothing.
-        let hangs_since = |it: &WatchedGroup| it.hangs_since.filter(|_| it.stage == Stage::Lacking);
-        let onsets = chosen.values().filter_map(hangs_since);
-        let overdue = onsets.filter(|it| age(*it, look.now) >= STANDSTILL).max();
-        if self.standstill().is_none()
-            && let Some(since) = overdue
-        {
-            // Those that have hung for less than an hour must make progress, too.
-            chosen.retain(|_, group| hangs_since(group).is_some_and(|it| it < look.now));
-            self.moved = since;
+        if has_moved {
+            self.moved = look.now;
+        }
+        // A further failure raises the count for good.
+        let has_further_failure = chosen.iter().any(|(id, new)| {
+            let is_known = |old: &WatchedGroup| old.stage == new.stage && old.up == new.up;
+            new.stage == Stage::Lacking && !self.groups.get(id).is_some_and(is_known)
+        });
+        if has_moved || has_further_failure || self.baseline.is_none() {
+            self.baseline = Some(look.missing);
         }
         self.groups = chosen;
         (!self.groups.is_empty()).then_some(self)
     }
 
     /// Returns `None` if the standstill is over: every stalled group has made progress, or those that
-    /// are left wait in a queue that moves.
-    fn go_on_standing(mut self, look: Look<'_>, follows_gap: bool) -> Option<Self> {
+    /// are left wait in a queue that moves. `slow_look` is the last look, if the timer is slow.
+    fn go_on_standing(
+        mut self,
+        look: Look<'_>,
+        follows_gap: bool,
+        slow_look: Option<Timestamp>,
+    ) -> Option<Self> {
+        let has_count_fallen =
+            (self.baseline).is_some_and(|it| look.missing.fall_since(it) >= CLEAR_PROGRESS);
         let (mut is_any_left, mut is_any_hung, mut has_any_moved) = (false, false, false);
         for group in look.groups {
             let Some(old) = self.groups.get_mut(&group.id) else {
@@ -201,12 +287,12 @@ impl RecoveryWatch {
             if is_reporting(group) {
                 let new = look.note(group);
                 // Within a gap, the group may have healed and then lost another OSD.
-                let has_moved =
-                    new.has_resumed_since(old, group) || (follows_gap && new.up != old.up);
+                let has_moved = new.has_resumed_since(old, group, has_count_fallen, look.now)
+                    || (follows_gap && new.up != old.up);
                 has_any_moved |= has_moved;
                 old.has_resumed |= has_moved;
                 old.stage = old.stage.max(new.stage);
-                (old.primary, old.recovered) = (new.primary, new.recovered);
+                old.renew_count(&new, has_moved, look.now);
             }
             if old.stage == Stage::Lacking && !old.has_resumed {
                 is_any_left = true;
@@ -214,7 +300,9 @@ impl RecoveryWatch {
                 is_any_hung |= old.hangs_since.is_some() && may_work;
             }
         }
-        let had_moved = (self.stirred).is_some_and(|it| age(it, look.now) < STANDSTILL);
+        // Under a slow timer, two looks in a row are more than an hour apart.
+        let is_recent = |it| age(it, look.now) < STANDSTILL || Some(it) == slow_look;
+        let had_moved = self.stirred.is_some_and(is_recent);
         let is_queue_moving = has_any_moved && had_moved && !is_any_hung;
         self.stirred = has_any_moved.then_some(look.now).or(self.stirred);
         (is_any_left && !is_queue_moving).then_some(self)
@@ -222,16 +310,42 @@ impl RecoveryWatch {
 }
 
 impl WatchedGroup {
-    fn has_recovered_more_than(&self, old: &Self) -> bool {
-        let counts = self.recovered.zip(old.recovered);
-        self.primary == old.primary && counts.is_some_and(|(now, before)| now > before)
+    /// Returns 0 if the counts cannot be compared.
+    fn recovered_since(&self, old: &Self) -> u64 {
+        let counts = (self.recovered.zip(old.recovered)).filter(|_| self.primary == old.primary);
+        counts.map_or(0, |(now, before)| now.saturating_sub(before))
     }
 
-    /// A rising count says little during a standstill: a group catches up after the restart of an
-    /// OSD, and restores each object that a client writes to.
-    fn has_resumed_since(&self, old: &Self, group: &PlacementGroup) -> bool {
-        let is_backfilling = has_any(&group.state, &["backfilling"]) && self.copies >= old.copies;
-        self.stage > old.stage || (is_backfilling && self.has_recovered_more_than(old))
+    /// A recovery from the log needs a clear rise, because a group restores each object that a
+    /// client writes to. It also needs fewer missing copies than before the standstill, because
+    /// after the restart of an OSD, a stalled group catches up from its log.
+    fn has_resumed_since(
+        &self,
+        old: &Self,
+        group: &PlacementGroup,
+        has_count_fallen: bool,
+        now: Timestamp,
+    ) -> bool {
+        let rise = self.recovered_since(old);
+        let is_progress = if has_any(&group.state, &["backfilling"]) {
+            rise > 0
+        } else {
+            has_count_fallen
+                && (old.counted_from_log).is_some_and(|it| is_clear_progress(rise, age(it, now)))
+        };
+        self.stage > old.stage || (is_progress && self.copies >= old.copies)
+    }
+
+    /// During a standstill, a group that recovers from its log keeps its count for an hour, so that
+    /// the rises of several looks add up.
+    fn renew_count(&mut self, new: &Self, has_moved: bool, now: Timestamp) {
+        let is_recent = |it| age(it, now) < STANDSTILL;
+        let is_comparable = self.primary == new.primary
+            && (self.recovered).is_some_and(|old| new.recovered.is_none_or(|it| it >= old));
+        if has_moved || !is_comparable || !self.counted_from_log.is_some_and(is_recent) {
+            (self.primary, self.recovered) = (new.primary, new.recovered);
+            self.counted_from_log = self.counted_from_log.and(Some(now));
+        }
     }
 }
 
@@ -270,6 +384,7 @@ impl<'a> Look<'a> {
             primary: group.primary,
             recovered: recovered.copied(),
             hangs_since: recovered.map(|_| self.now),
+            counted_from_log: has(&FROM_LOG).then_some(self.now),
             has_resumed: false,
         }
     }

@@ -19,7 +19,7 @@ use crate::monitor::diagnosis::pg_states;
 use crate::monitor::diagnosis::pg_states::UNKNOWN;
 use crate::monitor::diagnosis::questions::Questions;
 use crate::monitor::diagnosis::repair::RepairProgress;
-use crate::monitor::diagnosis::standstill::RecoveryWatch;
+use crate::monitor::diagnosis::standstill::{MissingCopies, RecoveryWatch};
 use crate::monitor::effect::Restriction;
 use crate::monitor::harm::HarmLevel;
 use crate::monitor::problems::entity::Entity;
@@ -269,11 +269,13 @@ impl Copies {
         &mut self,
         questions: &Questions,
         evidence: &Evidence,
+        health: Option<&Health>,
         now: Timestamp,
     ) {
-        if questions.recovered {
+        if let Some(health) = health.filter(|_| questions.recovered) {
             let (watch, fell) = (self.recovery.take(), self.repair.map_or(now, |it| it.fell));
-            self.recovery = Some(RecoveryWatch::next(watch, evidence, fell, now));
+            let missing = MissingCopies::read(health, self.repair, now);
+            self.recovery = Some(RecoveryWatch::next(watch, evidence, missing, fell));
         }
     }
 

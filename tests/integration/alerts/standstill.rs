@@ -247,3 +247,42 @@ fn hourly_timer_notices_a_standstill() {
         assert_eq!((0..7).flat_map(of_pass).count(), mails);
     }
 }
+
+#[test]
+fn backfill_that_finds_its_objects_in_place_is_no_standstill() {
+    let falling = (0..40).map(|it| 90_000 - 50 * it);
+    assert_eq!(play(&running(&HOSTS), falling), [""; 0]);
+}
+
+#[test]
+fn only_a_clear_fall_ends_a_standstill_while_ceph_refuses_to_list_the_groups() {
+    let cluster = running(&HOSTS);
+    let mails = |counts: &[u64]| {
+        let of_pass = |missing: &u64| {
+            cluster.ceph.capacity(status(RECOVERING, *missing).into());
+            cluster.advance_time(SignedDuration::from_mins(4));
+            cluster.run_minutes(1)
+        };
+        counts.iter().flat_map(of_pass).count()
+    };
+    assert_eq!(mails(&[900; 40]), 1);
+    // A client's temporary object, the restart of an OSD, a dip while groups peer, and deletions.
+    assert_eq!(mails(&[901, 900, 1800, 1800, 900, 900, 300, 900, 900]), 0);
+    assert_eq!(mails(&Vec::from_iter((0..40).map(|it| 900 - 3 * it))), 0);
+    assert_says(&screen(&cluster), &["stands still"], &["is restoring"]);
+    assert_eq!(mails(&[700, 600, 500, 400, 300]), 1);
+    assert_says(&screen(&cluster), &["is restoring"], &["stands still"]);
+}
+
+#[test]
+fn standstill_is_found_without_the_tree() {
+    for is_check_off in [true, false] {
+        let mut cluster = running(&HOSTS);
+        if is_check_off {
+            cluster.set("checks.osds.enabled", "false");
+        } else {
+            cluster.ceph.osds(b"{}".to_vec());
+        }
+        assert_says(&play(&cluster, [111; 30]).concat(), &["stands still"], &[]);
+    }
+}

@@ -261,11 +261,6 @@ class Advice(Reader):
     def count_missing(self):
         return self.ceph.json("status")["pgmap"].get("degraded_objects", 0)
 
-    def restored_by_group(self):
-        """Returns the id of each working group, paired with the number of objects that it has restored."""
-        groups = self.ceph.json("pg", "ls", "backfilling", "recovering").get("pg_stats", [])
-        return {(it["pgid"], it["stat_sum"]["num_objects_recovered"]) for it in groups}
-
     def pass_minutes(self, minutes):
         """Makes a pass every four minutes, and returns their mails."""
         mails = ""
@@ -308,13 +303,12 @@ class Advice(Reader):
         self.assertIn("all copies", self.pass_minutes(12))
 
     def test_recovery_slow(self):
-        """a recovery in which each working group restores something in each 40 minutes is not reported"""
+        """a recovery that restores something in each 40 minutes is not reported"""
         settings = self.throttle_recovery(SLOW_RECOVERY)
         for _ in range(4):
+            before = wait_until(self.count_missing, "missing copies")
             self.pass_minutes(40)
-            # Two groups may work at once, and each is judged by itself.
-            before = wait_until(self.restored_by_group, "a working group")
-            wait_until(lambda before=before: not before & self.restored_by_group(), "each of these groups to move")
+            wait_until(lambda before=before: self.count_missing() < before, "the count to fall")
         self.assertGreater(self.count_missing(), 0)
         self.assertNotRegex(self.text, "Today|stands still")
         # No mail has the commands here. They must also show a throttle that is not a full stop.
