@@ -46,7 +46,8 @@ pub struct ListedService {
     pub spec: ServiceSpec,
     /// Set if Ceph shows that it has an ingress, but not its address.
     pub is_ingress_unlisted: bool,
-    /// Set if its server itself listens on the virtual address. It can then have only one.
+    /// Set if its server or gateway itself listens on the virtual address. An NFS service can then
+    /// have only one server.
     pub is_keepalive_only: bool,
 }
 
@@ -97,7 +98,7 @@ impl Endpoint {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CallReply {
     Answered,
-    /// haproxy has answered by itself, because it reaches no gateway.
+    /// haproxy has answered or hung up by itself, because it reaches no gateway.
     NoBackend,
     /// The machine is reached, but refuses the connection, or sends no reply over it.
     Silent,
@@ -132,10 +133,12 @@ pub struct ServiceSpec {
     /// cephadm's name of the service behind the ingress, such as `rgw.s3`.
     pub backend: Option<String>,
     pub virtual_ips: Vec<IpAddr>,
-    /// The port on which haproxy serves clients.
+    /// The port on which clients reach the virtual addresses.
     pub port: Option<u16>,
     pub has_tls: bool,
     pub is_keepalive_only: bool,
+    /// Set if haproxy only relays the connections to S3 (`use_tcp_mode_over_rgw`, Ceph 21).
+    pub is_tcp_mode: bool,
 }
 
 /// From `ceph orch ps`.

@@ -10,7 +10,7 @@ use ureq::http::Response;
 
 use super::Session;
 use crate::clients::http;
-use crate::facts::{CallReply, Calls, ServiceProtocol};
+use crate::facts::{CallReply, Calls, ServiceProtocol, ServiceSpec};
 
 /// For the connection, and for NFS's reply too. A server replies within 1 ms, and Linux repeats a lost
 /// packet after 1 s.
@@ -38,7 +38,7 @@ const REPLY_BYTES: usize = 28;
 #[derive(Debug, Clone, Copy)]
 enum Call {
     Nfs,
-    S3 { has_tls: bool },
+    S3 { has_tls: bool, is_tcp_mode: bool },
 }
 
 /// Calls all endpoints of both listings side by side.
@@ -46,10 +46,17 @@ pub(crate) fn call_all(session: &Session, listed: &Calls) -> BTreeMap<SocketAddr
     let mut wanted = BTreeMap::new();
     for protocol in ServiceProtocol::ALL {
         for service in listed.listing(protocol).values() {
-            let has_tls = service.spec.has_tls;
+            let ServiceSpec {
+                has_tls,
+                is_tcp_mode,
+                ..
+            } = service.spec;
             let call = match protocol {
                 ServiceProtocol::Nfs => Call::Nfs,
-                ServiceProtocol::S3 => Call::S3 { has_tls },
+                ServiceProtocol::S3 => Call::S3 {
+                    has_tls,
+                    is_tcp_mode,
+                },
             };
             wanted.extend(service.endpoints.iter().map(|it| (it.address, call)));
         }
@@ -78,9 +85,15 @@ impl Call {
         match (TcpStream::connect_timeout(&address, CALL_TIME), self) {
             (Ok(stream), Call::Nfs) => call_nfs(stream, deadline),
             // ureq makes its own connection, but cannot tell a firewall from a handshake that hangs.
-            (Ok(stream), Call::S3 { has_tls }) => {
+            (
+                Ok(stream),
+                Call::S3 {
+                    has_tls,
+                    is_tcp_mode,
+                },
+            ) => {
                 drop(stream);
-                call_s3(address, has_tls, deadline)
+                call_s3(address, has_tls, is_tcp_mode, deadline)
             }
             (Err(error), _) => match error.kind() {
                 ErrorKind::ConnectionRefused | ErrorKind::ConnectionReset => CallReply::Silent,
@@ -118,19 +131,28 @@ fn exchange(mut stream: TcpStream, deadline: Instant) -> io::Result<[u8; REPLY_B
 ///
 /// The spec may be wrong about TLS: haproxy keeps its settings until it is deployed again, and it can
 /// pass a gateway's own TLS through.
-fn call_s3(address: SocketAddr, has_tls: bool, deadline: Instant) -> CallReply {
+fn call_s3(address: SocketAddr, has_tls: bool, is_tcp_mode: bool, deadline: Instant) -> CallReply {
     let agent = http::agent(Some(http::tls_config(None, None)), None);
     let request = |with_tls: bool| {
         let scheme = if with_tls { "https" } else { "http" };
         let left = deadline.saturating_duration_since(Instant::now());
         let head = agent.head(format!("{scheme}://{address}/")).config();
-        head.timeout_global(Some(left)).build().call().ok()
+        head.timeout_global(Some(left)).build().call()
     };
-    match request(has_tls).or_else(|| request(!has_tls)) {
-        Some(answer) if is_of_haproxy(&answer) => CallReply::NoBackend,
-        Some(_) => CallReply::Answered,
-        None => CallReply::Silent,
+    // An attempt that hangs uses up the time, so the second one then fails with a timeout, too.
+    match request(has_tls).or_else(|_| request(!has_tls)) {
+        Ok(answer) if is_of_haproxy(&answer) => CallReply::NoBackend,
+        Ok(_) => CallReply::Answered,
+        // In this mode haproxy has no 503, and closes the connection instead.
+        Err(error) if is_tcp_mode && has_hung_up(&error) => CallReply::NoBackend,
+        Err(_) => CallReply::Silent,
     }
+}
+
+fn has_hung_up(error: &ureq::Error) -> bool {
+    use ErrorKind::{BrokenPipe, ConnectionAborted, ConnectionReset, UnexpectedEof};
+    matches!(error, ureq::Error::Io(it)
+        if matches!(it.kind(), UnexpectedEof | ConnectionReset | ConnectionAborted | BrokenPipe))
 }
 
 /// A gateway also answers 503, to slow a client down, but it numbers each of its answers.
@@ -147,7 +169,12 @@ mod tests {
 
     use super::*;
 
-    const S3: Call = Call::S3 { has_tls: false };
+    const fn s3(has_tls: bool, is_tcp_mode: bool) -> Call {
+        Call::S3 {
+            has_tls,
+            is_tcp_mode,
+        }
+    }
 
     /// Returns the address of a server that answers each request with these bytes.
     fn answering(sent: Vec<u8>) -> SocketAddr {
@@ -196,7 +223,7 @@ mod tests {
             ("SSH-2.0-OpenSSH", CallReply::Silent),
         ] {
             let address = answering(format!("{head}\r\n\r\n").into_bytes());
-            for call in [S3, Call::S3 { has_tls: true }] {
+            for call in [s3(false, false), s3(true, false), s3(false, true)] {
                 assert_eq!(
                     call.make(address, Duration::from_secs(60)),
                     expected,
@@ -207,10 +234,28 @@ mod tests {
     }
 
     #[test]
+    fn haproxy_that_hangs_up_lacks_a_gateway_only_in_tcp_mode() {
+        let address = answering(Vec::new());
+        for has_tls in [false, true] {
+            let reply =
+                |is_tcp_mode| s3(has_tls, is_tcp_mode).make(address, Duration::from_secs(60));
+            assert_eq!(
+                [true, false].map(reply),
+                [CallReply::NoBackend, CallReply::Silent]
+            );
+        }
+    }
+
+    #[test]
     fn frozen_server_and_closed_port_are_silent() {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let frozen = listener.local_addr().unwrap();
-        for call in [Call::Nfs, S3, Call::S3 { has_tls: true }] {
+        for call in [
+            Call::Nfs,
+            s3(false, false),
+            s3(true, false),
+            s3(false, true),
+        ] {
             for address in [frozen, (frozen.ip(), 1).into()] {
                 let found = call.make(address, Duration::from_millis(300));
                 assert_eq!(found, CallReply::Silent);

@@ -1,6 +1,7 @@
 //! Asks cephadm for its services, daemons and hosts.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 use std::time::Duration;
 
 use anyhow::ensure;
@@ -62,20 +63,37 @@ impl Service {
         let networks = listed
             .chain([&spec["virtual_ip"]])
             .filter_map(Value::as_str);
-        let port = &spec["frontend_port"];
         ServiceSpec {
             is_unmanaged: false,
             ingress: Some(self.service_name.clone()),
             is_ingress_unmanaged: self.unmanaged,
             backend: self.backend().map(str::to_owned),
-            virtual_ips: networks
-                .filter_map(|it| it.split('/').next()?.parse().ok())
-                .collect(),
-            port: (u16::deserialize(port).ok()).or_else(|| port.as_str()?.parse().ok()),
+            virtual_ips: networks.filter_map(parse_virtual_ip).collect(),
+            port: parse_port(&spec["frontend_port"]),
             has_tls: spec["ssl"] == true || !spec["ssl_cert"].is_null(),
             is_keepalive_only: spec["keepalive_only"] == true,
+            is_tcp_mode: spec["use_tcp_mode_over_rgw"] == true,
         }
     }
+
+    /// Returns the port of these S3 gateways, and whether it has TLS. The defaults are cephadm's.
+    fn gateway_port(&self) -> (u16, bool) {
+        let has_tls = self.spec["ssl"] == true;
+        let default = if has_tls { 443 } else { 80 };
+        (
+            parse_port(&self.spec["rgw_frontend_port"]).unwrap_or(default),
+            has_tls,
+        )
+    }
+}
+
+/// Reads an address such as `192.0.2.1/24`, with or without the length of its prefix.
+pub(super) fn parse_virtual_ip(text: &str) -> Option<IpAddr> {
+    text.split('/').next()?.parse().ok()
+}
+
+fn parse_port(port: &Value) -> Option<u16> {
+    (u16::deserialize(port).ok()).or_else(|| port.as_str()?.parse().ok())
 }
 
 pub(super) fn parse_specs(printed: &[u8]) -> anyhow::Result<Specs> {
@@ -93,10 +111,15 @@ pub(super) fn parse_specs(printed: &[u8]) -> anyhow::Result<Specs> {
             (specs.nfs).insert(service.short_name(ServiceProtocol::Nfs), spec);
         } else if let Some(name) = service.backend().filter(|it| it.starts_with("rgw.")) {
             let backend = services.iter().find(|it| it.service_name == name);
-            let spec = ServiceSpec {
+            let mut spec = ServiceSpec {
                 is_unmanaged: backend.is_none_or(|it| it.unmanaged),
                 ..service.ingress_spec()
             };
+            // Without haproxy, clients reach the gateway of the host that has the virtual address.
+            if let Some(gateways) = backend.filter(|_| spec.is_keepalive_only) {
+                let (port, has_tls) = gateways.gateway_port();
+                (spec.port, spec.has_tls) = (Some(port), has_tls);
+            }
             (specs.s3).insert(service.short_name(ServiceProtocol::S3), ingress_of_s3(spec));
         }
     }
@@ -113,7 +136,7 @@ fn ingress_of_s3(spec: ServiceSpec) -> ListedService {
     let endpoints: Vec<Endpoint> = endpoints.collect();
     ListedService {
         is_ingress_unlisted: endpoints.is_empty(),
-        is_keepalive_only: false,
+        is_keepalive_only: spec.is_keepalive_only,
         endpoints,
         spec,
     }
@@ -196,6 +219,25 @@ mod tests {
         let printed = include_bytes!("../../../tests/fixtures/cephadm/nfs/orch-host-ls.json");
         let offline = parse_offline_hosts(printed).unwrap();
         assert_eq!(offline, ["n3".to_owned()].into());
+    }
+
+    #[test]
+    fn ingress_without_haproxy_is_called_at_the_port_of_its_gateways() {
+        for (gateways, expected) in [
+            (json!({"rgw_frontend_port": 7480}), (7480, false)),
+            (json!({"ssl": true}), (443, true)),
+            (Value::Null, (80, false)),
+        ] {
+            let spec = json!({"backend_service": "rgw.s3", "virtual_ip": "192.0.2.1/24", "keepalive_only": true});
+            let answer = json!([
+                {"service_type": "ingress", "service_name": "ingress.front", "spec": spec},
+                {"service_type": "rgw", "service_name": "rgw.s3", "spec": gateways},
+            ]);
+            let service = &parse_specs(answer.to_string().as_bytes()).unwrap().s3["front"];
+            let port = service.endpoints[0].address.port();
+            assert_eq!((port, service.spec.has_tls), expected);
+            assert!(service.is_keepalive_only);
+        }
     }
 
     #[test]

@@ -25,7 +25,7 @@ struct Faults<'a> {
     servers: Vec<(&'a Name, Name)>,
     ingresses: Vec<&'a Name>,
     is_ingress_in_doubt: bool,
-    /// The ingresses whose haproxy reaches no gateway.
+    /// The ingresses that reach no gateway.
     without_backend: Vec<&'a Name>,
     unreachable: Vec<(Gateway, SocketAddr)>,
     without_server: Vec<Name>,

@@ -67,6 +67,20 @@ fn haproxy_without_a_gateway_is_not_restarted() {
 }
 
 #[test]
+fn ingress_without_haproxy_is_watched_and_its_gateways_are_restarted() {
+    let site = Site::set_up(|world| {
+        serve(world);
+        let mut services = specs(Some(1));
+        services[0]["spec"]["keepalive_only"] = json!(true);
+        services[0]["spec"]["frontend_port"].take();
+        services[1]["spec"] = json!({"rgw_frontend_port": FRONT});
+        world.answers.insert(SPECS, services);
+    });
+    let mail = site.play(3, port(FRONT, Silent));
+    assert_says(&mail, &[URGENT, "ceph orch restart rgw.s3"], &[RESTART]);
+}
+
+#[test]
 fn loss_of_all_gateways_explains_the_ingress_while_it_lasts() {
     let mut crew = crew();
     crew.play([1], port(FRONT, NoBackend));

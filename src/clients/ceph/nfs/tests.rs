@@ -86,3 +86,39 @@ fn ingress_that_ceph_leaves_out_comes_from_the_spec_and_outlasts_its_failure() {
         );
     }
 }
+
+#[test]
+fn virtual_address_may_have_a_prefix_length() {
+    for (virtual_ip, expected) in [
+        ("192.0.2.1/24", "192.0.2.1:9049"),
+        ("2001:db8::1/64", "[2001:db8::1]:9049"),
+    ] {
+        let answer = json!({"a": {
+            "deployment_type": "active-passive", "backend": [], "virtual_ip": virtual_ip,
+            "port": 9049, "monitor_port": 1024, "ingress_mode": "haproxy-standard",
+        }});
+        let services = parse_services(answer.to_string().as_bytes(), &Listing::new()).unwrap();
+        assert_eq!(addresses(&services["a"]), [expected]);
+    }
+}
+
+#[test]
+fn port_of_a_standalone_service_is_not_that_of_an_ingress() {
+    let info = json!({"a": {
+        "deployment_type": "standalone", "virtual_ip": null, "port": 12049,
+        "backend": [{"hostname": "n2", "ip": "127.0.0.2", "port": 12049}],
+    }});
+    let info = info.to_string().into_bytes();
+    assert!(!parse_services(&info, &Listing::new()).unwrap()["a"].has_ingress());
+
+    // Ceph does not see an ingress with a custom name.
+    let spec = ServiceSpec {
+        virtual_ips: vec![[127, 0, 0, 9].into()],
+        port: Some(2049),
+        ..ServiceSpec::default()
+    };
+    let specs = [("a".to_owned(), spec)].into();
+    let listed = parse_listing(&info, &Listing::new(), Some(&specs)).unwrap();
+    let expected = ["127.0.0.2:12049", "127.0.0.9:2049"];
+    assert_eq!(addresses(&listed.services["a"]), expected);
+}

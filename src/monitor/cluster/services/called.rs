@@ -83,7 +83,7 @@ pub(crate) struct MissingDaemon {
     /// With the gateway's host, this is how the state stores [`Self::part`].
     address: Option<SocketAddr>,
     pub is_unreachable: bool,
-    /// Set if haproxy answers, but reaches no gateway.
+    /// Set if the ingress runs, but reaches no gateway.
     #[serde(default, skip_serializing_if = "is_default")]
     pub lacks_backend: bool,
     /// According to cephadm.
@@ -316,7 +316,16 @@ impl CalledService {
                 .map_or(now, |it| it.since);
             MissingDaemon {
                 is_unreachable,
-                lacks_backend: calls.reply(endpoint) == CallReply::NoBackend,
+                lacks_backend: match calls.reply(endpoint) {
+                    CallReply::NoBackend => true,
+                    // A host has the address, and without haproxy its gateway must answer there.
+                    CallReply::Silent => {
+                        endpoint.is_ingress()
+                            && self.spec.is_keepalive_only
+                            && pass.protocol == ServiceProtocol::S3
+                    }
+                    CallReply::Answered | CallReply::Unreachable => false,
+                },
                 is_host_offline: calls.is_offline(endpoint),
                 first_missed: known
                     .map(MissingDaemon::silent_since)
