@@ -140,6 +140,15 @@ pub(crate) fn host_with_noout(line: &str) -> Option<&str> {
     flags.split(',').any(|it| it == "noout").then_some(host)
 }
 
+/// Reads "osd.7 has flags noin,noout". Also returns whether `noout` is among the flags.
+pub(crate) fn flagged_osd(line: &str) -> Option<(OsdId, bool)> {
+    let (name, flags) = line.split_once(" has flags ")?;
+    Some((
+        OsdId::from_name(name)?,
+        flags.split(',').any(|it| it == "noout"),
+    ))
+}
+
 /// cephadm's kinds of daemons through which no request of a storage client passes.
 #[rustfmt::skip]
 const AUXILIARY_DAEMONS: &[&str] = &[

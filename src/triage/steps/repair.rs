@@ -3,10 +3,12 @@
 use super::list::StepList;
 use super::space::{MAX_BALANCED_PERCENT, correct_low_ratio};
 use crate::crush::placement::Outlook;
-use crate::facts::Flag;
+use crate::facts::{Flag, OsdId};
 use crate::monitor::assessment::impact::DataRedundancy;
 use crate::monitor::assessment::statement::{Data, Repair};
 use crate::monitor::cluster::Cluster;
+use crate::monitor::problems::entity::Entity;
+use crate::text::name::Name;
 use crate::triage::action::{Action, Step};
 use crate::triage::groups::osd_ids;
 use crate::triage::shell::{self, Command};
@@ -35,7 +37,7 @@ pub(super) fn add_steps(cluster: &Cluster, steps: &mut StepList) {
             .placement
             .as_ref()
             .and_then(|it| it.flagged.as_ref())
-            .filter(|it| !cluster.work.maintenance_mode.covers(&it.0));
+            .filter(|it| !is_flag_of_maintenance_mode(cluster, it));
         steps.extend(flagged.map(|name| {
             Action::UnsetNooutOf(name.clone()).quoting(Command::UnsetNooutOf(name.into()))
         }));
@@ -49,6 +51,13 @@ pub(super) fn add_steps(cluster: &Cluster, steps: &mut StepList) {
         );
     }
     steps.extend(mark_out(cluster));
+}
+
+/// cephadm sets `noout` on the host or on each of its OSDs, and unsets it at the exit.
+fn is_flag_of_maintenance_mode(cluster: &Cluster, flagged: &Name) -> bool {
+    let osd = OsdId::from_name(&flagged.0).and_then(|id| cluster.problem(&Entity::Osd(id)));
+    let host = osd.and_then(|it| it.detail.host()).unwrap_or(&flagged.0);
+    cluster.work.maintenance_mode.covers(host)
 }
 
 /// Returns whether [`add_steps`] has a specific step, which replaces the general one of the health check.

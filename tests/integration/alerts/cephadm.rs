@@ -135,6 +135,67 @@ fn forgotten_maintenance_is_reported_with_its_exit_as_the_only_step() {
     }
 }
 
+/// Node3 has osd.4 and osd.5. Ceph counts `number` flags, and lists those of `ids`.
+fn enter_with_flags_on(ids: &[i64], number: usize) -> impl FnOnce(&mut World) {
+    let lines = Vec::from_iter(ids.iter().map(|it| format!("osd.{it} has flags noout")));
+    move |world| {
+        enter(world);
+        let summary = format!(
+            "{number} OSDs or CRUSH nodes/device-classes have one or more of these flags set: NOUP, NODOWN, NOIN, NOOUT"
+        );
+        world.warnings.insert("OSD_FLAGS", (summary, lines));
+    }
+}
+
+#[test]
+fn mode_may_flag_each_osd_but_not_only_some() {
+    for (ids, number, is_mode) in [
+        (&[4, 5][..], 2, true),
+        (&[0, 4], 3, true),
+        (&[0, 1], 4, true),
+        (&[4], 1, false),
+        (&[0, 1], 2, false),
+        (&[4, 6], 3, false),
+    ] {
+        let mail = orchestrated().play(5, enter_with_flags_on(ids, number));
+        assert_eq!(mail.is_empty(), is_mode, "{ids:?}: {mail}");
+    }
+}
+
+#[test]
+fn mode_that_flags_each_osd_outlasts_a_new_manager_and_is_ended_only_by_its_exit() {
+    let site = orchestrated();
+    let begin = |world: &mut World| {
+        enter_with_flags_on(&[4, 5], 2)(world);
+        world.edit = |question, answer| {
+            if question == "osd dump" {
+                for id in [4, 5] {
+                    answer["osds"][id]["state"] = json!(["exists", "noout"]);
+                }
+            }
+        };
+    };
+    assert_eq!(site.play(3, begin), "");
+    let forget = |it: &mut World| _ = it.warnings.remove("HOST_IN_MAINTENANCE");
+    assert_eq!(site.play(1, forget) + &wait(&site, 110), "");
+    let mail = wait(&site, 10);
+    assert_says(steps(&mail), &[EXIT], &STARTS);
+    assert_says(
+        &mail,
+        &["noout is set on osd.4"],
+        &["unset-group", "rm-noout"],
+    );
+}
+
+#[test]
+fn mode_that_flags_each_osd_needs_no_tree() {
+    let mut site = orchestrated();
+    site.cluster.set("checks.osds.enabled", "false");
+    site.play(3, enter_with_flags_on(&[4, 5], 2));
+    let shown = site.cluster.run(&["silence", "list"]).stdout;
+    assert_says(&shown, &["node3", "maintenance"], &[]);
+}
+
 #[test]
 fn exit_at_the_limit_leaves_time_to_start() {
     for passes in [8, 10] {

@@ -1,15 +1,15 @@
 //! The hosts in cephadm's maintenance mode (`ceph orch host maintenance enter`).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::facts::{Health, OsdTree};
+use crate::facts::{CheckError, Health, OsdId, OsdTree};
 use crate::monitor::age;
-use crate::monitor::codes::{HOST_IN_MAINTENANCE, OSD_FLAGS, details};
+use crate::monitor::codes::{HOST_IN_MAINTENANCE, OSD_FLAGS, details, leading_number};
 use crate::monitor::problems::silence::MAX_SILENCES;
 use crate::stored::is_default;
 use crate::text::name::Name;
@@ -49,6 +49,54 @@ pub(crate) struct Downtime<'a> {
     pub why: &'static str,
 }
 
+/// Where the details of `OSD_FLAGS` show `noout`. cephadm sets it on the host, or since Ceph's pull
+/// request 73029 on each OSD that it runs there.
+struct Noout<'a> {
+    hosts: Vec<&'a str>,
+    osds: BTreeSet<OsdId>,
+    /// If the list is cut, the last OSD in it. Ceph lists the OSDs first, and by their ids.
+    cut_after: Option<OsdId>,
+}
+
+impl<'a> Noout<'a> {
+    fn read(health: &Health, lines: &'a [String]) -> Self {
+        let flagged = || lines.iter().filter_map(|it| details::flagged_osd(it));
+        let hosts = lines.iter().filter_map(|it| details::host_with_noout(it));
+        let counted = (health.checks.get(OSD_FLAGS)).and_then(|it| leading_number(&it.summary));
+        let is_cut = lines
+            .iter()
+            .all(|it| !it.contains(" has flags ") || it.starts_with("osd."))
+            && counted > Some(flagged().count() as u64);
+        Noout {
+            hosts: hosts.collect(),
+            osds: flagged()
+                .filter_map(|(id, has_noout)| has_noout.then_some(id))
+                .collect(),
+            cut_after: flagged().map(|(id, _)| id).max().filter(|_| is_cut),
+        }
+    }
+
+    fn covers(&self, host: &Name, tree: Option<&OsdTree>) -> bool {
+        self.hosts.iter().any(|it| is_on_host(it, host))
+            || (!self.osds.is_empty() && tree.is_some_and(|it| self.covers_osds_of(host, it)))
+    }
+
+    /// A flag on only some OSDs of the host is an administrator's. An OSD that is `out` needs none,
+    /// because cephadm may have removed its daemon.
+    fn covers_osds_of(&self, host: &Name, tree: &OsdTree) -> bool {
+        let is_here = |id: &&OsdId| tree.host_of(**id).is_some_and(|it| is_on_host(it, host));
+        let has_flag =
+            |id: &OsdId| self.osds.contains(id) || self.cut_after.is_some_and(|last| *id > last);
+        let awaited = tree
+            .down
+            .iter()
+            .filter(|(_, it)| !it.out && !it.is_destroyed());
+        let needed = tree.serving.keys().chain(awaited.map(|(id, _)| id));
+        let all = tree.serving.keys().chain(tree.down.keys());
+        all.filter(is_here).any(has_flag) && needed.filter(is_here).all(has_flag)
+    }
+}
+
 impl MaintenanceMode {
     /// Returns whether this pass needs `ceph health detail`, because only that names the hosts.
     pub(crate) fn needs_details(&self, health: &Health) -> bool {
@@ -56,27 +104,35 @@ impl MaintenanceMode {
             || (health.checks.contains_key(OSD_FLAGS) && self.hosts().next().is_some())
     }
 
-    /// `details` is `None` if `ceph health detail` was not asked or not answered.
+    /// `details` is `None` if `ceph health detail` was not asked or not answered, and `tree` if the
+    /// check `osds` is off.
     pub(crate) fn observe(
         &mut self,
         health: &Health,
         details: Option<&BTreeMap<String, Vec<String>>>,
-        tree: Option<&OsdTree>,
+        tree: Option<&Result<OsdTree, CheckError>>,
         now: Timestamp,
     ) {
         if details.is_none() && self.needs_details(health) {
             return;
         }
-        let lines = |code| details.and_then(|it| it.get(code)).into_iter().flatten();
+        let has_tree_failed = tree.is_some_and(Result::is_err);
+        let tree = tree.and_then(|it| it.as_ref().ok());
+        let lines = |code| {
+            details
+                .and_then(|it| it.get(code))
+                .map_or(&[][..], Vec::as_slice)
+        };
         let mut named: Vec<Name> = lines(HOST_IN_MAINTENANCE)
+            .iter()
             .filter_map(|it| details::host_in_maintenance(it))
             .map(|it| sanitize_name(it).into())
             .take(MAX_SILENCES)
             .collect();
-        let has_flag = |host: &Name| {
-            let mut flagged = lines(OSD_FLAGS).filter_map(|it| details::host_with_noout(it));
-            flagged.any(|it| is_on_host(it, host))
-        };
+        let noout = Noout::read(health, lines(OSD_FLAGS));
+        let has_flag = |host: &Name| noout.covers(host, tree);
+        // Only the tree shows the host of a flagged OSD.
+        let may_have_flag = tree.is_none() && !noout.osds.is_empty();
         // cephadm sets the flag before the check, and keeps the check of a host that it removes. So
         // without the flag, a host enters the mode only if it is known to have no OSD, and stays in
         // it only until an OSD is up.
@@ -87,10 +143,11 @@ impl MaintenanceMode {
                 tree.is_some_and(|it| !has_osd_up(it, host) && !has_osd_down(it, host))
             }
         };
-        named.retain(|it| has_flag(it) || needs_no_flag(it));
+        named.retain(|it| has_flag(it) || may_have_flag || needs_no_flag(it));
         for (host, period) in &mut self.0 {
             // A new manager forgets the check (Ceph 18.2), but the flag stays until the exit.
-            let is_stopped = has_flag(host) && tree.is_none_or(|it| has_osd_down(it, host));
+            let is_stopped = (has_flag(host) && tree.is_none_or(|it| has_osd_down(it, host)))
+                || (may_have_flag && has_tree_failed);
             if !named.contains(host) && !is_stopped {
                 period.exited.get_or_insert(now);
             }
