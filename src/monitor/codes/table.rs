@@ -179,7 +179,8 @@ pub(super) static TABLE: &[Row] = &[
     mail(&["DAEMON_OLD_VERSION"], No, Step::Versions).when(Form::Error).only_title("health-versions"),
     mail(&["OSD_UPGRADE_FINISHED"], No, Step::RequireOsdRelease).only_title("health-upgrade-unfinished")
         .after(hours(12)),
-    quote(&["HOST_IN_MAINTENANCE", "CEPHADM_PAUSED", "CEPHADM_AGENT_DOWN", "NVMEOF_SINGLE_GATEWAY"], &[Osds]),
+    quote(&["HOST_IN_MAINTENANCE", "CEPHADM_PAUSED", "CEPHADM_MIGRATION_FAILURE", "CEPHADM_AGENT_DOWN",
+        "NVMEOF_SINGLE_GATEWAY"], &[Osds]),
     quote(&["CEPHADM_CHECK_MTU", "CEPHADM_CHECK_LINKSPEED", "CEPHADM_CHECK_PUBLIC_MEMBERSHIP"],
         &[Osds, Clients]),
 
