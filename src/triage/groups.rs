@@ -87,6 +87,7 @@ impl<'a> CauseGroup<'a> {
             .collect();
         let mut causes: Vec<CauseGroup<'a>> = Vec::new();
         let mut osds = Vec::new();
+        let is_included = included_in(entities);
         for (entity, problem) in entities.iter().copied() {
             let machine = problem
                 .machine
@@ -94,7 +95,7 @@ impl<'a> CauseGroup<'a> {
                 .map(|name| (name, problem.is_removed()));
             if entity.osd().is_some() && machine.is_some_and(|it| nodes.contains(&it)) {
                 osds.push((entity, problem));
-            } else if is_included(entity, entities) {
+            } else if is_included(entity) {
                 continue;
             } else if let Some(same) = causes.iter_mut().find(|cause| cause.includes(problem)) {
                 same.entities.push((entity, problem));
@@ -571,9 +572,16 @@ pub(crate) fn evidence_of_harm(cluster: &Cluster) -> Vec<ProblemRef<'_>> {
         .collect()
 }
 
-/// Returns whether `entities` contains another problem that implies this one. For example, a full
-/// OSD is also nearly full.
-pub(crate) fn is_included(entity: &Entity, entities: &[ProblemRef<'_>]) -> bool {
+/// Returns a test of whether `entities` contains another problem that implies a given one. For
+/// example, a full OSD is also nearly full.
+pub(crate) fn included_in<'a>(entities: &[ProblemRef<'a>]) -> impl Fn(&Entity) -> bool + use<'a> {
+    // A pool implies no other problem. Without them, the work does not grow with their square.
+    let mut others = entities.to_vec();
+    others.retain(|(it, _)| !matches!(it, Entity::Pool(_)));
+    move |entity| is_included(entity, &others)
+}
+
+fn is_included(entity: &Entity, entities: &[ProblemRef<'_>]) -> bool {
     // A pool at its quota says nothing about OSDs.
     let is_of_quota = |it: &Problem| it.detail.fullness().is_some_and(|it| it.is_quota);
     let is_itself_of_quota = || {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::agenda::Agenda;
-use super::groups::{CauseGroup, is_included, partition_active, pending_problems};
+use super::groups::{CauseGroup, included_in, partition_active, pending_problems};
 use super::reader::{Occasion, Reader};
 use crate::monitor::Topic;
 use crate::monitor::assessment::Assessment;
@@ -54,7 +54,8 @@ impl<'a> Outline<'a> {
         let diff = &reader.diff;
         let (new, recovering_new) = partition_active(&diff.new);
         let (mut told, recovering_told) = partition_active(&diff.unchanged);
-        told.retain(|(entity, _)| !is_included(entity, &diff.new));
+        let is_included = included_in(&diff.new);
+        told.retain(|(entity, _)| !is_included(entity));
         let (eased, recovering_eased) = partition_active(&diff.eased);
         let (down_again, ended) = (diff.resolved.iter())
             .partition(|(entity, it)| !it.is_removed() && cluster.is_active(entity));
