@@ -190,6 +190,8 @@ pub struct Health {
     /// All health checks that Ceph reports (`health.checks`), including muted ones. The key is a
     /// code such as `PG_DAMAGED`.
     pub checks: BTreeMap<String, HealthCheck>,
+    /// If this is set, `checks` has only known codes, and the lack of a code shows nothing.
+    pub too_many_checks: Option<TooManyChecks>,
     pub muted: BTreeSet<String>,
     /// The laggy metadata servers, by the code of the check in `checks` that stands for them.
     pub laggy_servers: BTreeMap<String, Vec<String>>,
@@ -246,6 +248,25 @@ pub struct Health {
     /// last figures of a dead manager for 30 s (`mon_mgr_beacon_grace`). A host without data looks
     /// the same, and so does one that fails just as another returns.
     pub may_be_frozen: bool,
+}
+
+/// The number of health checks in an answer that has more than [`Self::LIMIT`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct TooManyChecks(pub usize);
+
+impl TooManyChecks {
+    /// Ceph has about 200 codes. The work for a mail grows with the square of their number.
+    pub(crate) const LIMIT: usize = 1000;
+}
+
+impl std::fmt::Display for TooManyChecks {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let (number, limit) = (self.0, Self::LIMIT);
+        write!(
+            f,
+            "ceph status has {number} health checks, more than the limit of {limit}"
+        )
+    }
 }
 
 impl Health {

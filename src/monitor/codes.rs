@@ -147,6 +147,16 @@ pub(crate) fn named() -> impl Iterator<Item = &'static str> {
     patterns.filter(|it| !it.contains('*'))
 }
 
+/// Returns whether a check is urgent if Ceph rates it as an error.
+pub(crate) fn may_be_urgent(code: &str, summary: &str) -> bool {
+    let check = HealthCheck {
+        severity: HealthSeverity::Error,
+        summary: summary.to_owned(),
+    };
+    let mut urgent = TABLE.iter().filter(|row| row.urgency == Urgency::Now);
+    urgent.any(|row| row.has_code(code) && row.form.fits(&check))
+}
+
 /// Returns the kinds of problems that a check with this code may explain, in any of its forms.
 pub(crate) fn explained_by(code: &str) -> impl Iterator<Item = Concern> {
     let rows = TABLE.iter().filter(move |row| row.has_code(code));

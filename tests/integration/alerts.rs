@@ -56,6 +56,7 @@ mod stand_in;
 mod standby;
 mod standstill;
 mod timed_acks;
+mod too_many_codes;
 mod unknowns;
 mod warning_story;
 mod why_no_mail;

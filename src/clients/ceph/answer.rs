@@ -18,7 +18,8 @@ use super::fsmap::{active_servers, add_laggy_servers, add_stopped_file_systems};
 use super::question::beginning;
 use crate::facts::{
     ClusterFlags, ClusterStatus, DiskLocation, Domain, DownOsd, Gateway, GatewayKind, GatewayZone,
-    Health, HealthCheck, HealthSeverity, Host, OsdId, OsdTree, PoolSpace, Quota, SpaceUsage, Usage,
+    Health, HealthCheck, HealthSeverity, Host, OsdId, OsdTree, PoolSpace, Quota, SpaceUsage,
+    TooManyChecks, Usage,
 };
 use crate::monitor::codes::{self, Source};
 use crate::text;
@@ -372,7 +373,12 @@ pub fn parse_health(printed: &[u8]) -> anyhow::Result<Health> {
             .and_then(|second| Timestamp::from_second(second).ok()),
         ..Health::default()
     };
-    for (code, check) in answer.health.checks {
+    let mut checks = answer.health.checks;
+    if checks.len() > TooManyChecks::LIMIT {
+        health.too_many_checks = Some(TooManyChecks(checks.len()));
+        keep_known_checks(&mut checks);
+    }
+    for (code, check) in checks {
         if health.is_stale && codes::source(&code) == Source::OsdReports {
             continue;
         }
@@ -403,6 +409,21 @@ pub fn parse_health(printed: &[u8]) -> anyhow::Result<Health> {
         add_stopped_file_systems(&mut health, &limits, has_sticky_mute);
     }
     Ok(health)
+}
+
+/// Keeps the codes that the table names in full, and the first urgent ones that only fit a pattern.
+fn keep_known_checks(checks: &mut BTreeMap<String, Check>) {
+    const MAX_BY_PATTERN: usize = 20;
+    let named: BTreeSet<&str> = codes::named().collect();
+    let mut room = MAX_BY_PATTERN;
+    checks.retain(|code, check| {
+        if named.contains(code.as_str()) {
+            return true;
+        }
+        let is_kept = room > 0 && codes::may_be_urgent(code, &check.summary.message);
+        room -= usize::from(is_kept);
+        is_kept
+    });
 }
 
 /// Adds failed repairs to the summary of `PG_DAMAGED`. Ceph names them only in `pgs_by_state`.
@@ -581,7 +602,7 @@ fn add_hosts(tree: &mut OsdTree, nodes: &[Node]) -> anyhow::Result<()> {
 }
 
 /// Ceph has 12 kinds of bucket by default. The work for a tree grows with the square of its depth.
-const MAX_TREE_DEPTH: usize = 64;
+pub(super) const MAX_TREE_DEPTH: usize = 64;
 
 #[derive(Deserialize)]
 struct Node {

@@ -25,6 +25,9 @@ pub(crate) fn ask(session: &Session, limit: Duration) -> anyhow::Result<Survey> 
     let deadline = Instant::now() + limit;
     let status = session.ask(&Question::to_monitors("status"), limit);
     let health = parse(&status, parse_health)?;
+    if let Some(excess) = health.too_many_checks {
+        anyhow::bail!("{excess}");
+    }
     let to_monitors = [
         "osd dump",
         "osd crush dump",

@@ -135,6 +135,7 @@ fn client_access(
         _ if is_stuck || are_pg_stats_stale_after_failure(health, before) => ClientAccess::Pausing,
         (None, Some(_)) if was_fine => ClientAccess::Pausing,
         (None, Some(suffer)) => suffer,
+        (None, None) if health.too_many_checks.is_some() => ClientAccess::Unknown,
         (None, None) if is_unknown && !was_fine => ClientAccess::Unknown,
         (None, None) if is_unknown || has_lost_more_osds(health, before) => ClientAccess::WereFine,
         (None, None) => ClientAccess::Fine,

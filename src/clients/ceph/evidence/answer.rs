@@ -2,18 +2,21 @@
 
 mod osd_map;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use anyhow::ensure;
 use serde::Deserialize;
 
-use crate::clients::ceph::answer::{SUMMARY_CHARS, parse_json};
+use crate::clients::ceph::answer::{MAX_TREE_DEPTH, SUMMARY_CHARS, parse_json};
 use crate::clients::ceph::question::beginning;
 use crate::facts::{Balancer, Bucket, Choice, CrushMap, OsdId, PlacementGroup, Selection};
+use crate::monitor::codes;
 use crate::text::truncate;
 
 pub use self::osd_map::parse_osd_map;
 
 /// The details of each health check go into the state. No cluster has this many checks at once.
+/// Those that the table of codes names come first.
 const MAX_CHECKS: usize = 100;
 
 /// Parses the output of `ceph health detail`.
@@ -33,8 +36,11 @@ pub fn parse_health_detail(printed: &[u8]) -> anyhow::Result<BTreeMap<String, Ve
     }
     let Answer { checks } = parse_json(printed)?;
     let text = |line: &Line| truncate(beginning(&line.message), SUMMARY_CHARS);
-    let checks = checks.into_iter();
+    let named: BTreeSet<&str> = codes::named().collect();
+    let mut checks = Vec::from_iter(checks);
+    checks.sort_by_cached_key(|(code, _)| !named.contains(code.as_str()));
     Ok(checks
+        .into_iter()
         .filter(|(code, _)| code.len() <= SUMMARY_CHARS)
         .take(MAX_CHECKS)
         .map(|(code, check)| (code, check.detail.iter().map(text).collect()))
@@ -111,6 +117,9 @@ pub fn parse_recovered(printed: &[u8]) -> anyhow::Result<Option<BTreeMap<String,
 }
 
 /// Parses the output of `ceph osd crush dump`.
+///
+/// # Errors
+/// The output is not valid JSON, or its buckets form a cycle or more than 64 levels.
 pub fn parse_crush_map(printed: &[u8]) -> anyhow::Result<CrushMap> {
     #[derive(Deserialize)]
     struct Answer {
@@ -164,13 +173,15 @@ pub fn parse_crush_map(printed: &[u8]) -> anyhow::Result<CrushMap> {
         };
         (it.id, bucket)
     });
+    let buckets = buckets.collect();
+    check_depth(&buckets)?;
     let devices = answer.devices.into_iter();
     let rules = answer.rules.into_iter();
     // With the tunables of Ceph's first release, CRUSH keeps to a host while it has an OSD.
     let is_legacy = answer.tunables.chooseleaf_descend_once == Some(0);
     let leaf_tries = if is_legacy { u8::MAX } else { 0 };
     Ok(CrushMap {
-        buckets: buckets.collect(),
+        buckets,
         weights,
         classes: devices
             .filter_map(|it| Some((OsdId(it.id), it.class?)))
@@ -179,6 +190,43 @@ pub fn parse_crush_map(printed: &[u8]) -> anyhow::Result<CrushMap> {
             .map(|it| (it.rule_id, selections(it.steps, leaf_tries)))
             .collect(),
     })
+}
+
+/// Takes the buckets away level by level, each after all its parents. Those of a cycle are left.
+fn check_depth(buckets: &BTreeMap<i64, Bucket>) -> anyhow::Result<()> {
+    let children = |id: &i64| {
+        let bucket = buckets.get(id).into_iter();
+        let items = bucket.flat_map(|it| it.items.iter().chain(&it.weightless));
+        items.filter(|it| buckets.contains_key(it)).copied()
+    };
+    let mut parents: BTreeMap<i64, usize> = BTreeMap::new();
+    for child in buckets.keys().flat_map(children) {
+        *parents.entry(child).or_default() += 1;
+    }
+    let roots = buckets.keys().filter(|id| !parents.contains_key(id));
+    let mut level: Vec<i64> = roots.copied().collect();
+    for _ in 0..MAX_TREE_DEPTH {
+        let is_last_parent = |child: &i64| {
+            parents.get_mut(child).is_some_and(|left| {
+                *left -= 1;
+                *left == 0
+            })
+        };
+        level = level
+            .iter()
+            .flat_map(children)
+            .filter(is_last_parent)
+            .collect();
+    }
+    ensure!(
+        level.is_empty(),
+        "the CRUSH tree is more than {MAX_TREE_DEPTH} levels deep"
+    );
+    ensure!(
+        parents.values().all(|it| *it == 0),
+        "the buckets of the CRUSH map form a cycle"
+    );
+    Ok(())
 }
 
 #[derive(Deserialize)]

@@ -190,3 +190,32 @@ fn log_names_the_copies_that_a_scrub_could_not_read_until_they_are_repaired() {
     let expected = [("2.1f".to_owned(), OsdId(7)), ("3.a".to_owned(), OsdId(12))];
     assert_eq!(found.read_errors, expected.into());
 }
+
+#[test]
+fn crush_map_of_absurd_depth_or_with_a_cycle_is_refused() {
+    // Each bucket has the next one twice, so a search of all paths would never end.
+    let parse = |depth: i64, last_item: i64| {
+        let bucket = |n: i64| {
+            let id = if n < depth { -n - 1 } else { last_item };
+            let items = [0, 1].map(|weight| serde_json::json!({"id": id, "weight": weight}));
+            serde_json::json!({"id": -n, "name": "r", "type_name": "row", "items": items})
+        };
+        let buckets = Vec::from_iter((1..=depth).map(bucket));
+        let map = serde_json::json!({"devices": [], "rules": [], "buckets": buckets});
+        let parsed = super::answer::parse_crush_map(map.to_string().as_bytes());
+        parsed.err().map(|it| it.to_string())
+    };
+    assert_eq!(parse(64, 0), None);
+    for depth in [65, 5000] {
+        assert_eq!(
+            parse(depth, 0).unwrap(),
+            "the CRUSH tree is more than 64 levels deep"
+        );
+    }
+    for last_item in [-1, -2, -3] {
+        assert_eq!(
+            parse(3, last_item).unwrap(),
+            "the buckets of the CRUSH map form a cycle"
+        );
+    }
+}
