@@ -21,6 +21,8 @@ use crate::state::certificates::Verification;
 pub(crate) struct Message<'a> {
     pub to: &'a Address,
     pub mail: &'a mut dyn FnMut() -> anyhow::Result<Vec<u8>>,
+    /// The same mail with a note that the server's new key needs `petanotify trust`.
+    pub mail_without_login: &'a dyn Fn() -> anyhow::Result<Vec<u8>>,
     pub webhook_message: &'a dyn Fn() -> WebhookMessage,
     /// How many times we have already tried to send this message.
     pub attempts: u32,
@@ -65,5 +67,13 @@ pub(crate) trait Transport {
     /// `None` before the first TLS handshake, and if the settings decide about the certificate.
     fn verification(&self) -> Option<&Verification> {
         None
+    }
+
+    /// Returns why the server gets no password, if mails are tried without a login.
+    fn why_without_login(&self) -> Option<&ClientError> {
+        match self.verification()? {
+            Verification::Withheld(cause, _) => Some(cause),
+            Verification::Passed | Verification::Waived(..) => None,
+        }
     }
 }

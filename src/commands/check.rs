@@ -6,7 +6,7 @@ use std::time::Instant;
 use serde_json::{Value, json};
 
 use super::silence;
-use crate::mail::{Subjects, damage, mistakes};
+use crate::mail::{Subjects, certificate_end, damage, mistakes};
 use crate::monitor::Category;
 use crate::monitor::cluster::CheckState;
 use crate::notify::deadlines::SendReason;
@@ -97,6 +97,8 @@ fn dry_run(context: &Context, format: cli::OutputFormat) -> Result<Completion, C
     let (routing, found) = (&evaluation.routing, &evaluation.mistakes);
     let of_mistakes = pass::mistakes::due(context, &state, routing, found).into_iter();
     let of_damage = pass::damage::due(context, &state, routing).into_iter();
+    let of_certificate = pass::certificate_end::due(context, &state, routing).into_iter();
+    let of_certificate = of_certificate.flat_map(|it| it.lacking);
     let bulletins = of_mistakes
         .map(|to| {
             (
@@ -104,6 +106,7 @@ fn dry_run(context: &Context, format: cli::OutputFormat) -> Result<Completion, C
                 mistakes::subject(catalog, cluster, &context.node_name(), found),
             )
         })
+        .chain(of_certificate.map(|to| (to, certificate_end::subject(catalog, cluster))))
         .chain(of_damage.map(|(to, news)| (to, damage::subject(catalog, cluster, &news))));
     for (recipient, subject) in bulletins {
         let to = recipient_name(Some(&recipient.address));

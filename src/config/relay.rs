@@ -1,5 +1,6 @@
 //! The settings of one mail server.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -82,9 +83,10 @@ pub struct Relay {
     /// written. Empty if the configuration decides about the certificate.
     #[serde(skip)]
     pub verified_lists: Vec<PathBuf>,
-    /// The keys to which the password may go without a valid certificate. Any will do if there is none.
+    /// The keys to which the password may go without a valid certificate. `None` before the first
+    /// login, at which any will do.
     #[serde(skip)]
-    pub known_keys: Vec<Fingerprint>,
+    pub known_keys: Option<BTreeSet<Fingerprint>>,
     /// The time limit for each answer of the server. When the server has received a whole mail, it
     /// may take ten times as long to answer.
     #[serde(with = "duration")]
@@ -146,7 +148,7 @@ impl Relay {
             verify: true,
             trust: TrustPolicy::Configured,
             verified_lists: Vec::new(),
-            known_keys: Vec::new(),
+            known_keys: None,
             timeout: Duration::from_secs(30),
             hello: None,
         }

@@ -22,7 +22,11 @@ pub(super) fn footer(sender: &SenderSettings, last: String) -> impl Iterator<Ite
             primary
         )])
     });
+    let note = || Block::Lines(vec![tr!(sender.catalog, "sent-without-login")]);
+    let command = || Block::Unwrapped(tr!(sender.catalog, "accept-new-key"));
     [
+        sender.is_without_login.then(note),
+        sender.is_without_login.then(command),
         standby,
         error,
         sender.link.clone().map(Block::Link),

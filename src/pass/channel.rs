@@ -50,7 +50,7 @@ impl<'a> Channel<'a> {
                 Box::new(Graph::new(relay, resolver.clone(), context.pace.clone()))
             }
             Channel::Server(relay) => Box::new(Session::new(
-                history.apply(relay, context.now),
+                history.apply(relay),
                 resolver.clone(),
                 log.clone(),
             )),
@@ -136,6 +136,13 @@ impl<'a> Channel<'a> {
                     ..relay.clone()
                 };
                 Channel::Server(&verified).describe()
+            }
+            (Channel::Server(relay), Some(Verification::Withheld(..))) => {
+                let anonymous = Relay {
+                    login: None,
+                    ..relay.clone()
+                };
+                Channel::Server(&anonymous).describe()
             }
             _ => self.describe(),
         }

@@ -26,6 +26,7 @@ use serde::Deserialize;
 use serde::de::{Error as _, IgnoredAny};
 use serde_json::Value;
 
+pub(super) use self::version_7::upgrade_keys;
 use super::State;
 
 /// Returns the version of a state's format. If an administrator has deleted the number from the

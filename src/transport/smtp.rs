@@ -16,6 +16,7 @@ mod oauth2;
 mod reply;
 mod secrets;
 mod session;
+mod signature;
 mod stage;
 mod stream;
 mod timeout;

@@ -605,6 +605,7 @@ fn is_included(entity: &Entity, entities: &[ProblemRef<'_>]) -> bool {
         Entity::Health(code) => codes::worse_than(&code.0)
             .iter()
             .any(|worse| is_there(Entity::Health((*worse).into()))),
+        Entity::OwnFault(OwnFault::NewKey(server)) => is_there(Entity::Contact(server.clone())),
         Entity::OwnFault(OwnFault::Secret(server)) => {
             is_there(Entity::OwnFault(OwnFault::SecretInLastWeek(server.clone())))
         }

@@ -145,7 +145,7 @@ pub(super) fn finding_titles(
     let disks = name_osds_with_disks(catalog, &cluster.machines, entity, finding);
     let has_meaning = meaning(catalog, cluster, entity, finding).is_some();
     let detailed = match entity {
-        _ if entity.is_client_secret() => return vec![summary],
+        _ if entity.is_named_by_summary() => return vec![summary],
         _ if entity.service_node().is_some() => return vec![what],
         // Always say who gets no alerts, even in a short subject.
         Entity::Contact(name) => return vec![with(&name.to_string())],

@@ -56,6 +56,7 @@ pub fn sender(from: Mailbox) -> SenderSettings {
         standby_for: None,
         config_file: None,
         is_misconfigured: false,
+        is_without_login: false,
         is_on_petasan: true,
         catalog: Arc::clone(&WORDS),
     }

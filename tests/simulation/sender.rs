@@ -16,6 +16,7 @@ pub(crate) static SENDER: LazyLock<SenderSettings> = LazyLock::new(|| SenderSett
     standby_for: None,
     config_file: None,
     is_misconfigured: false,
+    is_without_login: false,
     is_on_petasan: true,
     catalog: Arc::new(Catalog::builtin(Language::English)),
 });

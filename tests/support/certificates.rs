@@ -2,15 +2,19 @@
 
 use std::sync::Arc;
 
+use p384::ecdsa::signature::hazmat::PrehashSigner as _;
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
     KeyUsagePurpose, date_time_ymd,
 };
+use ring::digest::{SHA512, digest};
 use rustls::crypto::CryptoProvider;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::server::WebPkiClientVerifier;
-use rustls::sign::{CertifiedKey, SingleCertAndKey};
-use rustls::{RootCertStore, ServerConfig};
+use rustls::sign::{CertifiedKey, Signer, SigningKey, SingleCertAndKey};
+use rustls::{RootCertStore, ServerConfig, SignatureAlgorithm, SignatureScheme};
+use x509_cert::der::Encode as _;
+use x509_cert::der::asn1::UintRef;
 
 pub(crate) struct Authority {
     issuer: Issuer<'static, KeyPair>,
@@ -101,8 +105,17 @@ impl Authority {
 impl Identity {
     /// A self-signed certificate, as a new mail server makes one.
     pub(crate) fn self_signed(names: &[&str]) -> Self {
+        Self::self_signed_with(names, |_| {})
+    }
+
+    pub(crate) fn self_signed_with(
+        names: &[&str],
+        adjust: impl FnOnce(&mut CertificateParams),
+    ) -> Self {
         let key = KeyPair::generate().unwrap();
-        let certificate = leaf(names).self_signed(&key).unwrap();
+        let mut params = leaf(names);
+        adjust(&mut params);
+        let certificate = params.self_signed(&key).unwrap();
         Self {
             chain: vec![certificate.der().clone()],
             pem: certificate.pem(),
@@ -136,6 +149,22 @@ impl Identity {
         Arc::new(config.with_cert_resolver(Arc::new(shown)))
     }
 
+    /// Like [`Identity::server_with_key_of`], with only TLS 1.2, and signatures with SHA-512.
+    pub(crate) fn server_with_sha512_and_key_of(&self, other: &Identity) -> Arc<ServerConfig> {
+        // The place of the secret number in the PKCS #8 document of P-384, which is rcgen's default.
+        let secret = &other.key.serialized_der()[35..83];
+        let key = Sha512Key(p384::ecdsa::SigningKey::from_slice(secret).unwrap());
+        let shown = SingleCertAndKey::from(CertifiedKey::new(self.chain.clone(), Arc::new(key)));
+        let config = ServerConfig::builder_with_provider(crypto_provider())
+            .with_protocol_versions(&[&rustls::version::TLS12])
+            .unwrap();
+        Arc::new(
+            config
+                .with_no_client_auth()
+                .with_cert_resolver(Arc::new(shown)),
+        )
+    }
+
     /// A server that accepts only clients with a certificate of `authority`.
     pub(crate) fn server_for_clients_of(&self, authority: &Authority) -> Arc<ServerConfig> {
         let provider = crypto_provider();
@@ -153,6 +182,34 @@ impl Identity {
 
     fn private_key(&self) -> PrivateKeyDer<'static> {
         PrivateKeyDer::Pkcs8(self.key.serialize_der().into())
+    }
+}
+
+#[derive(Debug, Clone)]
+struct Sha512Key(p384::ecdsa::SigningKey);
+
+impl SigningKey for Sha512Key {
+    fn choose_scheme(&self, offered: &[SignatureScheme]) -> Option<Box<dyn Signer>> {
+        let is_offered = offered.contains(&self.scheme());
+        is_offered.then(|| Box::new(self.clone()) as _)
+    }
+
+    fn algorithm(&self) -> SignatureAlgorithm {
+        SignatureAlgorithm::ECDSA
+    }
+}
+
+impl Signer for Sha512Key {
+    fn sign(&self, message: &[u8]) -> Result<Vec<u8>, rustls::Error> {
+        let hashed = digest(&SHA512, message);
+        let signature: p384::ecdsa::Signature = self.0.sign_prehash(hashed.as_ref()).unwrap();
+        let bytes = signature.to_bytes();
+        let numbers = bytes.chunks(48).map(|it| UintRef::new(it).unwrap());
+        Ok(numbers.collect::<Vec<_>>().to_der().unwrap())
+    }
+
+    fn scheme(&self) -> SignatureScheme {
+        SignatureScheme::ECDSA_NISTP521_SHA512
     }
 }
 

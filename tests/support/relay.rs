@@ -167,6 +167,7 @@ struct Script {
     tls: Tls,
     /// The user and the password. Without them, `AUTH` is not offered.
     login: Option<(String, String)>,
+    is_login_optional: bool,
     /// Set if the password is an access token.
     takes_token: bool,
     mechanisms: String,
@@ -216,6 +217,7 @@ impl Relay {
             script: Mutex::new(Script {
                 tls: Tls::None,
                 login: None,
+                is_login_optional: false,
                 takes_token: false,
                 mechanisms: "PLAIN LOGIN".to_owned(),
                 faults: HashMap::new(),
@@ -243,6 +245,11 @@ impl Relay {
 
     pub(crate) fn require_login(&self, user: &str, password: &str) {
         self.shared.script.lock().unwrap().login = Some((user.to_owned(), password.to_owned()));
+    }
+
+    /// Also takes mails without the login of [`Relay::require_login`].
+    pub(crate) fn make_login_optional(&self) {
+        self.shared.script.lock().unwrap().is_login_optional = true;
     }
 
     /// Requires a login with this access token.
@@ -565,7 +572,10 @@ impl Dialogue {
     fn mail(&mut self, line: &str) -> Result<(), Closed> {
         let (must_log_in, worn_out) = {
             let script = self.shared.script.lock().unwrap();
-            (script.login.is_some(), self.taken >= script.per_connection)
+            (
+                script.login.is_some() && !script.is_login_optional,
+                self.taken >= script.per_connection,
+            )
         };
         if worn_out {
             self.say("421 4.7.0 too many mails on one connection")?;

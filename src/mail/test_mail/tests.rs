@@ -32,6 +32,7 @@ fn with_test<T>(cluster: &str, ask: impl Fn(TestMail<'_>) -> T) -> T {
         standby_for: None,
         config_file: None,
         is_misconfigured: false,
+        is_without_login: false,
         is_on_petasan: true,
         from: "PetaSAN <storage@example.org>".parse().unwrap(),
         zone: TimeZone::UTC,

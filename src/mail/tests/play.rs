@@ -701,6 +701,7 @@ pub(crate) fn sender(language: Language) -> SenderSettings {
         standby_for: None,
         config_file: None,
         is_misconfigured: false,
+        is_without_login: false,
         is_on_petasan: true,
         from: "PetaSAN <storage@example.org>".parse().unwrap(),
         zone: TimeZone::UTC,

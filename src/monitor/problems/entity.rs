@@ -192,6 +192,11 @@ impl Entity {
         )
     }
 
+    /// Returns whether the summary of its finding names the entity, and so is all that a mail needs.
+    pub(crate) fn is_named_by_summary(&self) -> bool {
+        self.is_client_secret() || matches!(self, Entity::OwnFault(OwnFault::NewKey(_)))
+    }
+
     /// Returns the node if this is petanotify's own service.
     pub(crate) fn service_node(&self) -> Option<Name> {
         match self {

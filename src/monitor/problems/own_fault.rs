@@ -13,6 +13,8 @@ pub enum OwnFault {
     Secret(Name),
     /// The second warning about that secret. As the same problem, it would cause no mail.
     SecretInLastWeek(Name),
+    /// This mail server gets no password, because its key is not accepted.
+    NewKey(Name),
     /// systemd cannot start the service on this node.
     Service(Name),
 }
@@ -22,6 +24,7 @@ impl fmt::Display for OwnFault {
         match self {
             Self::Secret(Name(server)) => write!(f, "{server}, client secret"),
             Self::SecretInLastWeek(Name(server)) => write!(f, "{server}, client secret, last week"),
+            Self::NewKey(Name(server)) => write!(f, "{server}, new key"),
             Self::Service(Name(node)) => write!(f, "petanotify.service on {node}"),
         }
     }

@@ -19,7 +19,7 @@ pub(super) enum Advice<'a> {
     WithAcceptAny(&'a str),
     /// The user name, or its password or token, may be wrong.
     CheckLogin(WrongLoginSign),
-    /// The server has shown this key in place of the known one.
+    /// The server has shown this key, which is not accepted.
     TrustKey(Fingerprint),
 }
 

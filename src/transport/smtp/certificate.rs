@@ -1,23 +1,22 @@
 //! Reads a mail server's certificate, to show its issuer and expiry date. `tls` also uses this
 //! module for old certificates that rustls can't read.
 
-use std::iter::successors;
+use std::iter::{from_fn, successors};
 
 use jiff::Timestamp;
 use rustls::pki_types::CertificateDer;
 use rustls::{CertificateError, ClientConnection, Error, ProtocolVersion};
 use x509_cert::TbsCertificate;
-use x509_cert::der::asn1::ObjectIdentifier;
-use x509_cert::der::{Decode as _, Encode as _};
+use x509_cert::der::asn1::AnyRef;
+use x509_cert::der::{Decode as _, Encode as _, Reader as _, SliceReader, Tag, Tagged as _};
 use x509_cert::name::Name;
+use x509_cert::spki::SubjectPublicKeyInfoRef;
 
+use super::signature::rsa_numbers;
 use crate::clients::certificates::{TlsFault, certificate_error};
 use crate::config::Fingerprint;
 use crate::state::certificates::ShownKey;
 use crate::text::one_line;
-
-/// The type of RSA keys (RFC 8017, appendix A.1).
-const RSA: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.840.113549.1.1.1");
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Certificate {
@@ -85,21 +84,27 @@ pub(super) fn is_self_signed(der: &CertificateDer<'_>) -> bool {
     parse_tbs(der).is_some_and(|content| content.subject() == content.issuer())
 }
 
-/// Returns whether the key is an RSA key of less than 2048 bits, which rustls refuses.
+/// Finds the key without reading the other fields, so that a fault in them does not matter, such
+/// as a serial number that is too long.
+pub(super) fn public_key<'a>(der: &'a CertificateDer<'_>) -> Option<SubjectPublicKeyInfoRef<'a>> {
+    let fields = |of: AnyRef<'a>| {
+        let mut reader = SliceReader::new(of.value()).ok();
+        from_fn(move || reader.as_mut()?.decode::<AnyRef<'a>>().ok())
+    };
+    let content = fields(AnyRef::from_der(der).ok()?).next()?;
+    // The version is optional. The key follows the serial number, the algorithm, the issuer, the
+    // validity and the subject (RFC 5280, section 4.1).
+    let key = fields(content)
+        .skip_while(|it| it.tag() != Tag::Integer)
+        .nth(5)?;
+    key.decode_as().ok()
+}
+
+/// Returns whether the key is an RSA key of less than 2048 bits, which rustls refuses. Like rustls,
+/// this counts whole bytes.
 pub(super) fn has_short_key(der: &CertificateDer<'_>) -> bool {
-    rsa_key_bits(der).is_some_and(|it| it < 2048)
-}
-
-/// Returns whether the key is an RSA key of more than 8192 bits, which rustls refuses too.
-pub(super) fn has_long_key(der: &CertificateDer<'_>) -> bool {
-    rsa_key_bits(der).is_some_and(|it| it > 8192 + 128)
-}
-
-/// Includes the encoding, which adds up to 128 bits.
-fn rsa_key_bits(der: &CertificateDer<'_>) -> Option<usize> {
-    let content = parse_tbs(der)?;
-    let key = content.subject_public_key_info();
-    (key.algorithm.oid == RSA).then(|| 8 * key.subject_public_key.raw_bytes().len())
+    let numbers = public_key(der).and_then(|it| rsa_numbers(&it));
+    numbers.is_some_and(|[modulus, _]| 8 * modulus.len() < 2048)
 }
 
 /// Returns the error for a chain of certificates that leads to no trusted authority. The error says
@@ -152,6 +157,19 @@ mod tests {
         let bare = CertificateDer::from(key.subject_public_key_info());
         assert_eq!(fingerprint(certificate.der()), Fingerprint::of(&bare));
         assert_ne!(fingerprint(certificate.der()), fingerprint(&bare));
+    }
+
+    #[test]
+    fn key_is_found_in_a_certificate_that_cannot_be_parsed() {
+        let key = KeyPair::generate().unwrap();
+        let mut params = CertificateParams::default();
+        params.serial_number = Some(vec![0x5a; 32].into());
+        let certificate = params.self_signed(&key).unwrap();
+        assert!(parse_tbs(certificate.der()).is_none());
+        let found = public_key(certificate.der()).unwrap();
+        assert_eq!(found.to_der().unwrap(), key.subject_public_key_info());
+        let bare = CertificateDer::from(key.subject_public_key_info());
+        assert!(public_key(&bare).is_none());
     }
 
     #[test]

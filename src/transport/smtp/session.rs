@@ -2,11 +2,13 @@
 
 #[cfg(test)]
 mod loopback_tests;
+mod without_login;
 
 use std::time::Instant;
 
 use lettre::Address;
 
+use self::without_login::WithoutLogin;
 use super::certificate::Handshake;
 use super::connection::{Connection, OutgoingMail};
 use super::failure::{SmtpError, SmtpFault, quote_without_secrets, reply_text};
@@ -16,6 +18,7 @@ use super::stage::Stage;
 use super::stream::{self, Deadline, Stream};
 use super::tls::Tls;
 use crate::address;
+use crate::clients::certificates::TlsFault;
 use crate::clients::resolver::Resolver;
 use crate::config::{Credential, Login, Relay, Security, TrustPolicy};
 use crate::error::ClientError;
@@ -37,6 +40,8 @@ pub(crate) struct Session {
     connection: Option<Connection>,
     pub handshake: Option<Handshake>,
     verification: Option<Verification>,
+    /// Takes over once the server has shown a key that may not get the password.
+    without_login: Option<Box<WithoutLogin>>,
     hang_ups: u32,
     has_refused_for_everybody: bool,
     /// Why the server is not used again in this pass. `None` as long as it can be
@@ -55,6 +60,7 @@ impl Session {
             connection: None,
             handshake: None,
             verification: None,
+            without_login: None,
             hang_ups: 0,
             has_refused_for_everybody: false,
             down: None,
@@ -184,10 +190,25 @@ impl Session {
         if self.verification == Some(Verification::Passed) {
             self.relay.require_certificate(TrustPolicy::VerifiedBefore);
             self.tls = None;
-        } else if let Some(key) = key.filter(|it| self.relay.known_keys != [it.fingerprint]) {
-            self.relay.known_keys = vec![key.fingerprint];
+        } else if let Some(key) = key.filter(|_| self.relay.known_keys.is_none()) {
+            self.relay.known_keys = Some([key.fingerprint].into());
             self.tls = None;
         }
+    }
+
+    /// Goes on without a login if the failure is a key that is not accepted. A remembered address
+    /// with another key probably belongs to somebody else by now, and gets no mail.
+    fn give_up_login(&mut self, failure: &SmtpError) -> Option<&mut WithoutLogin> {
+        let SmtpFault::Tls(TlsFault::UnknownKey(key)) = failure.cause else {
+            return None;
+        };
+        if failure.may_be_other_server {
+            return None;
+        }
+        let cause = failure.to_client_error(&self.relay);
+        self.verification = Some(Verification::Withheld(cause.clone(), key));
+        let next = WithoutLogin::new(self, cause);
+        Some(self.without_login.insert(Box::new(next)))
     }
 
     /// Connects to the first address that answers. Later connections try this address first.
@@ -229,9 +250,16 @@ impl Transport for Session {
         recipients: &[&Address],
         until: Instant,
     ) -> Result<Vec<DeliveryOutcome>, ClientError> {
-        if recipients.is_empty() {
-            let connected = self.with_connection(until, |_| Ok(()));
-            connected.map_err(|failure| failure.to_client_error(&self.relay))?;
+        if let Some(session) = &mut self.without_login {
+            return session.probe(recipients, until);
+        }
+        if recipients.is_empty()
+            && let Err(failure) = self.with_connection(until, |_| Ok(()))
+        {
+            return match self.give_up_login(&failure) {
+                Some(session) => session.probe(recipients, until),
+                None => Err(failure.to_client_error(&self.relay)),
+            };
         }
         let from = &self.relay.from.email.clone();
         let mut outcomes = Vec::new();
@@ -242,7 +270,10 @@ impl Transport for Session {
                 self.with_connection(until, |connection| connection.probe_recipient(&mail));
             let outcome = match answer {
                 Ok(answer) => DeliveryOutcome::Sent(reply_text(&answer)),
-                Err(failure) => failure.to_outcome(&self.relay),
+                Err(failure) => match self.give_up_login(&failure) {
+                    Some(session) => return session.probe(recipients, until),
+                    None => failure.to_outcome(&self.relay),
+                },
             };
             match outcome {
                 DeliveryOutcome::TransportDown(cause) => return Err(cause),
@@ -259,6 +290,9 @@ impl Transport for Session {
     /// not used again in this pass: all later calls return `TransportDown` at once.
     fn send(&mut self, message: Message<'_>, until: Instant) -> DeliveryOutcome {
         self.has_refused_for_everybody = false;
+        if let Some(session) = &mut self.without_login {
+            return session.send(message, until);
+        }
         if let Some(down) = &self.down {
             return DeliveryOutcome::TransportDown(down.clone());
         }
@@ -282,6 +316,9 @@ impl Transport for Session {
             }
             Err(failure) => failure,
         };
+        if let Some(session) = self.give_up_login(&failure) {
+            return session.send(message, until);
+        }
         self.has_refused_for_everybody = !failure.is_about_recipient();
         self.hang_ups += u32::from(failure.is_hang_up());
         // Stop using a server that does not answer, or that has closed the connection twice. The

@@ -1,5 +1,6 @@
 //! Sets up TLS for the mail server, and decides which certificates to trust.
 
+use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
@@ -7,20 +8,19 @@ use rustls::client::{WebPkiServerVerifier, verify_server_name};
 use rustls::crypto::{
     CryptoProvider, WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature,
 };
-use rustls::pki_types::{CertificateDer, ServerName, SignatureVerificationAlgorithm, UnixTime};
+use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
 use rustls::{
     CertificateError, ClientConfig, ClientConnection, DigitallySignedStruct, Error, RootCertStore,
     SignatureScheme,
 };
-use x509_cert::der::Encode as _;
-use x509_cert::spki::SubjectPublicKeyInfoOwned;
 
 use super::certificate::{
-    fingerprint, format_name, has_long_key, has_short_key, is_self_signed, parse_tbs,
+    fingerprint, format_name, has_short_key, is_self_signed, parse_tbs, public_key,
     untrusted_chain_error,
 };
 use super::failure::{SmtpError, SmtpFault, bare_host};
+use super::signature::is_signed;
 use super::stage::Stage;
 use crate::address::to_ascii;
 use crate::clients::certificates::{
@@ -28,6 +28,9 @@ use crate::clients::certificates::{
     crypto_provider,
 };
 use crate::config::{Fingerprint, Relay, TrustPolicy};
+
+/// In TLS 1.2, this scheme is SHA-512 on any curve. OpenSSL 1.0.2 prefers it.
+const ECDSA_SHA512: SignatureScheme = SignatureScheme::ECDSA_NISTP521_SHA512;
 
 #[derive(Clone)]
 pub(super) struct Tls {
@@ -83,8 +86,12 @@ struct CertificateVerifier {
     /// If this is false, a fault does not end the handshake, and is recorded in `waived`.
     is_required: bool,
     waived: OnceLock<SmtpError>,
-    /// See [`Relay::known_keys`]. `None` unless only the key protects a password.
-    known_keys: Option<Vec<Fingerprint>>,
+    /// See [`Relay::is_trusted_by_key`].
+    is_trusted_by_key: bool,
+    /// See [`Relay::known_keys`].
+    known_keys: Option<BTreeSet<Fingerprint>>,
+    /// Whether to offer ECDSA with SHA-512, which only [`is_signed`] can check.
+    offers_sha512: bool,
 }
 
 impl CertificateVerifier {
@@ -98,7 +105,10 @@ impl CertificateVerifier {
             algorithms: provider.signature_verification_algorithms,
             is_required: relay.verify,
             waived: OnceLock::new(),
-            known_keys: relay.is_trusted_by_key().then(|| relay.known_keys.clone()),
+            is_trusted_by_key: relay.is_trusted_by_key(),
+            known_keys: (relay.known_keys.clone()).filter(|_| relay.is_trusted_by_key()),
+            // PetaSAN's server must go on working once its valid certificate is required.
+            offers_sha512: !relay.verify || relay.trust != TrustPolicy::Configured,
         };
         if !relay.verify && relay.trust != TrustPolicy::Opportunistic {
             return Ok(trust);
@@ -156,33 +166,12 @@ impl CertificateVerifier {
     fn require_known_key(&self, shown: &CertificateDer<'_>) -> Result<(), Error> {
         let key = fingerprint(shown);
         match &self.known_keys {
-            Some(known) if !known.is_empty() && !known.contains(&key) => {
-                let message = "can't be verified, and has another key than at the last login";
+            Some(known) if !known.contains(&key) => {
+                let message = "can't be verified, and has a key that is not accepted";
                 Err(certificate_error(TlsFault::UnknownKey(key), message))
             }
             _ => Ok(()),
         }
-    }
-
-    /// Anybody can show a copy of a certificate, so only the signature proves a key. But a server must
-    /// go on working if its kind of key can't be checked, such as P-521 or a short one of RSA.
-    fn require_proof_of_key(
-        &self,
-        message: &[u8],
-        shown: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<(), Error> {
-        // The kind of the key decides, because the server chooses the scheme.
-        let is_supported = parse_tbs(shown).is_some_and(|content| {
-            let mut algorithms = self.algorithms.all.iter();
-            algorithms.any(|it| fits(*it, content.subject_public_key_info()))
-        });
-        let can_be_checked = is_supported && !has_short_key(shown) && !has_long_key(shown);
-        if self.known_keys.is_some() && can_be_checked && !self.is_signed(message, shown, signed) {
-            let words = "is shown without its key, as a copy would be";
-            return Err(certificate_error(TlsFault::Copied, words));
-        }
-        self.require_known_key(shown)
     }
 
     fn check_certificate(
@@ -228,9 +217,8 @@ impl CertificateVerifier {
     /// Checks the signature with which the server proves that it owns the certificate `shown`.
     /// `verdict` is the result of rustls for this signature.
     ///
-    /// rustls can't read certificates that are older than X.509 version 3, and so rejects their
-    /// signatures. If `ca_file` contains such a certificate, this function checks the signature
-    /// itself.
+    /// rustls rejects a signature that it cannot check, for example if the certificate is older than
+    /// X.509 version 3. So a rejected signature is checked again with [`is_signed`].
     fn verify_signature(
         &self,
         verdict: Result<HandshakeSignatureValid, Error>,
@@ -238,47 +226,24 @@ impl CertificateVerifier {
         shown: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        let is_named = || self.named.contains(shown) && self.is_signed(message, shown, signed);
-        if verdict.is_err() {
-            self.require_proof_of_key(message, shown, signed)?;
+        let Err(error) = verdict else { return verdict };
+        let is_proved = public_key(shown)
+            .is_some_and(|key| is_signed(&key, signed.scheme, message, signed.signature()));
+        if self.is_trusted_by_key && !is_proved {
+            let words = "is shown without its key, as a copy would be";
+            return Err(certificate_error(TlsFault::Copied, words));
         }
-        if self.authorities.is_none() || (verdict.is_err() && is_named()) {
-            return Ok(HandshakeSignatureValid::assertion());
+        let is_sha512 = self.offers_sha512 && signed.scheme == ECDSA_SHA512;
+        if !(is_proved && (is_sha512 || self.named.contains(shown))) {
+            self.require_known_key(shown)?;
+            if self.authorities.is_some() {
+                // rustls would say that this scheme was not offered.
+                let wrong = is_sha512.then(|| CertificateError::BadSignature.into());
+                self.refuse_or_waive(wrong.unwrap_or(error))?;
+            }
         }
-        verdict.or_else(|error| {
-            self.refuse_or_waive(error)?;
-            Ok(HandshakeSignatureValid::assertion())
-        })
+        Ok(HandshakeSignatureValid::assertion())
     }
-
-    fn is_signed(
-        &self,
-        message: &[u8],
-        shown: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> bool {
-        let Some(content) = parse_tbs(shown) else {
-            return false;
-        };
-        let key = content.subject_public_key_info();
-        self.algorithms
-            .mapping
-            .iter()
-            .filter(|(scheme, _)| *scheme == signed.scheme)
-            .flat_map(|(_, algorithms)| *algorithms)
-            .filter(|algorithm| fits(**algorithm, key))
-            .any(|algorithm| {
-                let bytes = key.subject_public_key.raw_bytes();
-                (algorithm.verify_signature(bytes, message, signed.signature())).is_ok()
-            })
-    }
-}
-
-/// Returns whether an algorithm is for this type of key.
-fn fits(algorithm: &dyn SignatureVerificationAlgorithm, key: &SubjectPublicKeyInfoOwned) -> bool {
-    // rustls stores the types without their ASN.1 header.
-    let kind = key.algorithm.to_der().unwrap_or_default();
-    kind.ends_with(&algorithm.public_key_alg_id())
 }
 
 /// Checks that a certificate from `ca_file` has not expired, and that it is for the host `name`.
@@ -368,10 +333,7 @@ impl ServerCertVerifier for CertificateVerifier {
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
         let mut schemes = self.algorithms.supported_schemes();
-        if !self.is_required {
-            // rustls can't check signatures of this algorithm, but here they need not be valid.
-            schemes.push(SignatureScheme::ECDSA_NISTP521_SHA512);
-        }
+        schemes.extend(self.offers_sha512.then_some(ECDSA_SHA512));
         schemes
     }
 }

@@ -1,19 +1,20 @@
 //! Which mail servers get the password from PetaSAN's settings.
 
 use std::fs;
+use std::time::SystemTime;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use flate2::Compression;
 use flate2::read::DeflateDecoder;
 use flate2::write::DeflateEncoder;
-use jiff::SignedDuration;
+use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
 use crate::support::certificates::{Authority, Identity};
 use crate::support::cluster::Cluster;
 use crate::support::petasan::{PASSWORD, mail_settings, petasan};
-use crate::support::relay::Tls;
+use crate::support::relay::{Mail, Tls};
 
 const HOST: [&str; 1] = ["127.0.0.1"];
 
@@ -134,10 +135,7 @@ fn password_is_withheld_from_an_invalid_certificate_after_a_valid_one() {
     }
 }
 
-const OTHER_KEY: [&str; 2] = [
-    "another key than at the last login",
-    "password was not sent",
-];
+const OTHER_KEY: [&str; 2] = ["has a key that is not accepted", "password was not sent"];
 
 /// Runs the command with which `config check` says to accept the server's key.
 fn accept_as_advised(cluster: &Cluster) {
@@ -171,8 +169,227 @@ fn password_goes_to_another_key_only_once_that_is_accepted() {
         cluster.run(&["queue", "flush"]).exits(0);
         assert!(!cluster.relay.mails().is_empty());
 
+        // Several servers may share the name.
         show(&cluster, security, &old);
+        cluster.run(&["test-mail"]).exits(0);
+        show(&cluster, security, &Identity::self_signed(&name));
         cluster.run(&["test-mail"]).exits(1).logs(&OTHER_KEY);
+    }
+}
+
+fn accepted_keys(cluster: &Cluster) -> Vec<String> {
+    let listed = cluster.run(&["trust", "--json"]).exits(0).json();
+    serde_json::from_value(listed["keys"].clone()).unwrap()
+}
+
+/// Returns a self-signed certificate that ends in this many days.
+fn ending_in(days: i64) -> Identity {
+    let end = Timestamp::now() + SignedDuration::from_hours(24 * days);
+    Identity::self_signed_with(&HOST, |it| {
+        it.not_after = SystemTime::try_from(end).unwrap().into()
+    })
+}
+
+fn says_to_trust(mail: &Mail) -> bool {
+    mail.text().contains("petanotify trust KEY")
+}
+
+#[test]
+fn no_date_lets_a_new_key_get_the_password() {
+    for days in [20, -300] {
+        let (cluster, _) = cluster_with(STARTTLS);
+        show(&cluster, STARTTLS, &ending_in(days));
+        assert_eq!(cluster.pass(0).len(), 1);
+        show(&cluster, STARTTLS, &Identity::self_signed(&HOST));
+        let run = cluster.run(&["test-mail"]);
+        run.exits(1)
+            .logs(&OTHER_KEY)
+            .logs(&["without a login: MAIL: 530"]);
+        assert_eq!(logins(&cluster), 1);
+    }
+}
+
+/// Returns a healthy cluster whose server has just got a new key, and needs no login.
+fn open_server_with_a_new_key() -> Cluster {
+    let (cluster, _) = cluster_with(STARTTLS);
+    cluster.relay.make_login_optional();
+    cluster.ceph.healthy();
+    show(&cluster, STARTTLS, &Identity::self_signed(&HOST));
+    assert!(cluster.pass(0).is_empty());
+    show(&cluster, STARTTLS, &Identity::self_signed(&HOST));
+    cluster
+}
+
+#[test]
+fn new_key_gets_the_alert_without_a_login_and_is_not_remembered() {
+    let cluster = open_server_with_a_new_key();
+    let known = accepted_keys(&cluster);
+    cluster.ceph.situation("18.2.7", "one-osd-down");
+    let mails = cluster.pass(0);
+    assert!(matches!(&mails[..], [only] if says_to_trust(only)));
+    assert!(output(&cluster, &["status"]).contains("gets no password"));
+    let run = cluster.run(&["test-mail"]);
+    run.exits(1)
+        .logs(&OTHER_KEY)
+        .logs(&["sent without a login"]);
+    assert!(run.stdout.contains("no login"), "{}", run.stdout);
+    assert!(says_to_trust(&cluster.relay.take_mails().pop().unwrap()));
+    assert!(output(&cluster, &["config", "check"]).contains("without a login, it takes 1 of 1"));
+    assert_eq!((logins(&cluster), accepted_keys(&cluster)), (1, known));
+
+    accept_as_advised(&cluster);
+    assert!(!output(&cluster, &["status"]).contains("gets no password"));
+    cluster.ceph.healthy();
+    let later = cluster.mails_of_minutes(6);
+    assert!(!later.is_empty() && !later.iter().any(says_to_trust));
+    assert!(logins(&cluster) > 1);
+}
+
+#[test]
+fn new_key_that_the_daily_test_finds_is_reported_until_it_is_accepted() {
+    let cluster = open_server_with_a_new_key();
+    let pass_after = |minutes| {
+        cluster.advance_time(SignedDuration::from_mins(minutes));
+        cluster.pass(0)
+    };
+    let mails: Vec<Mail> = [25 * 60, 1, 10, 10, 10]
+        .into_iter()
+        .flat_map(pass_after)
+        .collect();
+    assert!(matches!(&mails[..], [only] if only.subject().contains("new key")));
+    cluster.run(&["status", "--nagios"]).exits(1);
+    accept_as_advised(&cluster);
+    let ends: Vec<Mail> = [1, 10, 10].into_iter().flat_map(pass_after).collect();
+    assert!(matches!(&ends[..], [only] if only.subject().contains("no longer shows")));
+    cluster.run(&["status", "--nagios"]).exits(0);
+}
+
+#[test]
+fn recipient_who_needs_the_login_waits_and_holds_nobody_up() {
+    let cluster = open_server_with_a_new_key();
+    for outside in ["a@elsewhere.example", "z@elsewhere.example"] {
+        cluster.consul.put_user(&outside[..1], outside, true);
+        cluster
+            .relay
+            .refuse(outside, "554 5.7.1 Relay access denied");
+    }
+    cluster.ceph.situation("18.2.7", "one-osd-down");
+    assert_eq!(cluster.pass(1).len(), 1);
+    cluster.advance_time(SignedDuration::from_mins(1));
+    cluster
+        .check()
+        .exits(1)
+        .logs(&["stay queued", "Relay access denied", "petanotify trust"]);
+
+    // After a permanent refusal, the next attempt would wait for an hour.
+    accept_as_advised(&cluster);
+    cluster.relay.heal();
+    assert_eq!(cluster.mails_of_minutes(1).len(), 2);
+}
+
+#[test]
+fn end_of_the_certificate_is_announced_once() {
+    for (days, expected) in [(50, 1), (70, 0)] {
+        let (cluster, _) = cluster_with(STARTTLS);
+        cluster.ceph.healthy();
+        show(&cluster, STARTTLS, &ending_in(days));
+        let mut mails = Vec::new();
+        for _ in 0..3 {
+            mails.extend(cluster.pass(0));
+            cluster.advance_time(SignedDuration::from_hours(25));
+        }
+        assert_eq!(mails.len(), expected);
+        for mail in mails {
+            assert!(mail.subject().ends_with("certificate ends soon"));
+            assert!(says_to_trust(&mail) && mail.header("X-Priority").is_none());
+        }
+    }
+}
+
+#[test]
+fn withdrawn_key_does_not_return_as_the_first_one() {
+    let (cluster, _) = cluster_with(STARTTLS);
+    show(&cluster, STARTTLS, &Identity::self_signed(&HOST));
+    assert_eq!(cluster.pass(0).len(), 1);
+    let list = cluster.state_folder().join("server-keys.json");
+    let stale = fs::read(&list).unwrap();
+    let key = &accepted_keys(&cluster)[0];
+    let typo = cluster.run(&["trust", "--undo", &"0".repeat(64)]);
+    typo.exits(1).logs(&["no key was withdrawn"]);
+    cluster.run(&["trust", "--undo", key]).exits(0);
+    let withdrawn = fs::read(&list).unwrap();
+
+    fs::write(&list, stale).unwrap();
+    cluster.run(&["test-mail"]).exits(1).logs(&OTHER_KEY);
+    fs::write(&list, withdrawn).unwrap();
+    remove_state(&cluster);
+    cluster.check().logs(&OTHER_KEY);
+    assert_eq!(logins(&cluster), 1);
+
+    cluster.run(&["trust", key]).exits(0);
+    cluster.run(&["test-mail"]).exits(0);
+}
+
+#[test]
+fn nodes_share_the_withdrawal_of_a_key() {
+    let (one, two, _) = two_nodes();
+    show(&one, STARTTLS, &Identity::self_signed(&HOST));
+    for node in [&one, &two] {
+        node.check().exits(0);
+    }
+    two.run(&["trust", "--undo", &accepted_keys(&two)[0]])
+        .exits(0);
+    one.ceph.situation("18.2.7", "one-osd-down");
+    one.check().exits(1).logs(&OTHER_KEY);
+    two.check();
+    assert!(accepted_keys(&one).is_empty() && accepted_keys(&two).is_empty());
+    assert_eq!(logins(&one), 1);
+}
+
+#[test]
+fn copy_of_a_certificate_that_cannot_be_parsed_gets_nothing() {
+    let (cluster, _) = cluster_with(STARTTLS);
+    cluster.relay.make_login_optional();
+    let own =
+        Identity::self_signed_with(&HOST, |it| it.serial_number = Some(vec![0x5a; 32].into()));
+    show(&cluster, STARTTLS, &own);
+    assert_eq!(cluster.pass(0).len(), 1);
+    let config = own.server_with_key_of(&Identity::self_signed(&HOST));
+    let offered = true;
+    cluster.relay.use_tls(Tls::Upgrade { config, offered });
+    cluster
+        .run(&["test-mail"])
+        .exits(1)
+        .logs(&["without its key"]);
+    assert_eq!(logins(&cluster), 1);
+}
+
+#[test]
+fn signature_with_sha512_under_p384_is_checked() {
+    for is_valid in [false, true] {
+        let (cluster, authority) = cluster_with(STARTTLS);
+        let own = if is_valid {
+            authority.issue(&HOST)
+        } else {
+            Identity::self_signed(&HOST)
+        };
+        let sign_with = |key: &Identity| {
+            let (config, offered) = (own.server_with_sha512_and_key_of(key), true);
+            cluster.relay.use_tls(Tls::Upgrade { config, offered });
+        };
+        sign_with(&own);
+        assert_eq!(cluster.pass(0).len(), 1);
+        let run = cluster.run(&["test-mail"]);
+        assert_eq!(
+            run.exits(0).stdout.contains("certificate verified"),
+            is_valid
+        );
+        sign_with(&Identity::self_signed(&HOST));
+        cluster
+            .run(&["test-mail"])
+            .exits(1)
+            .logs(&["the password was not sent"]);
+        assert_eq!(logins(&cluster), 2);
     }
 }
 

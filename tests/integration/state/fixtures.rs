@@ -63,7 +63,14 @@ const CONVERTED: &[(&str, &str)] = &[
 ];
 
 /// The fields of version 7 whose values version 8 has in another form.
-const CONVERTED_FROM_7: &[(&str, &str)] = &[("/version", "it is raised")];
+const CONVERTED_FROM_7: &[(&str, &str)] = &[
+    ("/version", "it is raised"),
+    (
+        "/certificates/keys/",
+        "`keys_of_1_13_stay_accepted` compares them",
+    ),
+    ("/certificates/ends/", "they were in `keys`"),
+];
 
 const CONSUL_KEY: &str = "petanotify/state";
 
@@ -221,6 +228,22 @@ fn states_of_version_7_lose_no_value() {
         similar_asserts::assert_eq!(old, new, "{}", fixture.name);
     };
     assert!(Fixture::of("1.13").map(compare).count() > 0);
+}
+
+#[test]
+fn keys_of_1_13_stay_accepted() {
+    let fixture = Fixture::read("1.13/certificate-key-changed/state.json".to_owned());
+    let (old, new) = (fixture.json(), fixture.saved());
+    let server = "127.0.0.1:43115";
+    let (old, new) = (&old["certificates"]["keys"][server], &new["certificates"]);
+    let expected = json!({
+        "first": {
+            "fingerprint": old["key"]["fingerprint"], "since": old["since"], "changes": 2,
+        },
+        "decisions": {old["successor"].as_str().unwrap(): {}},
+    });
+    assert_eq!(new["keys"][server], expected);
+    assert_eq!(new["ends"][server], old["key"]["expires"]);
 }
 
 #[test]

@@ -259,7 +259,7 @@ fn check_server(
     log: &Log,
 ) -> Vec<Diagnostic> {
     let now = context.now;
-    let relay = &history.apply(relay, now);
+    let relay = &history.apply(relay);
     let mut session = Session::new(relay.clone(), context.resolver.clone(), log.clone());
     let answers = session.probe(recipients, Instant::now() + MAX_MAIL_TIME);
     history.record(relay, session.verification(), now);
@@ -314,6 +314,18 @@ fn describe_accepted_probe(
     outcomes: &[DeliveryOutcome],
     now: Timestamp,
 ) -> Diagnostic {
+    let taken = outcomes.iter().filter(|it| it.cause().is_none()).count();
+    let taken = format!("takes {taken} of {}", count(outcomes.len(), "recipient"));
+    if let Some(cause) = session.why_without_login() {
+        let message = format!("{}; without a login, it {taken}", cause.message);
+        return SERVER.failed(
+            ClientError {
+                message,
+                ..cause.clone()
+            },
+            ASK,
+        );
+    }
     let (tls, advice) = match &session.handshake {
         Some(Handshake {
             version,
@@ -335,22 +347,11 @@ fn describe_accepted_probe(
         Some(login) => format!("login as {}", login.username),
         None => "no login".to_owned(),
     };
-    let taken = outcomes
-        .iter()
-        .filter(|outcome| matches!(outcome, DeliveryOutcome::Sent(_)));
-    let message = format!(
-        "{}, {tls}, {login}, takes {} of {}",
-        relay.host_and_port(),
-        taken.count(),
-        count(outcomes.len(), "recipient")
-    );
+    let message = format!("{}, {tls}, {login}, {taken}", relay.host_and_port());
     if let Some(Verification::Waived(fault, shown)) = session.verification() {
         let cure = fault.advice.as_deref().unwrap_or(VERIFY);
         let risk = match shown.filter(|_| relay.has_secret()) {
-            Some(key) if key.is_due_for_renewal(now) => {
-                "its certificate has ended or ends soon, so any new key gets the password"
-            }
-            Some(_) => "the password goes only to the key that it had at the first login",
+            Some(_) => "the password goes only to its first key, and to those of petanotify trust",
             None => "any certificate is accepted, so anybody could pose as the server",
         };
         return SERVER.warning(
