@@ -630,6 +630,21 @@ fn reboot_script_silences_a_machine_that_is_not_known() {
 }
 
 #[test]
+fn commas_separate_nodes() {
+    let cluster = Cluster::for_story();
+    cluster.check().exits(0);
+    silence(&cluster, &["--node", "node2, node3", "--for", "1h"]);
+    assert_eq!(silences(&cluster)[0]["nodes"], json!(["node2", "node3"]));
+    let add = |nodes| cluster.run(&["silence", "add", "--node", nodes, "--for", "1h"]);
+    add("node1,nod2").exits(1).logs(&["the nearest is node2"]);
+    let end = ["silence", "end", "--node", "node2,node3"];
+    cluster.run(&end).exits(0);
+    assert!(silences(&cluster).is_empty());
+    let stop = |nodes: &[&str]| cluster.run(&[&["ok-to-stop"], nodes].concat()).stdout;
+    assert_eq!(stop(&["node2,node3"]), stop(&["node2", "node3"]));
+}
+
+#[test]
 fn silence_ends_for_one_node_and_goes_on_for_the_rest() {
     let cluster = Cluster::for_story();
     cluster.check().exits(0);
