@@ -49,7 +49,8 @@ pub(super) fn conclude(
     // If another node has taken over during this pass, that node sends the remaining mails. They do
     // not make this pass incomplete.
     let is_all_sent = state.replica.is_overtaken
-        || state.queue.held_count() + counts.postponed == state.queue.len();
+        || state.queue.held_count() + counts.postponed + counts.queued_meanwhile
+            >= state.queue.len();
     let mut last_pass = LastPass {
         started: context.now,
         duration_ms: whole_milliseconds(begin.elapsed()),

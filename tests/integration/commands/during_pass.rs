@@ -7,7 +7,7 @@ use fs2::FileExt;
 use jiff::SignedDuration;
 use serde_json::Value;
 
-use crate::support::ceph::{Behaviour, Query, recorded};
+use crate::support::ceph::{Behaviour, Query, recorded, status_with};
 use crate::support::cluster::{Cluster, Run, Running};
 use crate::support::consul;
 use crate::support::relay::{Fault, Stage};
@@ -173,6 +173,26 @@ fn acknowledgement_during_a_pass_stops_further_mails() {
     assert!(cluster.pass(0).is_empty());
     let status = cluster.run(&["status", "--json"]).exits(0).json();
     assert_eq!(status["incidents"][0]["ack"]["why"], "disks ordered");
+}
+
+#[test]
+fn acknowledgement_during_the_last_mail_does_not_fail_the_pass() {
+    let mut cluster = patient_cluster();
+    cluster.recipients(&[]);
+    for name in ["a", "b", "c"] {
+        cluster.recipient_with(&format!("{name}@example.org"), "repeat = \"15m\"");
+    }
+    let full = ("OSD_FULL", "HEALTH_ERR", "1 full osd(s)", false);
+    cluster.ceph.capacity(status_with(&[full]));
+    cluster.relay.fault_after(2, Stage::End, Fault::Hold);
+    let mut pass = cluster.start(&["check"]);
+    cluster.relay.wait_for(|_, mails| mails.len() == 3);
+    during(&mut pass, &cluster, &["ack", "--by", "alice"]);
+    cluster.relay.heal();
+    pass.wait().exits(0);
+    let mails = cluster.pass(0);
+    assert!(!mails.is_empty());
+    assert!(mails.iter().all(|it| it.text().contains("alice")));
 }
 
 /// An acknowledgement does not cover what the running pass finds.
