@@ -29,6 +29,7 @@ static NEUTRAL_SENDER: LazyLock<SenderSettings> = LazyLock::new(|| SenderSetting
     config_file: None,
     is_misconfigured: false,
     is_on_petasan: false,
+    is_without_login: false,
     catalog: Arc::new(Catalog::builtin(Language::English)),
 });
 

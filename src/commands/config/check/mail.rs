@@ -149,7 +149,8 @@ pub(super) fn diagnose_offline(settings: &Settings) -> Vec<Diagnostic> {
     let recipients = &settings.recipients;
     let is_alerted = |to: &Recipient| to.checks.iter().any(|it| settings.checks.is_enabled(*it));
     match recipients.iter().filter(|it| is_alerted(it)).count() {
-        0 if is_on_petasan && recipients.is_empty() => {}
+        // PetaSAN's users get the alerts of all checks.
+        _ if is_on_petasan && settings.uses_petasan_users() => {}
         0 => found.push(RECIPIENTS.failed("nobody would be alerted", ADD_RECIPIENT)),
         number => {
             let coverage = check_coverage(recipients, &settings.checks);
@@ -159,10 +160,10 @@ pub(super) fn diagnose_offline(settings: &Settings) -> Vec<Diagnostic> {
     found
 }
 
-/// Names the users who want notifications in PetaSAN, but get none because of `[[recipient]]`.
+/// Names the users who want notifications in PetaSAN, but get none because of an `address`.
 fn check_replaced_users(context: &Context, log: &Log) -> Option<Diagnostic> {
     let settings = &context.settings;
-    if settings.recipients.is_empty()
+    if settings.uses_petasan_users()
         || !(settings.needs_import() || settings.checks.nodes.is_some())
     {
         return None;
@@ -182,7 +183,7 @@ fn check_replaced_users(context: &Context, log: &Log) -> Option<Diagnostic> {
     left_out.retain(|it| !listed.contains(&recipient_key(it)));
     let names = list_first(left_out.iter().map(Address::to_string), MAX_NAMED);
     let message = format!(
-        "[[recipient]] replaces the users who are set in PetaSAN, so these get no alerts: {names}"
+        "a [[recipient]] with an address replaces the users who are set in PetaSAN, so these get no alerts: {names}"
     );
     (!left_out.is_empty()).then(|| RECIPIENTS.warning(message, REPLACED))
 }
@@ -241,7 +242,7 @@ fn check_petasan(context: &Context) -> (Option<Import>, Vec<Diagnostic>) {
 fn check_plaintext_login(context: &Context, import: &Import) -> Option<Diagnostic> {
     let smtp = import.smtp.as_ref().ok()?;
     let is_plain = smtp.security == Security::None && smtp.password.is_some();
-    (is_plain && context.settings.uses_petasan_relay()).then(|| {
+    (is_plain && petasan::needs_relay(&context.settings, Some(import))).then(|| {
         let message = format!(
             "the password for {} is sent without TLS, as set in PetaSAN",
             smtp.host
