@@ -1,7 +1,9 @@
 //! A silence of `capacity` hides the growth of a large job, but not the writes that it stops.
 
+use serde_json::{Value, json};
+
 use super::crew::{Crew, REPEATING_OPS};
-use super::site::World;
+use super::site::{World, assert_says};
 
 const SILENCE: &str = "silence add --check capacity --for 12h";
 
@@ -44,4 +46,33 @@ fn silence_of_everything_hides_refused_writes() {
     crew.run("silence add --for 12h");
     crew.play([120, 121, 122], report("OSD_FULL", "1 full osd(s)"));
     assert!(crew.told(REPEATING_OPS, ..).is_empty());
+}
+
+/// Lets the pool vms use this much of its quota.
+fn use_quota<const PERCENT: u64>(question: &str, answer: &mut Value) {
+    if question == "df detail" {
+        let stats = json!({"stored": PERCENT << 30, "objects": 1, "max_avail": 1_u64 << 44, "percent_used": 0.01, "quota_bytes": 100_u64 << 30});
+        answer["pools"] = json!([{"name": "vms", "id": 1, "stats": stats}]);
+    }
+}
+
+fn reach_quota(world: &mut World) {
+    world.edit = use_quota::<100>;
+    report("POOL_FULL", "1 pool(s) full")(world);
+}
+
+#[test]
+fn quota_that_is_reached_during_the_silence_gets_its_step_and_a_dip_begins_nothing() {
+    let mut crew = Crew::of(&[REPEATING_OPS]);
+    crew.play([1, 2], |world| world.edit = use_quota::<92>);
+    crew.run(SILENCE);
+    crew.play([100, 101], reach_quota);
+    assert_says(&crew.text(REPEATING_OPS, 100..), &["set-quota vms"], &[]);
+    crew.run(SILENCE);
+    crew.play([110], |world| {
+        world.edit = use_quota::<99>;
+        world.warnings.clear();
+    });
+    crew.play([111, 112, 130, 150], reach_quota);
+    assert_eq!(crew.told(REPEATING_OPS, 3..), [100]);
 }
