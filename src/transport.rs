@@ -21,8 +21,9 @@ use crate::state::certificates::Verification;
 pub(crate) struct Message<'a> {
     pub to: &'a Address,
     pub mail: &'a mut dyn FnMut() -> anyhow::Result<Vec<u8>>,
-    /// The same mail with a note that the server's new key needs `petanotify trust`.
-    pub mail_without_login: &'a dyn Fn() -> anyhow::Result<Vec<u8>>,
+    /// The same mail with a note that the server's new key needs `petanotify trust`. `None` if a
+    /// server with an unknown key must not get the mail.
+    pub mail_without_login: Option<&'a dyn Fn() -> anyhow::Result<Vec<u8>>>,
     pub webhook_message: &'a dyn Fn() -> WebhookMessage,
     /// How many times we have already tried to send this message.
     pub attempts: u32,

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use crate::support::certificates::{Authority, Identity};
 use crate::support::cluster::Cluster;
 use crate::support::petasan::{PASSWORD, mail_settings, petasan};
-use crate::support::relay::{Mail, Tls};
+use crate::support::relay::{Fault, Mail, Relay, Stage, Tls};
 
 const HOST: [&str; 1] = ["127.0.0.1"];
 
@@ -243,6 +243,20 @@ fn new_key_gets_the_alert_without_a_login_and_is_not_remembered() {
     let later = cluster.mails_of_minutes(6);
     assert!(!later.is_empty() && !later.iter().any(says_to_trust));
     assert!(logins(&cluster) > 1);
+}
+
+#[test]
+fn new_key_gets_the_alert_only_if_no_other_server_works() {
+    let (mut cluster, second) = (open_server_with_a_new_key(), Relay::start());
+    cluster.add_relay(&second, "");
+    cluster.ceph.situation("18.2.7", "one-osd-down");
+    assert!(cluster.pass(0).is_empty());
+    assert_eq!(second.take_mails().len(), 1);
+
+    second.fault(Stage::Greeting, Fault::Drop);
+    cluster.ceph.healthy();
+    let later = cluster.mails_of_minutes(7);
+    assert!(!later.is_empty() && later.iter().all(says_to_trust));
 }
 
 #[test]

@@ -251,7 +251,7 @@ fn send_until(
     let message = Message {
         to,
         mail: &mut || Ok(message.as_bytes().to_vec()),
-        mail_without_login: &|| unreachable!("these servers are not known by their keys"),
+        mail_without_login: None,
         webhook_message: &|| unreachable!("only webhooks need it"),
         attempts: 0,
         answer_by,

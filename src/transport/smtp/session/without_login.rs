@@ -32,8 +32,11 @@ impl WithoutLogin {
 
     /// No refusal is permanent, because the same mail may be accepted after a login.
     pub(super) fn send(&mut self, message: Message<'_>, until: Instant) -> DeliveryOutcome {
+        let Some(compose) = message.mail_without_login else {
+            return DeliveryOutcome::TransportDown(self.cause.clone());
+        };
         let noted = Message {
-            mail: &mut || (message.mail_without_login)(),
+            mail: &mut || compose(),
             ..message
         };
         match self.session.send(noted, until) {
