@@ -76,3 +76,13 @@ fn quota_that_is_reached_during_the_silence_gets_its_step_and_a_dip_begins_nothi
     crew.play([111, 112, 130, 150], reach_quota);
     assert_eq!(crew.told(REPEATING_OPS, 3..), [100]);
 }
+
+#[test]
+fn silence_holds_while_one_of_two_full_pools_comes_and_goes() {
+    let mut crew = Crew::of(&[REPEATING_OPS]);
+    crew.play([1, 2], report("POOL_FULL", "2 pool(s) full"));
+    crew.run(SILENCE);
+    crew.play([60], report("POOL_FULL", "1 pool(s) full"));
+    crew.play([61, 62, 80], report("POOL_FULL", "2 pool(s) full"));
+    assert_eq!(crew.told(REPEATING_OPS, ..), [1]);
+}

@@ -35,7 +35,7 @@ impl Problem {
         if was_reported && entity.is_node_or_osd() && self.earlier.is_none() {
             self.earlier = Some(Box::new(self.clone()));
         }
-        self.refusing_since = self.next_refusal(&detail, now);
+        self.refusal = self.next_refusal(&detail, now);
         if !self.is_active() {
             self.record_onset(now);
             let both = self.detail.fullness().zip(detail.fullness());
@@ -81,13 +81,6 @@ impl Problem {
         }
         self.passes = self.passes.saturating_add(1);
         self.detail = detail;
-    }
-
-    /// Returns [`Problem::refusing_since`] after a pass that has `found` this.
-    fn next_refusal(&self, found: &ProblemDetail, now: Timestamp) -> Option<Timestamp> {
-        let (old, new) = self.detail.fullness().zip(found.fullness())?;
-        let goes_on = !self.is_resolved() && new.is_pressing && !new.refuses_more_than(old);
-        (self.refuses_writes_since().filter(|_| goes_on)).or(new.refuses_writes().then_some(now))
     }
 
     /// Ends an acknowledgement from `acknowledged_at` if the problem has rested since, and now stays.
