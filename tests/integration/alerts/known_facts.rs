@@ -1,10 +1,10 @@
 //! Mails and screens say what petanotify knows.
 
 use jiff::SignedDuration;
-use petanotify::facts::OsdId;
+use petanotify::facts::{OsdId, Stop};
 use petanotify::simulator::FailureCause;
 
-use super::site::{Site, World, assert_says};
+use super::site::{Site, World, assert_says, stop_osds};
 
 pub(super) fn warn(
     world: &mut World,
@@ -166,7 +166,7 @@ fn status_names_the_hold_under_noout_and_its_end() {
     site.play(1, |it| it.cluster.has_noout = true);
     let end = (site.cluster.now() + SignedDuration::from_hours(2)).strftime("%H:%M");
     let said = format!("hold_while_noout holds back osd.4 until {end}");
-    site.play(5, stop(4));
+    site.play(5, stop_osds(&[4], Stop::Orderly));
     assert_says(&status(&site), &[&said], &["too recently"]);
     site.play(4, |it| warn(it, "MON_DISK_LOW", "mon node1 is low", []));
     assert_says(&status(&site), &[&said], &["too recently"]);

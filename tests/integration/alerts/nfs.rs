@@ -2,14 +2,14 @@
 
 use jiff::SignedDuration;
 use petanotify::facts::CallReply::{self, Answered, Silent, Unreachable};
-use petanotify::facts::OsdId;
+use petanotify::facts::{OsdId, Stop};
 use petanotify::simulator::FailureCause;
 use serde_json::{Value, json};
 
 use super::cephadm;
 use super::crew::{Crew, OPS, PAGER};
 use super::known_facts::{start, stop};
-use super::site::{Site, World, assert_says, take_file_system_offline};
+use super::site::{Site, World, assert_says, stop_osds, take_file_system_offline};
 
 const LIST: &str = "nfs cluster info";
 pub(super) const SPECS: &str = "orch ls";
@@ -592,7 +592,7 @@ fn spare_server_rings_only_if_it_stays_stopped_after_its_host_was_patched() {
     site.play(1, |it| it.cluster.has_noout = true);
     site.play(25, |world| {
         port(BACKUP[1], Silent)(world);
-        [6, 7].into_iter().for_each(|id| stop(id)(world));
+        stop_osds(&[6, 7], Stop::Orderly)(world);
     });
     site.play(5, |world| {
         [6, 7].into_iter().for_each(|id| start(id)(world))

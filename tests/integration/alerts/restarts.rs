@@ -5,7 +5,7 @@ use petanotify::facts::{OsdId, Stop};
 use petanotify::simulator::FailureCause;
 use serde_json::{Value, json};
 
-use super::site::{Site, World, assert_says, start_osds, stop_osds};
+use super::site::{Site, World, add_group, assert_says, start_osds, stop_osds};
 
 /// Copies the progress events from this recorded answer of a real cephadm 18.2.
 fn add_events(recorded: &str, question: &str, answer: &mut Value) {
@@ -281,4 +281,16 @@ fn noout_does_not_hide_blocked_clients_from_a_reader_of_only_osds() {
         stop(&[0, 1, 2, 3])(world);
     });
     assert_says(&mails, &["URGENT: 4 OSDs down"], &[]);
+}
+
+#[test]
+fn noout_does_not_hide_the_last_copy_that_a_reboot_leaves_during_a_recovery() {
+    let site = patch_day();
+    let recover = |world: &mut World| {
+        world.edit = |question, answer| {
+            add_group(question, answer, "active+undersized+degraded", &[0, 6]);
+        };
+    };
+    assert_eq!(site.play(3, recover), "");
+    assert_says(&site.play(2, stop(&[6, 7])), &["1 of 3 copies"], &[]);
 }
