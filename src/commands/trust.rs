@@ -40,8 +40,9 @@ pub(crate) fn trust(context: &Context, options: &cli::Trust) -> Result<Completio
     };
     let server = server_name(relay);
     let Some(key) = key else {
-        return match accepted_keys(&read_state(context)?.certificates, relay) {
-            Ok(keys) => list(context, options, &server, keys),
+        let history = read_state(context)?.certificates;
+        return match accepted_keys(&history, relay) {
+            Ok(keys) => list(context, options, &server, keys, history.new_key(relay)),
             Err(reason) => refuse(&reason),
         };
     };
@@ -101,6 +102,7 @@ fn list(
     options: &cli::Trust,
     server: &str,
     keys: Option<BTreeSet<Fingerprint>>,
+    new_key: Option<Fingerprint>,
 ) -> Result<Completion, CommandError> {
     if options.format.json {
         let keys = keys.unwrap_or_default();
@@ -113,6 +115,10 @@ fn list(
         Some(keys) if keys.is_empty() => format!("No key of {server} gets the password.\n"),
         Some(keys) => keys.iter().map(line).collect(),
     })?;
+    // Of several servers behind one name, `config check` may reach only the known one.
+    if let Some(key) = new_key {
+        context.print(&format!("last shown, but not accepted: {key}\n"))?;
+    }
     Ok(Completion::Complete)
 }
 

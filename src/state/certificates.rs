@@ -252,6 +252,11 @@ impl CertificateHistory {
             .map(|(server, _)| server)
     }
 
+    pub(crate) fn new_key(&self, relay: &Relay) -> Option<Fingerprint> {
+        let key = self.new_keys.get(&server_name(relay));
+        key.copied().filter(|_| self.has_new_key(relay))
+    }
+
     pub(crate) fn has_new_key(&self, relay: &Relay) -> bool {
         let server = server_name(relay);
         relay.is_trusted_by_key() && self.with_new_key().any(|it| *it == server)

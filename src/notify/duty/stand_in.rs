@@ -8,6 +8,8 @@ use std::collections::BTreeSet;
 use crate::config::{Recipient, Turn};
 use crate::monitor::age;
 use crate::monitor::problems::entity::Entity;
+use crate::monitor::problems::own_fault::OwnFault;
+use crate::monitor::problems::problem::Problem;
 use crate::notify::compare::diff::{ProblemDiff, ProblemRef, Subscription};
 use crate::notify::round::Round;
 use crate::notify::told::LastNotified;
@@ -55,7 +57,7 @@ impl<'a> Readers<'a> {
 
     fn reaches_none_of(&self, earlier: &[&Reader<'_>], (entity, problem): ProblemRef<'_>) -> bool {
         let Round { cluster, now, .. } = self.round;
-        let readers = || (earlier.iter()).filter(|it| it.subscription.wants(entity, problem));
+        let readers = || earlier.iter().filter(|it| it.can_hear_of(entity, problem));
         if readers().next().is_none() {
             // Beside an urgent alert of the other topic, the message would ring.
             return age(problem.since, now) >= STAND_IN_AFTER && !cluster.assessment().wakes();
@@ -71,9 +73,13 @@ impl<'a> Readers<'a> {
 impl<'a> Reader<'a> {
     fn new(round: Round<'a>, recipient: &'a Recipient) -> Self {
         let subscription = Subscription::for_recipient(recipient);
-        let overdue = round
-            .queued_for(recipient)
-            .filter(|it| it.held_until.is_none() && it.has_waited(STAND_IN_AFTER, round.now));
+        let overdue = round.queued_for(recipient).filter(|mail| {
+            // Under hourly cron, the second attempt is only now to come.
+            let awaits_second_attempt = mail.attempts == 1 && mail.is_due(round.now);
+            mail.held_until.is_none()
+                && mail.has_waited(STAND_IN_AFTER, round.now)
+                && !awaits_second_attempt
+        });
         let nothing = LastNotified::default();
         let told = round.told(recipient).unwrap_or(&nothing);
         let diff = (overdue.zip(round.cluster.topic(round.topic)))
@@ -84,6 +90,13 @@ impl<'a> Reader<'a> {
             undelivered: undelivered.map(|(entity, _)| entity).collect(),
             subscription,
         }
+    }
+
+    /// The mail about a server's new key may have gone to an impostor with that key.
+    fn can_hear_of(&self, entity: &Entity, problem: &Problem) -> bool {
+        let is_new_key = matches!(entity, Entity::OwnFault(OwnFault::NewKey(_)));
+        self.subscription.wants(entity, problem)
+            && (!is_new_key || self.recipient.webhook.is_some())
     }
 
     /// For somebody who is off duty, only those on duty count, and not the team's mailbox.

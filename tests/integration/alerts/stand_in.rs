@@ -93,3 +93,14 @@ fn acknowledged_warning_is_not_passed_on() {
     crew.wait([31, 32, 70]);
     assert!(crew.told(SECOND, ..).is_empty());
 }
+
+#[test]
+fn one_refusal_under_hourly_cron_is_not_passed_on() {
+    let mut crew = Crew::of(&[OPS, SECOND]);
+    (crew.site.cluster.relay).refuse("ops@example.org", "451 try later");
+    crew.play([60], stop_osds(&[4], Stop::Ended));
+    crew.site.cluster.relay.heal();
+    crew.wait([120, 180]);
+    assert_eq!(crew.told(OPS, ..), [120]);
+    assert!(crew.told(SECOND, ..).is_empty());
+}

@@ -11,6 +11,7 @@ use flate2::write::DeflateEncoder;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
+use crate::delivery::webhook::{Service, read_with_line_breaks};
 use crate::support::certificates::{Authority, Identity};
 use crate::support::cluster::Cluster;
 use crate::support::petasan::{PASSWORD, mail_settings, petasan};
@@ -257,6 +258,26 @@ fn new_key_gets_the_alert_only_if_no_other_server_works() {
     cluster.ceph.healthy();
     let later = cluster.mails_of_minutes(7);
     assert!(!later.is_empty() && later.iter().all(says_to_trust));
+}
+
+#[test]
+fn phone_with_after_hears_of_the_key_although_the_server_accepts_every_mail() {
+    let (mut cluster, phone) = (open_server_with_a_new_key(), Service::start("ntfy"));
+    cluster.recipient_from_toml(&(phone.recipient(&cluster) + "after = \"1m\""));
+    cluster.ceph.situation("18.2.7", "one-osd-down");
+    for minutes in [0, 1, 16, 16] {
+        cluster.advance_time(SignedDuration::from_mins(minutes));
+        cluster.check().exits(0);
+    }
+    let posts = phone.take();
+    assert_eq!(posts.len(), 1);
+    let (subject, text) = read_with_line_breaks("ntfy", &posts[0]);
+    let told = format!("{subject} {text}");
+    assert!(
+        told.contains("petanotify trust") && told.contains("osd.1"),
+        "{told}"
+    );
+    assert!(output(&cluster, &["trust"]).contains("not accepted"));
 }
 
 #[test]
