@@ -31,6 +31,10 @@ const FROM_LOG: [&str; 2] = pg_states::RECOVERING;
 /// smaller ones while a recovery stands still.
 const CLEAR_PROGRESS: u64 = 100;
 
+/// The missing copies must also fall by a thousandth in an hour, because deletions hit more of them
+/// the more there are. A slower recovery would take six weeks.
+const CLEAR_FALL_DIVISOR: u64 = 1000;
+
 /// The most groups that are watched of each kind: those that lack copies, and those that they may
 /// be waiting for.
 const MAX_WATCHED: usize = 100;
@@ -102,10 +106,9 @@ struct Look<'a> {
     now: Timestamp,
 }
 
-/// Returns whether so many objects are more than clients restore or delete in this time.
-fn is_clear_progress(objects: u64, time: Duration) -> bool {
-    let hours = (time.as_secs() / STANDSTILL.as_secs()).max(1);
-    objects / hours >= CLEAR_PROGRESS
+/// Counts only whole hours, and at least one.
+fn per_hour(objects: u64, time: Duration) -> u64 {
+    objects / (time.as_secs() / STANDSTILL.as_secs()).max(1)
 }
 
 impl MissingCopies {
@@ -127,7 +130,8 @@ impl MissingCopies {
     }
 
     fn is_clearly_below(self, baseline: Self) -> bool {
-        is_clear_progress(self.fall_since(baseline), age(baseline.at, self.at))
+        let least = CLEAR_PROGRESS.max(baseline.count / CLEAR_FALL_DIVISOR);
+        per_hour(self.fall_since(baseline), age(baseline.at, self.at)) >= least
     }
 
     /// Returns the baseline after a look without progress. It is renewed each hour, so that the
@@ -331,7 +335,8 @@ impl WatchedGroup {
             rise > 0
         } else {
             has_count_fallen
-                && (old.counted_from_log).is_some_and(|it| is_clear_progress(rise, age(it, now)))
+                && (old.counted_from_log)
+                    .is_some_and(|it| per_hour(rise, age(it, now)) >= CLEAR_PROGRESS)
         };
         self.stage > old.stage || (is_progress && self.copies >= old.copies)
     }
