@@ -524,14 +524,16 @@ fn users_beside_a_phone_get_mail_while_consul_is_down() {
 }
 
 #[test]
-fn phone_needs_no_mail_server_if_no_user_wants_mail() {
-    for has_server in [false, true] {
+fn phone_works_alone_if_petasan_lacks_a_mail_server_or_a_user_who_wants_mail() {
+    for (has_server, wants_mail) in [(false, false), (true, false), (false, true)] {
         let mut cluster = Cluster::petasan();
         if has_server {
             let settings = mail_settings(&cluster, &json!(4));
             cluster.consul.put("PetaSAN/Config", &settings);
         }
-        cluster.consul.put_user("admin", "admin@example.org", false);
+        cluster
+            .consul
+            .put_user("admin", "admin@example.org", wants_mail);
         cluster.ceph.situation("18.2.7", "one-osd-down");
         let phone = add_phone(&mut cluster, "");
         assert_eq!(cluster.check().exits(0).line_with(&["warning"]), None);
