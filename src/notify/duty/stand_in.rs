@@ -10,6 +10,7 @@ use crate::monitor::age;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::own_fault::OwnFault;
 use crate::monitor::problems::problem::Problem;
+use crate::monitor::problems::topic_state::TopicState;
 use crate::notify::compare::diff::{ProblemDiff, ProblemRef, Subscription};
 use crate::notify::round::Round;
 use crate::notify::told::LastNotified;
@@ -48,7 +49,10 @@ impl<'a> Readers<'a> {
         let Round { cluster, topic, .. } = self.round;
         let earlier: Vec<&Reader<'_>> = self.all.iter().filter(|it| it.precedes(next)).collect();
         let subscription = Subscription::for_recipient(next);
-        let problems = cluster.topic(topic).into_iter().flat_map(|it| it.active());
+        let problems = cluster
+            .topic(topic)
+            .into_iter()
+            .flat_map(TopicState::active);
         problems
             .filter(|(_, it)| it.is_unattended() && !it.is_acknowledged())
             .filter(|(entity, it)| subscription.wants(entity, it))
@@ -74,8 +78,8 @@ impl<'a> Reader<'a> {
     fn new(round: Round<'a>, recipient: &'a Recipient) -> Self {
         let subscription = Subscription::for_recipient(recipient);
         let overdue = round.queued_for(recipient).filter(|mail| {
-            // Under hourly cron, the second attempt is only now to come.
-            let awaits_second_attempt = mail.attempts == 1 && mail.is_due(round.now);
+            // Under hourly cron, a second attempt that was planned soon is only now to come.
+            let awaits_second_attempt = mail.attempts == 1 && mail.last_pause() < STAND_IN_AFTER;
             mail.held_until.is_none()
                 && mail.has_waited(STAND_IN_AFTER, round.now)
                 && !awaits_second_attempt

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::cephadm;
 use super::crew::{Crew, OPS, PAGER};
-use super::known_facts::{start, stop};
+use super::known_facts::start;
 use super::site::{Site, World, assert_says, stop_osds, take_file_system_offline};
 
 const LIST: &str = "nfs cluster info";

@@ -10,7 +10,7 @@ use crate::monitor::problems::finding::Fullness;
 
 /// It outlasts a dip just below a quota, and begins anew if more writes are refused than ever before.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Refusal {
+pub(crate) struct Refusal {
     pub since: Timestamp,
     /// The highest number of full pools.
     pools: u64,
