@@ -35,6 +35,8 @@ pub(super) const IN_HISTORIES: KnownFaults = &[
 
 /// Faults of petanotify.
 pub(super) const IN_RESTLESS_HISTORIES: KnownFaults = &[
+    // An OSD that was silenced at the all-clear returns, fails again, and begins another incident.
+    (33, OTHER_THREAD, 1),
     // The mail after a silent update marks what is new since the mail before that update.
     (35, "a mail calls known what is new", 1),
     (212, "a mail calls known what is new", 1),

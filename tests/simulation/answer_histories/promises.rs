@@ -12,6 +12,7 @@ use super::claims::Claim;
 use super::exceptions::{BACKSTOP_WAIT, HOUR, REST, USUAL_PASSES};
 use super::ledger::{Ledger, Spell, Thing};
 use super::moment::{Moment, thing_of};
+use super::recipients::READERS_OF_WARNINGS;
 use super::recipients::is_asleep;
 use super::story::Minute;
 use super::texts::{Mail, OUTAGE};
@@ -218,7 +219,7 @@ impl<'a> Mailbox<'a> {
             self.judge_thread(&letter, moment),
             judge_discount(mail, moment),
             self.judge_acknowledgement(mail, moment),
-            self.judge_waking(mail, &letter, moment.world.last_ack),
+            self.judge_waking(mail, &letter, moment.world),
         ];
         self.may_miss_mail = false;
         self.letters.push(letter);
@@ -226,19 +227,19 @@ impl<'a> Mailbox<'a> {
     }
 
     /// Only what is urgent is repeated or wakes a second person, and each thread tells a takeover once.
-    fn judge_waking(
-        &self,
-        mail: &Mail,
-        letter: &Letter,
-        last_ack: Option<Minute>,
-    ) -> Result<(), Fault> {
+    fn judge_waking(&self, mail: &Mail, letter: &Letter, world: &World) -> Result<(), Fault> {
         let last = self.last_about(&letter.topic);
         // An all-clear that names a silenced harm is followed by the end of that harm.
         let is_first =
             last.is_none_or(|it| it.is_all_clear && !it.is_urgent) && !self.may_miss_mail;
-        let needs_urgency = mail.is_call
-            || mail.is_takeover
-            || (is_first && self.recipient.after.is_some() && self.recipient.duty.is_none());
+        // "A recipient with `after` gets only escalated alerts, alerts that reach nobody else, and
+        // their end."
+        let is_unreached =
+            |name: &&str| world.absent.contains(name) || world.refusing.contains(name);
+        let is_second = self.recipient.after.is_some() && self.recipient.duty.is_none();
+        let stands_in = READERS_OF_WARNINGS.iter().all(is_unreached) && !mail.rings();
+        let needs_urgency =
+            mail.is_call || mail.is_takeover || (is_first && is_second && !stands_in);
         ensure(
             letter.is_urgent || !needs_urgency,
             "on call: woken for what can wait",
@@ -246,7 +247,7 @@ impl<'a> Mailbox<'a> {
         )?;
         let mut thread = self.letters.iter().filter(|it| it.topic == letter.topic);
         let is_told =
-            thread.any(|it| it.is_takeover && !it.is_unconfirmed && Some(it.at) >= last_ack);
+            thread.any(|it| it.is_takeover && !it.is_unconfirmed && Some(it.at) >= world.last_ack);
         ensure(
             !(mail.is_takeover && is_told),
             "on call: a takeover is told twice",

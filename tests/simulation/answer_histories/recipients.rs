@@ -9,6 +9,9 @@ use super::story::{DAY, Minute, Story};
 
 pub(super) const NAMES: [&str; 4] = ["ops", "boss", "sleeper", "second"];
 
+/// Those who come before the second person, and want more than critical alerts.
+pub(super) const READERS_OF_WARNINGS: [&str; 2] = ["ops", "sleeper"];
+
 /// The `after` of the second person, and of a backup.
 pub(super) const BACKUP_AFTER: Minute = 20;
 
