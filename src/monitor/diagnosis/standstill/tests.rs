@@ -104,6 +104,14 @@ fn clear_fall_of_the_missing_copies_is_progress() {
 }
 
 #[test]
+fn fall_of_many_missing_copies_must_be_a_thousandth_in_an_hour() {
+    let falling =
+        |each: u64| standing_steps_with(|it| 900_000 - each * it, |_| Some(rows([(HUNG, 17)])));
+    assert_eq!(falling(90), [0; 0]);
+    assert_eq!(falling(18), (10..30).collect::<Vec<_>>());
+}
+
+#[test]
 fn fall_after_a_rise_is_progress_only_after_a_further_failure() {
     let hung = |_| Some(rows([(HUNG, 0)]));
     let beside_clients = standing_steps_with(|it| 9000 + 500 * (it % 2), hung);
