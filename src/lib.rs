@@ -34,6 +34,15 @@
 //!    that the pass was complete. On every node, `pass::addresses` then renews the addresses that
 //!    stand in while no name server answers.
 //!
+//! # Harms and acknowledgements
+//! [`monitor::rating`] reads which harms a pass has found present, absent or unknown. The
+//! [table](monitor::cluster::harm::table) follows each over time, and divides it into episodes.
+//! An [acknowledgement](monitor::cluster::harm::acks) is a record that covers the current episodes of
+//! some problems and harms. It loses an entry when that episode ends, and no mail changes it.
+//! [`notify`] then compares the result with each recipient's last mail.
+//!
+//! "Promise 3" and the like are the numbered promises under "What can I rely on?" in `man/alerts.md`.
+//!
 //! # Terms
 //! The glossary in `man/alerts.md` has the words that users see.
 //!
@@ -41,20 +50,25 @@
 //! | --- | --- |
 //! | entity | What can have a problem, such as an OSD, a node or a health code. |
 //! | problem | What is wrong with one entity. It is stored until its all-clear. |
-//! | topic | Capacity or outage. Each has its own incident and mail thread. |
+//! | topic | Capacity or outage. Each has its own incident. |
+//! | thread | The mails of one recipient about one topic that mail programs show together. |
 //! | assessment | What all problems together mean for clients, data and urgency. |
 //! | reason | One statement of the assessment, with the problems behind it. |
 //! | harm | An effect on clients or data, with its kind, objects and extent. |
-//! | spell | The time for which a harm or a statement has held. |
+//! | episode | One occurrence of a harm or a problem. A short break does not end it. |
+//! | level | The objects and extent of an episode. It rises at once, and falls after a hold. |
+//! | baseline | How much of a harm an acknowledgement covers. It falls with the level. |
+//! | spell | The time for which a statement has held, or the cluster has been urgent. |
 //! | witness | The last part of Ceph that has answered: none, the monitors or the manager. |
+//! | acknowledged | Covered by `petanotify ack`. |
+//! | attended | Acknowledged, silenced or muted, so that it wakes nobody. |
+//! | call | An urgent alert that nobody has acknowledged. Repeats and escalation count from its start. |
 //! | send reason | Why a mail is due. It decides the deadline. |
 //! | update | The silent mail of the backstop. No other rule counts it as a mail. |
 //! | relief | The mail "no longer urgent". |
 //! | answered | Ceph, Consul or a server has replied. Never said of people. |
 //! | `Claims` | What a mail has stated under "Urgent", "Clients" and "Data". |
-//! | acknowledged | Covered by `petanotify ack`. |
 //! | turn | When an alert reaches a recipient: first, after a time, or as a last resort. |
-//! | attended | Acknowledged, silenced or muted, so that it wakes nobody. |
 //! | told | Reported to this recipient by their last mail. |
 //! | last seen | As it was when Ceph last answered. |
 //!
@@ -192,6 +206,8 @@ pub mod simulator;
 pub mod state;
 pub(crate) mod stored;
 pub mod terminal;
+#[cfg(test)]
+mod tests;
 pub(crate) mod text;
 pub(crate) mod timing;
 pub(crate) mod transport;

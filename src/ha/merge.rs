@@ -117,7 +117,10 @@ fn merge_diverged(own: &mut State, ours: State, theirs: State, same: u64) {
         let kept = later.cluster.topic(topic);
         let ended = kept.and_then(|it| it.ended).max(topic_state.ended);
         later.notified.retain(|_, of, told| {
-            of != topic || told.last_activity() > ended || told.has_unshared_alerts(same)
+            of != topic
+                || told.closed.is_some()
+                || told.last_activity() > ended
+                || told.has_unshared_alerts(same)
         });
         let last = later.cluster.revision;
         let joined = later.cluster.topics.entry(topic).or_default();
@@ -209,12 +212,12 @@ mod tests {
     use jiff::SignedDuration;
 
     use super::*;
-    use crate::mail::tests::play::Play;
     use crate::monitor::Topic;
     use crate::monitor::problems::problem::Problem;
     use crate::notify::exit::QueueExit;
     use crate::state::admin_changes::AdminAction;
     use crate::state::parse;
+    use crate::tests::play::Play;
 
     const RECORDED: &[u8] = include_bytes!("../../tests/fixtures/state/1.12/lab/state.json");
 
@@ -226,10 +229,12 @@ mod tests {
     /// Returns whether the state has a silence, and whether an incident is acknowledged.
     fn known(state: &State) -> (bool, bool) {
         let outage = state.cluster.topic(Topic::Outage).unwrap();
-        let acks = &outage.incident.as_ref().unwrap().acks;
-        let is_so = |problem: &Problem| problem.acknowledged.is_some();
-        assert_eq!(outage.problems.values().any(is_so), !acks.is_empty());
-        (!state.cluster.work.silences.is_empty(), !acks.is_empty())
+        let has_ack = state.cluster.last_ack(Topic::Outage).is_some();
+        assert_eq!(
+            outage.problems.values().any(Problem::is_acknowledged),
+            has_ack
+        );
+        (!state.cluster.work.silences.is_empty(), has_ack)
     }
 
     /// While the leader checks the cluster, an administrator ends a silence on another node. The

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::impact::PastImpact;
 use crate::monitor::age;
-use crate::monitor::problems::incident::Ack;
+use crate::monitor::problems::ack::Ack;
 use crate::monitor::problems::silence::Silence;
 use crate::notify::queue::QueuedMail;
 use crate::notify::queue::recipient_name;

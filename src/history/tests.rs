@@ -4,7 +4,7 @@ use jiff::SignedDuration;
 
 use super::*;
 use crate::facts::HealthSeverity;
-use crate::mail::tests::play::Play;
+use crate::tests::play::Play;
 
 /// Records `number` incidents of ten minutes, this many hours apart.
 fn history_of(number: i64, hours: i64) -> History {

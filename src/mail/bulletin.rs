@@ -78,7 +78,7 @@ impl Bulletin<'_> {
             flowing_text,
             id: self.ids[0].clone(),
             urgency: Urgency::No,
-            rings_for_today: false,
+            rings: false,
             link: self.sender.link.clone(),
             is_alarm: false,
             is_report: true,
@@ -94,6 +94,7 @@ impl Bulletin<'_> {
 /// Returns the answer "Urgent" of a mail that is about no incident.
 pub(super) fn calm_answer(cluster: &Cluster, sender: &SenderSettings) -> String {
     let writer = AnswerWriter {
+        unheard_topic: None,
         cluster,
         counted: cluster.assessment().unattended(),
         catalog: &sender.catalog,

@@ -73,7 +73,7 @@ impl<'a> Composer<'a> {
             date: notification.date(),
             id: &id,
             thread: &notification.thread_id(),
-            first: notification.last_notified.thread.as_deref(),
+            first: notification.last_notified.first_mail.as_deref(),
             delay: notification.delay(),
             is_urgent: notification.rings(),
         };
@@ -204,6 +204,7 @@ impl Notification<'_> {
                 self.takeover().is_some(),
                 self.queued.is_update(),
                 self.rings(),
+                self.unheard_topic,
                 (self.incident_to_take_over()).map(|it| (&it.id, &self.queued.ack_advice)),
             ),
         );

@@ -86,10 +86,10 @@ impl Notification<'_> {
     /// together. This is not the id of the first mail, because servers may replace that id. Amazon
     /// SES always does ("Amazon SES header fields").
     pub(super) fn thread_id(&self) -> String {
-        match &self.topic_state.thread {
-            Some(earlier) => self.make_id(&earlier.incident, earlier.number, "thread"),
-            None => self.make_id(&self.incident.id, self.topic_state.incidents, "thread"),
-        }
+        let thread = self
+            .last_notified
+            .next_thread(self.topic_state, self.incident);
+        self.make_id(&thread.incident, thread.number, "thread")
     }
 
     fn make_id(&self, incident: &str, begun: u32, of: &str) -> String {

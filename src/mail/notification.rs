@@ -9,8 +9,9 @@ use crate::config::Severity;
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::{HarmLevel, Urgency};
+use crate::monitor::problems::ack::Ack;
 use crate::monitor::problems::entity::Entity;
-use crate::monitor::problems::incident::{Ack, Incident};
+use crate::monitor::problems::incident::Incident;
 use crate::monitor::problems::problem::Problem;
 use crate::monitor::problems::silence::Holder;
 use crate::monitor::problems::topic_state::TopicState;
@@ -42,6 +43,8 @@ pub struct Notification<'a> {
     pub(super) last_notified: LastNotified,
     /// Set if a mail of either topic has woken the recipient, and none has taken that back.
     pub(super) was_woken: bool,
+    /// The other topic, if the recipient has no open alert about it, and so may never hear of its end.
+    pub(super) unheard_topic: Option<Topic>,
     pub diff: ProblemDiff<'a>,
     pub now: Timestamp,
     /// The `Message-ID`, if it is known already. To derive it takes as long as to write the mail.
@@ -80,6 +83,10 @@ impl<'a> Notification<'a> {
             was_woken: Topic::all()
                 .filter_map(|it| source.log.get(&to, it))
                 .any(|it| it.was_woken(source.cluster, pending.subscription.wake)),
+            unheard_topic: Topic::all().find(|topic| {
+                let last = source.log.get(&to, *topic);
+                *topic != pending.topic() && !last.is_some_and(LastNotified::has_open_alert)
+            }),
             now: source.now,
             id: None,
         })
@@ -160,10 +167,10 @@ impl<'a> Notification<'a> {
     }
 
     pub(super) fn takeover(&self) -> Option<&'a Ack> {
-        self.queued.takeover(self.incident)
+        self.queued.takeover(self.cluster)
     }
 
-    pub(super) fn rings_for_today(&self) -> bool {
+    fn rings_for_today(&self) -> bool {
         let QueuedMail {
             send_reason,
             subscription,
@@ -173,7 +180,8 @@ impl<'a> Notification<'a> {
             && send_reason.is_some_and(|it| self.comparison().rings_for_today(subscription, it))
     }
 
-    pub(super) fn rings(&self) -> bool {
+    /// Returns whether the message rings. This is the only rule, for mails and webhooks alike.
+    pub(crate) fn rings(&self) -> bool {
         (self.urgency() == Urgency::Now && self.asks_for_attention() && self.takeover().is_none())
             || self.rings_for_today()
     }
@@ -265,6 +273,7 @@ impl<'a> Notification<'a> {
             occasion: self.occasion(),
             diff: self.diff.clone(),
             updated_ends: self.updated_ends().collect(),
+            unheard_topic: self.unheard_topic,
         };
         Outline::new(self.cluster, reader)
     }

@@ -77,7 +77,7 @@ impl TestMail<'_> {
             flowing_text,
             id: self.id(),
             urgency,
-            rings_for_today: false,
+            rings: self.is_urgent,
             link: self.sender.link.clone(),
             is_alarm: true,
             is_report: false,

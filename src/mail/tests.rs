@@ -7,7 +7,6 @@ mod hostile_input;
 pub(crate) mod mixtures;
 mod order;
 mod overlaps;
-pub(crate) mod play;
 pub(crate) mod stories;
 mod subjects;
 pub(crate) mod suspects;
@@ -18,7 +17,6 @@ use std::sync::LazyLock;
 
 use similar_asserts::SimpleDiff;
 
-use self::play::{Play, sender};
 use self::stories::STORIES;
 use super::compose::render_parts;
 use super::render::html::look::Tone;
@@ -26,6 +24,7 @@ use super::{Composer, Notification, SenderSettings};
 use crate::config::Language;
 use crate::facts::{HealthSeverity, OsdId};
 use crate::notify::queue::{MailKind, QueuedMail};
+use crate::tests::play::{Play, sender};
 use crate::text::display_width;
 
 /// For these simulated failures, `tests/golden` also contains the mail in German and Chinese.

@@ -4,7 +4,6 @@ use super::alert::Alert;
 use super::render::webhook_message::{WebhookMessage, to_plain_texts};
 use super::{Notification, SenderSettings};
 use crate::monitor::Topic;
-use crate::monitor::harm::Urgency;
 use crate::notify::news::calls;
 use crate::notify::queue::MailKind;
 use crate::text::sanitize_name;
@@ -25,13 +24,8 @@ impl WebhookMessage {
             text,
             flowing_text,
             id: notification.message_id(),
-            // Chats and push services ring for the urgency "now".
-            urgency: if notification.queued.is_update() {
-                Urgency::Today
-            } else {
-                notification.urgency()
-            },
-            rings_for_today: notification.rings_for_today(),
+            urgency: notification.urgency(),
+            rings: notification.rings(),
             link: sender.link.clone(),
             is_alarm: matches!(
                 notification.queued.kind,

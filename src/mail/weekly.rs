@@ -227,15 +227,19 @@ impl<'a> WeeklyReport<'a> {
 
     /// Returns a line for each topic that has such problems.
     fn describe_problems(&self, is_wanted: impl Fn(&Problem) -> bool) -> Vec<String> {
-        let catalog = self.catalog();
-        let line = |problems: Vec<ProblemRef<'_>>| {
-            let now = self.source.now;
-            let first = problems.iter().map(|(_, it)| it.since).min().unwrap_or(now);
-            let since = phrases::format_since(catalog, first, now, &self.sender.zone);
-            let causes = describe_causes(catalog, self.source.cluster, &problems);
-            tr!(catalog, "clauses", first = causes, then = since)
-        };
-        self.active(is_wanted).into_iter().map(line).collect()
+        let topics = self.active(is_wanted);
+        topics
+            .iter()
+            .map(|problems| self.describe_group(problems))
+            .collect()
+    }
+
+    fn describe_group(&self, problems: &[ProblemRef<'_>]) -> String {
+        let (catalog, now) = (self.catalog(), self.source.now);
+        let first = problems.iter().map(|(_, it)| it.since).min().unwrap_or(now);
+        let since = phrases::format_since(catalog, first, now, &self.sender.zone);
+        let causes = describe_causes(catalog, self.source.cluster, problems);
+        tr!(catalog, "clauses", first = causes, then = since)
     }
 
     fn describe_open(&self) -> Vec<String> {
@@ -247,16 +251,19 @@ impl<'a> WeeklyReport<'a> {
             tr!(catalog, "heading-silenced"),
         ];
         let mut lines = self.describe_problems(|it| it.is_announced() && !it.is_acknowledged());
-        let incidents = cluster
-            .topics
-            .values()
-            .filter_map(|it| it.incident.as_ref());
-        let why = incidents.filter_map(|it| it.last_ack()?.why.as_ref());
-        let why: String = why
-            .map(|it| tr!(catalog, "notes", notes = one_line(it)))
-            .collect();
-        let accepted = self.describe_problems(Problem::is_acknowledged).into_iter();
-        lines.extend(accepted.map(|it| labelled(&acknowledged, it + &why)));
+        for problems in self.active(Problem::is_acknowledged) {
+            for (record, covered) in cluster.group_by_ack(problems.into_iter()) {
+                let why = record
+                    .ack
+                    .why
+                    .as_ref()
+                    .map(|why| tr!(catalog, "notes", notes = one_line(why)));
+                lines.push(labelled(
+                    &acknowledged,
+                    self.describe_group(&covered) + &why.unwrap_or_default(),
+                ));
+            }
+        }
         let covered = self.describe_problems(|it| !it.is_announced() && it.is_silenced());
         let silences = cluster.work.silences.iter();
         let silences = silences

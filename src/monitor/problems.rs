@@ -1,5 +1,6 @@
 //! What can be wrong, how long it has been so, and which incident it belongs to.
 
+pub mod ack;
 pub mod detail;
 pub mod entity;
 pub mod filling;

@@ -42,7 +42,7 @@ impl NotificationLog {
                 told.said.backstop = Some(Backstop::new(said.collect(), now));
             }
             if let Some(backstop) = &mut told.said.backstop {
-                backstop.observe(blocked, cluster.assessment(), now);
+                backstop.observe(blocked, cluster, now);
             }
         }
     }
@@ -99,8 +99,8 @@ impl Comparison<'_> {
         let has_stopped = |kind: &HarmKind| {
             self.cluster
                 .harm
-                .spells
-                .harm(*kind)
+                .table
+                .get(*kind)
                 .is_none_or(|it| it.ended.is_some() || it.last_onset() > self.last_mail())
         };
         let mut told = self.told.said.harms.iter();

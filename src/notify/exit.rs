@@ -7,7 +7,6 @@ use super::deadlines::SendReason;
 use super::plan::Planner;
 use super::queue::{MailId, QueuedMail};
 use super::told::{Claims, DroppedMail, LastNotified, Report, SentMail, recipient_key};
-use super::upkeep;
 use crate::monitor::Topic;
 use crate::monitor::cluster::Cluster;
 
@@ -25,7 +24,7 @@ impl Planner<'_> {
     /// now.
     pub(crate) fn finish(
         &mut self,
-        cluster: &mut Cluster,
+        cluster: &Cluster,
         id: &MailId,
         ending: QueueExit,
         now: Timestamp,
@@ -38,7 +37,11 @@ impl Planner<'_> {
             return;
         };
         let to = mail.address().map(recipient_key).unwrap_or_default();
-        let known = self.log.get(&to, topic).cloned();
+        let known = self
+            .log
+            .get(&to, topic)
+            .filter(|told| told.closed.is_none())
+            .cloned();
         let last_notified = known.unwrap_or_else(|| match (&ending, &mail.unconfirmed) {
             (QueueExit::Dropped(_), None) => {
                 LastNotified::before_dropped_mail(cluster.assessment())
@@ -85,8 +88,5 @@ impl Planner<'_> {
             }
         };
         self.log.set(&to, topic, last_notified);
-        if let Some(changed) = cluster.topics.get_mut(&topic) {
-            upkeep::end_acknowledgements(self.log, topic, changed);
-        }
     }
 }

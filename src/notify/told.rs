@@ -11,22 +11,24 @@ use super::receivers::open_alerts::OpenAlerts;
 use super::told::backstop::Backstop;
 use crate::config::Severity;
 use crate::monitor::assessment::Assessment;
-use crate::monitor::cluster::harm::spells::Spells;
-use crate::monitor::harm::{HarmKind, HarmKinds, HarmLevel, Harms, Objects};
+use crate::monitor::cluster::Cluster;
+use crate::monitor::harm::{HarmKinds, HarmLevel, Harms};
 use crate::monitor::problems::problem::Problem;
 use crate::monitor::{Topic, age};
 use crate::stored::is_default;
 use crate::timing::jump::ClockJump;
-use crate::timing::{DROP_SUPPRESSION, FLAP_WINDOW, REST};
+use crate::timing::{DROP_SUPPRESSION, FLAP_WINDOW};
 
 pub mod backstop;
 mod list;
 mod sent;
+mod thread;
 pub(super) mod unconfirmed;
 mod wakefulness;
 
 pub use self::list::ProblemList;
 pub(crate) use self::list::stored::StoredLists;
+pub use self::thread::Thread;
 pub use self::wakefulness::Wakefulness;
 
 /// The answers of a mail that a later one must correct if they become untrue.
@@ -77,6 +79,7 @@ pub struct Report {
     pub backstop: Option<Backstop>,
     /// Empty unless the recipient is a webhook.
     pub open_alerts: OpenAlerts,
+    pub thread: Option<Thread>,
 }
 
 /// What a recipient will know once this mail has arrived. This is saved before the mail is sent, in
@@ -123,7 +126,9 @@ pub struct LastNotified {
     pub number: u32,
     /// The `Message-ID` of the incident's first mail. Later mails refer to it, so that mail
     /// programs show them together.
-    pub thread: Option<String>,
+    pub first_mail: Option<String>,
+    /// The time of the last mail, if the incident is closed. The entry is then kept only for its thread.
+    pub closed: Option<Timestamp>,
     /// The revision of the last silent update. 0 if there has been none since the last other mail.
     pub updated: u64,
 }
@@ -152,6 +157,7 @@ impl LastNotified {
     pub(crate) fn shift_times(&mut self, jump: ClockJump) {
         jump.shift_past(&mut self.mails);
         jump.shift_past(&mut self.alerted);
+        jump.shift_past(&mut self.closed);
         jump.shift_past(self.said.backstop.iter_mut().flat_map(Backstop::times_mut));
         jump.shift_past(self.dropped.as_mut().map(|dropped| &mut dropped.at));
     }
@@ -214,25 +220,6 @@ impl LastNotified {
         }
     }
 
-    /// Returns the harms to clients in the last mail that have been gone for less than [`REST`].
-    pub(crate) fn paused_harms(
-        &self,
-        spells: &Spells,
-        topic: Topic,
-        now: Timestamp,
-    ) -> impl Iterator<Item = (HarmKind, Objects)> {
-        let paused = spells.harms.iter().filter(move |it| {
-            it.ended.is_some_and(|end| age(end, now) < REST)
-                && it.kind.stops_clients()
-                && it.kind.topic() == topic
-        });
-        paused.filter_map(|it| {
-            let is_stated = it.kind.is_stated_in(&self.said.harms);
-            let objects = self.said.alarm.objects.get(it.kind).cloned();
-            Some((it.kind, objects.or(is_stated.then(Objects::default))?))
-        })
-    }
-
     /// Forgets the kinds of harm that this mail does not have, so that they are news again.
     pub(super) fn keep_harms(&mut self, sent: &SentMail) {
         self.said.harms.retain(|it| sent.said.harms.contains(it));
@@ -253,7 +240,11 @@ impl LastNotified {
     /// Returns the id of the incident with which the recipient's thread began. Another incident may
     /// have begun since, while the all-clear waited.
     pub(crate) fn thread_incident(&self) -> Option<&str> {
-        self.thread.as_deref()?.strip_prefix('<')?.split('.').next()
+        self.first_mail
+            .as_deref()?
+            .strip_prefix('<')?
+            .split('.')
+            .next()
     }
 
     /// Returns whether this is a webhook that has been left with alerts after `revision`. Only the
@@ -310,8 +301,8 @@ impl LastNotified {
         let mut mails = self.mails.clone();
         mails.push(sent.at);
         let oldest = mails.len().saturating_sub(3);
-        let first = || self.thread.clone().unwrap_or_else(|| sent.id.clone());
-        let thread = sent.said.severity.is_some().then(first);
+        let first = || self.first_mail.clone().unwrap_or_else(|| sent.id.clone());
+        let first_mail = sent.said.severity.is_some().then(first);
         let was_relieved = sent.said.severity == Some(Severity::Warning)
             && self.awaits_critical_all_clear()
             && (self.was_urgent() || self.was_relieved);
@@ -337,7 +328,8 @@ impl LastNotified {
             // this one may get more mails about it. The number makes the `Message-ID` of each mail
             // unique. Otherwise, mailboxes would drop the later mails.
             number: self.number.saturating_add(1),
-            thread,
+            first_mail,
+            closed: None,
             updated: 0,
         }
     }
@@ -369,6 +361,19 @@ impl NotificationLog {
         let kinds = assessment.attended_kinds();
         self.values_mut()
             .for_each(|it| it.said.alarm.attended.extend(&kinds));
+    }
+
+    /// Records that somebody has acknowledged problems of this topic. Nobody watches for the harms that
+    /// have ended since the last mail any more, so their return rings unless it is acknowledged too.
+    pub(crate) fn record_ack(&mut self, topic: Topic, cluster: &Cluster) {
+        self.record_attended(cluster.assessment());
+        for (_, _, told) in self.iter_mut().filter(|(_, of, _)| *of == topic) {
+            let Report { harms, alarm, .. } = &mut told.said;
+            let ended = harms
+                .iter()
+                .filter(|kind| kind.stops_clients() && !cluster.harm.table.is_lasting(**kind));
+            alarm.attended.extend(ended);
+        }
     }
 
     pub(crate) fn rename(&mut self, old: &str, new: &str) {

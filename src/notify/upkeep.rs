@@ -1,5 +1,5 @@
-//! All that `notify` changes in the cluster: it ends acknowledgements, expires events, runs the clocks
-//! of calls, and closes incidents.
+//! All that `notify` changes in the cluster: it expires events, runs the clocks of repeats and
+//! escalation, and closes incidents.
 
 use jiff::Timestamp;
 
@@ -34,7 +34,6 @@ pub(super) fn before_mails(
     now: Timestamp,
 ) {
     if let Some(topic_state) = cluster.topics.get_mut(&topic) {
-        end_acknowledgements(log, topic, topic_state);
         expire_told_events(log, topic, topic_state, now);
     }
     let is_waiting = is_anybody_waiting(log, topic, cluster, queued);
@@ -68,25 +67,6 @@ pub(super) fn after_mails(
         rules.knows_everybody(),
         now,
     )
-}
-
-/// Ends the acknowledgement of a problem once a mail has reported that the problem is over. If
-/// the problem returns, it is reported again.
-pub(super) fn end_acknowledgements(
-    log: &NotificationLog,
-    topic: Topic,
-    topic_state: &mut TopicState,
-) {
-    for (entity, problem) in &mut topic_state.problems {
-        if problem.acknowledged.is_some() && problem.is_resolved() {
-            let mut readers = log.by_topic(topic);
-            let is_read = readers.any(|(_, last_notified)| {
-                last_notified.said.revision > problem.changed
-                    && !last_notified.said.listed.contains(entity)
-            });
-            problem.acknowledged = problem.acknowledged.filter(|_| !is_read);
-        }
-    }
 }
 
 /// Removes old events even if a mail still waits. This must precede the planning, because a mail
@@ -150,13 +130,14 @@ pub(super) fn update_clock_for_today(
     is_told: bool,
     now: Timestamp,
 ) {
-    let runs = recipients
+    let is_needed = recipients
         .iter()
         .any(|to| today::is_needed(cluster, topic, &Subscription::for_recipient(to)));
+    let runs = is_needed || today::is_interrupted(cluster, topic, now);
     if let Some(incident) = cluster.incident_mut(topic) {
         incident.called_today = incident
             .called_today
-            .or(is_told.then_some(now))
+            .or((is_needed && is_told).then_some(now))
             .filter(|_| runs);
     }
 }

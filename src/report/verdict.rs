@@ -93,6 +93,7 @@ impl Verdict {
             }
         }
         let answers = AnswerWriter {
+            unheard_topic: None,
             cluster,
             counted: cluster.assessment(),
             catalog,

@@ -23,7 +23,7 @@ const DISPENSABLE: &str = "
     alarm backstop cause clock_gap clues consequences counts crashes damage diagnosis earlier entries
     gateways hold holders impact last_seen maintenance maintenance_mode missing_pools mistakes nfs
     osd_reports recovery repair report rises risks s3_ingresses scope send_reason smart spells
-    suppressed tally unplaced urgency worn_disks";
+    suppressed table tally unplaced urgency worn_disks";
 
 /// Each dropped field costs another attempt to read the whole state.
 const MAX_DROPPED: usize = 20;

@@ -2,6 +2,7 @@
 //! of the clock can break them.
 
 use super::State;
+use crate::monitor::problems::topic_state::TopicState;
 use crate::notify::told::recipient_key;
 
 impl State {
@@ -11,13 +12,10 @@ impl State {
     /// It runs after loading, after correcting the clock, after adopting or merging a shared state,
     /// and before saving.
     pub fn normalize(&mut self) {
-        let mut has_incident_changed = false;
-        for topic_state in self.cluster.topics.values_mut() {
-            has_incident_changed |= topic_state.normalize();
-        }
-        if has_incident_changed {
-            self.cluster.reassess();
-        }
+        self.cluster
+            .topics
+            .values_mut()
+            .for_each(TopicState::normalize);
         for mail in &mut self.queue.0 {
             mail.subscription.reader = mail.address().map(recipient_key).unwrap_or_default().into();
             // Otherwise, its recipient would count as told of what the mail is not about.
@@ -39,6 +37,7 @@ impl State {
     fn clamp_revisions(&mut self) {
         let latest = self.cluster.revision;
         let clamp = |revision: &mut u64| *revision = latest.min(*revision);
+        self.cluster.harm.table.revisions_mut().for_each(clamp);
         let topics = self.cluster.topics.values_mut();
         for problem in topics.flat_map(|topic_state| topic_state.problems.values_mut()) {
             clamp(&mut problem.changed);

@@ -136,7 +136,6 @@ impl State {
         ids: &mut MessageIds,
         now: Timestamp,
     ) -> SentMail {
-        // The id comes last, because the record can end an acknowledgement that the text would name.
         let sent = self.record_for_sending(mail, String::new(), now);
         let id = Notification::new(self.mail_source(now), mail).map(|it| ids.of(&it).to_owned());
         SentMail {
@@ -160,12 +159,7 @@ impl State {
         if let Some(topic_state) = self.cluster.topics.get_mut(&mail.topic()) {
             topic_state.record_mail(revision);
         }
-        let sent = SentMail::new(&self.cluster, &self.notified, mail, id, now);
-        if !sent.is_on_call {
-            self.cluster
-                .forget_ended_harms(mail.topic(), |it| mail.subscription.reads(it));
-        }
-        sent
+        SentMail::new(&self.cluster, &self.notified, mail, id, now)
     }
 
     /// Ends the problems of servers and recipients that accept messages again. If no mail has
@@ -189,6 +183,6 @@ impl State {
         }
         let log = &mut self.notified;
         let queue = &mut self.queue;
-        Planner { log, queue }.finish(&mut self.cluster, id, ending, now);
+        Planner { log, queue }.finish(&self.cluster, id, ending, now);
     }
 }

@@ -45,10 +45,8 @@ impl<'a> Brief<'a> {
             let is_open =
                 topic == Topic::Outage && assessment.are_pools_blocked() && !assessment.wakes();
             cluster
-                .topic(topic)?
-                .incident
-                .as_ref()?
-                .last_ack()
+                .last_ack(topic)
+                .map(|record| &record.ack)
                 .filter(|_| is_open)
         };
         let mut topics: Vec<Topic> = Topic::all().collect();
@@ -68,6 +66,7 @@ impl<'a> Brief<'a> {
                     occasion: takeover(topic).map_or(Occasion::News, Occasion::TakenOver),
                     diff,
                     updated_ends: BTreeSet::new(),
+                    unheard_topic: None,
                 },
             );
             (!outline.new.is_empty()).then(|| Brief::new(outline, watcher))

@@ -45,6 +45,7 @@ impl<'a> Outline<'a> {
             occasion: Occasion::News,
             diff,
             updated_ends: BTreeSet::new(),
+            unheard_topic: None,
         };
         let agenda = Agenda::among(cluster, &reader, partition_active(problems).0);
         Outline::with_agenda(cluster, agenda, reader)

@@ -14,6 +14,7 @@ mod dead_osds_shown_up;
 mod deployments;
 mod disks;
 mod duty;
+mod episodes;
 mod extents;
 mod failed_checks;
 mod flapping;

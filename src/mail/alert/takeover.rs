@@ -27,7 +27,8 @@ fn describe_takeover(notification: &Notification<'_>, sender: &SenderSettings) -
     };
     let end = notification
         .cluster
-        .takeover_end(notification.queued.topic());
+        .last_ack(notification.queued.topic())?
+        .until;
     Some(match end.map(clock_time) {
         Some(until) => tr!(catalog, "taken-over-until", text, until),
         None => text,
@@ -45,9 +46,9 @@ fn describe_expiry(notification: &Notification<'_>, sender: &SenderSettings) -> 
     let mut calls = [incident.called, incident.called_today]
         .into_iter()
         .flatten();
-    let limit = calls.find_map(|it| cluster.harm.ack_ended_at(queued.topic(), it))?;
-    let who = name_taker(&sender.catalog, &limit.ack);
-    let time = format_clock_time(limit.until, *now, &sender.zone);
+    let record = calls.find_map(|it| cluster.harm.acks.expired_at(queued.topic(), it))?;
+    let who = name_taker(&sender.catalog, &record.ack);
+    let time = format_clock_time(record.end(), *now, &sender.zone);
     (notification.rings()).then(|| tr!(sender.catalog, "ack-ran-out", who, time))
 }
 

@@ -125,6 +125,7 @@ pub(super) fn arrange<'a>(
 fn answers<'a>(writer: LineWriter<'a>, brief: &Brief<'a>) -> AnswerWriter<'a> {
     AnswerWriter {
         counted: brief.outline.assessment(),
+        unheard_topic: brief.outline.reader.unheard_topic,
         cluster: writer.cluster,
         catalog: writer.catalog,
         zone: writer.zone,

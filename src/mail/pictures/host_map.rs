@@ -89,7 +89,7 @@ mod tests {
     use crate::mail::SenderSettings;
     use crate::mail::alert::Alert;
     use crate::mail::render::blocks::Block;
-    use crate::mail::tests::play::Play;
+    use crate::tests::play::Play;
     use crate::wording::down::{HostRow, MAX_ROWS};
 
     fn map(play: &Play) -> Option<DownTable> {

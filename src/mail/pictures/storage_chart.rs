@@ -86,7 +86,7 @@ mod tests {
     use super::*;
     use crate::config::Language;
     use crate::facts::HealthSeverity::{Error, Warning};
-    use crate::mail::tests::play::Play;
+    use crate::tests::play::Play;
 
     fn titles(play: Play) -> Vec<String> {
         let play = play.pass("02:15");

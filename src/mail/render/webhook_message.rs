@@ -41,9 +41,8 @@ pub struct WebhookMessage {
     pub id: String,
     #[serde(skip)]
     pub urgency: Urgency,
-    /// Set if it rings only because the recipient has `wake = "today"`.
     #[serde(skip)]
-    pub rings_for_today: bool,
+    pub rings: bool,
     /// Set if the message reports new problems, and not only recoveries.
     #[serde(skip)]
     pub is_alarm: bool,
@@ -74,10 +73,9 @@ impl WebhookMessage {
             _ if self.ends_pages => Priority::Solved,
 
             (Some(MailKind::Cleared), _) => Priority::Solved,
-            (_, Urgency::Now) => Priority::Now,
+            _ if self.rings => Priority::Now,
             (None, _) => Priority::Test,
-            _ if self.rings_for_today => Priority::Now,
-            (_, Urgency::Today) => Priority::Today,
+            (_, Urgency::Now | Urgency::Today) => Priority::Today,
             (_, Urgency::No) => Priority::CanWait,
         };
         Alert {
@@ -86,7 +84,7 @@ impl WebhookMessage {
             incident: &self.incident,
             subject: &self.subject,
             subject_beside_priority: (self.unmarked_subject.as_ref())
-                .filter(|_| self.urgency == Urgency::Now)
+                .filter(|_| self.urgency == Urgency::Now && priority != Priority::Today)
                 .unwrap_or(&self.subject),
             text: &self.text,
             flowing_text: &self.flowing_text,
@@ -97,7 +95,7 @@ impl WebhookMessage {
             },
             is_critical: self.severity == Severity::Critical,
             priority,
-            rings_for_today: self.rings_for_today,
+            rings_for_today: self.rings && self.urgency < Urgency::Now,
             link: self.link.as_deref(),
             pages: &self.pages,
             documents: self.documents(),

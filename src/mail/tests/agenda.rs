@@ -5,7 +5,6 @@ use super::overlaps::{
     with_blocked_data, with_damage, with_gateway, without_file_system, without_gateway,
     without_node5,
 };
-use super::play::Play;
 use super::stories::no_leader;
 use super::suspects::{
     OF_CEPH, assert_lacks, mail_after, with_full_monitor_disk, with_monitors,
@@ -13,6 +12,7 @@ use super::suspects::{
 };
 use crate::facts::HealthSeverity::{Error, Warning};
 use crate::facts::{DiskRole, NO_MONITOR, Rank, Stop};
+use crate::tests::play::Play;
 
 /// How a fault happens, and the words that name it in the subject, the causes and the steps.
 type Fault = (fn(Play) -> Play, [&'static str; 3]);

@@ -8,7 +8,6 @@ use mailparse::MailHeaderMap as _;
 use rand_xoshiro::SplitMix64;
 use rand_xoshiro::rand_core::{Rng as _, SeedableRng as _};
 
-use super::play::{Play, at, sender};
 use super::{PLAYED, composed};
 use crate::config::{CheckName, Language};
 use crate::facts::{Domain, HealthSeverity, NodeDownReason, Presence};
@@ -21,6 +20,7 @@ use crate::mail::render::html::look::Tone;
 use crate::mail::render::html::{Banner, MAX_BYTES, render_html};
 use crate::mail::{Composer, Notification, SenderSettings};
 use crate::monitor::{Category, Topic};
+use crate::tests::play::{Play, at, sender};
 
 struct Names(SplitMix64);
 
@@ -407,7 +407,7 @@ fn mail_can_be_composed_from_any_state() {
     outage.incident.as_mut().unwrap().id = hostile.to_owned();
     let to = play.to().to_string();
     let mut told = play.state.notified.get(&to, Topic::Outage).unwrap().clone();
-    (told.number, told.thread) = (u32::MAX, Some(hostile.to_owned()));
+    (told.number, told.first_mail) = (u32::MAX, Some(hostile.to_owned()));
     play.state.notified.set(&to, Topic::Outage, told);
     let due = play.due();
     let sender = SenderSettings {

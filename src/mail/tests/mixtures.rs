@@ -6,12 +6,12 @@ use rand_xoshiro::rand_core::{Rng as _, SeedableRng as _};
 use super::overlaps::{
     with_blocked_data, with_damage, with_gateway, without_file_system, without_gateway,
 };
-use super::play::Play;
 use super::stories::{iscsi, no_leader};
 use super::suspects::{OF_CEPH, with_full_monitor_disk, without_monitor_of_node2};
 use crate::facts::HealthSeverity::{Error, Warning};
 use crate::facts::{Balancer, DiskRole, Flag, NO_MONITOR, OsdId, Stop};
 use crate::monitor::{Category, Topic};
+use crate::tests::play::Play;
 
 struct Dice(Xoshiro256PlusPlus);
 

@@ -1,12 +1,12 @@
 //! A mail reads from top to bottom, and its first step helps.
 
-use super::play::Play;
 use super::{PLAYED, html};
 use crate::config::{CheckName, Language};
 use crate::facts::HealthSeverity::{Error, Warning};
 use crate::facts::{Balancer, Flag, HealthCheck, NO_KEYS, OsdId, Quota, Stop};
 use crate::mail::compose::render_parts;
 use crate::mail::render::webhook_message::WebhookMessage;
+use crate::tests::play::Play;
 use crate::tr;
 
 const LANGUAGES: [Language; 3] = [Language::English, Language::German, Language::Chinese];

@@ -1,7 +1,6 @@
 //! With two faults, the one that matters more leads, and each step fits the other fault too.
 
 use super::order::{assert_in_order, mail};
-use super::play::Play;
 use super::stories::{iscsi, no_leader};
 use super::suspects::{
     OF_CEPH, assert_lacks, mail_after, with_full_monitor_disk, with_monitors,
@@ -9,6 +8,7 @@ use super::suspects::{
 };
 use crate::facts::HealthSeverity::{Error, Warning};
 use crate::facts::{DiskRole, Gateway, GatewayKind, NO_MONITOR, OsdId, Stop};
+use crate::tests::play::Play;
 
 pub(super) fn without_file_system(play: Play) -> Play {
     play.reports(Error, "MDS_ALL_DOWN", "1 filesystem is offline")

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use super::play::{Play, at};
 use super::suspects::{with_monitors, without_monitor_of_node2};
 use crate::config::CheckName::{self, Capacity, Health, Osds};
 use crate::config::Checks;
@@ -16,6 +15,7 @@ use crate::monitor::Category;
 use crate::monitor::harm::Urgency;
 use crate::monitor::problems::entity::Entity;
 use crate::notify::queue::MailKind;
+use crate::tests::play::{Play, at};
 
 pub(crate) type Story = (&'static str, fn() -> Play);
 

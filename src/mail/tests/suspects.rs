@@ -1,11 +1,11 @@
 //! The first step follows from all that is known, and a mail says each thing once.
 
 use super::order::{assert_in_order, mail};
-use super::play::Play;
 use super::{PLAYED, render_parts};
 use crate::config::{CheckName, Language};
 use crate::facts::HealthSeverity::{Error, Warning};
 use crate::facts::{Balancer, DiskRole, NO_MONITOR, OsdId, Stop};
+use crate::tests::play::Play;
 
 pub(crate) const OF_CEPH: [CheckName; 3] =
     [CheckName::Capacity, CheckName::Osds, CheckName::Health];

@@ -3,11 +3,11 @@
 use jiff::{SignedDuration, Timestamp};
 
 use super::assert_golden;
-use super::play::{Play, at};
 use crate::config::{HealthRules, Language};
 use crate::facts::HealthSeverity;
 use crate::mail::weekly::{RouteKind, RouteStatus, WeeklyReport};
 use crate::mail::{MailSource, SenderSettings};
+use crate::tests::play::{Play, at};
 use crate::wording::summary::describe_causes;
 
 /// Checks once an hour for two weeks, and every minute while something fails.

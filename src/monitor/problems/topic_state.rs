@@ -9,13 +9,13 @@ use serde_with::{As, Same, Seq};
 
 use super::detail::ProblemDetail;
 use super::entity::Entity;
-use super::incident::{Ack, Incident};
+use super::incident::Incident;
 use super::problem::{FLAP_THRESHOLD, Problem, ProblemState, RelapseRisk, Suppression};
 use crate::config::Severity;
 use crate::monitor::{Category, age};
 use crate::stored::is_default;
 use crate::timing::jump::ClockJump;
-use crate::timing::{FAILURE_MEMORY, FLAP_WINDOW};
+use crate::timing::{FAILURE_MEMORY, FLAP_WINDOW, REST};
 
 #[serde_with::apply(_ => #[serde(default, skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -33,16 +33,6 @@ pub struct TopicState {
     pub begun: Vec<Timestamp>,
     /// When the last recipient was notified of the end of the previous incident.
     pub ended: Option<Timestamp>,
-    /// The thread of the previous incident, until another begins that does not continue it.
-    pub thread: Option<Thread>,
-}
-
-/// Names a thread of mails by its first incident.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Thread {
-    pub incident: String,
-    /// The value of [`TopicState::incidents`] during that incident.
-    pub number: u32,
 }
 
 pub(crate) struct CategoryObservation<'a> {
@@ -56,18 +46,10 @@ pub(crate) struct CategoryObservation<'a> {
 }
 
 impl TopicState {
-    /// See [`State::normalize`](crate::state::State::normalize). An acknowledgement ends with the
-    /// last problem of its check. Returns whether one has.
-    pub(crate) fn normalize(&mut self) -> bool {
+    /// See [`State::normalize`](crate::state::State::normalize).
+    pub(crate) fn normalize(&mut self) {
         self.begun.sort();
         self.begun.dedup();
-        let Some(incident) = &mut self.incident else {
-            return false;
-        };
-        let before = incident.acks.len();
-        let has_problem = |category| self.problems.keys().any(|it| it.category() == category);
-        incident.acks.retain(|category, _| has_problem(*category));
-        incident.acks.len() < before
     }
 
     /// Updates the problems that belong to `category`. Problems that often return usually stay open
@@ -101,42 +83,9 @@ impl TopicState {
                 Some(detail) => problem.record_failure(entity, detail, revision, now),
                 None => problem.record_recovery((seen.is_removed)(entity), revision, now),
             }
-            if let Some(ack) = self.incident.as_ref().and_then(|it| it.acks.get(&category)) {
-                problem.outlive_acknowledgement(ack.at, now);
-            }
         }
         for (entity, detail) in problems {
             self.problems.insert(entity, Problem::new(detail, now));
-        }
-    }
-
-    /// Records which reported problems of `category` are muted in Ceph, each with the code of its
-    /// health check. A mute counts as an acknowledgement, so that pagers and phones stop.
-    pub(crate) fn record_mutes(
-        &mut self,
-        category: Category,
-        muted: &BTreeMap<Entity, String>,
-        now: Timestamp,
-    ) {
-        for (entity, problem) in self
-            .problems
-            .iter_mut()
-            .filter(|(it, _)| it.category() == category)
-        {
-            if let Some((code, incident)) = muted.get(entity).zip(self.incident.as_mut())
-                && !problem.is_acknowledged()
-            {
-                let why = Some(format!("ceph health mute {code}"));
-                incident.acks.insert(
-                    category,
-                    Ack {
-                        at: now,
-                        why,
-                        by: None,
-                    },
-                );
-            }
-            problem.is_muted = muted.contains_key(entity);
         }
     }
 
@@ -167,7 +116,6 @@ impl TopicState {
     pub(crate) fn announce(
         &mut self,
         category: Category,
-        damps_flapping: bool,
         revision: u64,
         now: Timestamp,
         suppressed: impl Fn(&Entity, &Problem) -> Option<Suppression>,
@@ -179,9 +127,6 @@ impl TopicState {
             .problems
             .values()
             .any(|p| matches!(p.state, ProblemState::Firing(_)) && !p.predates(now));
-        let ended = self.ended.filter(|_| self.incident.is_none());
-        let may_continue = damps_flapping && ended.is_none_or(|it| age(it, now) <= FLAP_WINDOW);
-        let previous = self.current_thread().filter(|_| may_continue);
         for (entity, problem) in &mut self.problems {
             if entity.category() != category || problem.is_resolved() {
                 continue;
@@ -199,30 +144,8 @@ impl TopicState {
                 is_open = true;
                 self.incidents = self.incidents.wrapping_add(1);
                 self.incident = Some(Incident::new(category.topic(), now));
-                self.thread.clone_from(&previous);
             }
         }
-    }
-
-    /// Gives an incident that has begun in this pass a thread of its own, unless a problem is back.
-    /// Must run after all checks, because any of them may find that problem.
-    pub(crate) fn choose_thread(&mut self, now: Timestamp) {
-        let has_begun = self.incident.as_ref().is_some_and(|it| it.began == now);
-        let is_back = |it: &Problem| it.has_come_back(FAILURE_MEMORY) && !it.is_silenced();
-        if has_begun && !self.active().any(|(_, it)| is_back(it)) {
-            self.thread = None;
-        }
-    }
-
-    /// Returns the thread of the open incident, or else of the previous one. What fails again soon
-    /// after its all-clear continues that thread (promise 5).
-    pub(crate) fn current_thread(&self) -> Option<Thread> {
-        self.thread.clone().or_else(|| {
-            Some(Thread {
-                incident: self.incident.as_ref()?.id.clone(),
-                number: self.incidents,
-            })
-        })
     }
 
     /// Records that the mail with this revision calls the recovering problems solved for now.
@@ -298,38 +221,6 @@ impl TopicState {
         self.problems.get(entity).is_some_and(Problem::is_active)
     }
 
-    /// Marks the meant problems of this part as acknowledged. With no `ack`, removes the marks.
-    ///
-    /// Skips problems that changed after `revision`, because the administrator did not know of the
-    /// change.
-    pub(crate) fn acknowledge(
-        &mut self,
-        category: Category,
-        is_meant: impl Fn(&Entity) -> bool,
-        ack: Option<&Ack>,
-        revision: u64,
-    ) {
-        for (entity, problem) in &mut self.problems {
-            if entity.category() != category || !is_meant(entity) {
-                continue;
-            }
-            if ack.is_none() {
-                (problem.acknowledged, problem.is_acknowledged_cause) = (None, false);
-            } else if problem.changed <= revision {
-                problem.acknowledged = problem.announced_severity();
-            }
-        }
-        let Some(incident) = &mut self.incident else {
-            return;
-        };
-        let mut left = (self.problems.iter()).filter(|(it, _)| it.category() == category);
-        match ack {
-            Some(ack) => _ = incident.acks.insert(category, ack.clone()),
-            None if left.any(|(_, it)| it.is_acknowledged_by_name()) => {}
-            None => _ = incident.acks.remove(&category),
-        }
-    }
-
     /// Removes the events that `is_over` accepts at their age, and returns whether there were any.
     /// Unlike other problems, an event such as a failed replication job never ends.
     pub(crate) fn expire_events(
@@ -346,19 +237,18 @@ impl TopicState {
     /// Ends the incident. `notified` is the time at which the last recipient was notified of the
     /// end.
     pub(crate) fn end_incident(&mut self, notified: Option<Timestamp>, now: Timestamp) {
-        self.thread = self.current_thread();
         self.incident = None;
         self.ended = notified.max(self.ended);
         self.problems.retain(|_, problem| {
-            (problem.changed, problem.eased, problem.acknowledged) = (0, 0, None);
+            (problem.changed, problem.eased) = (0, 0);
             problem.earlier = None;
             let is_recent =
                 |times: &[Timestamp], limit| times.last().is_some_and(|it| age(*it, now) < limit);
             !problem.is_resolved()
+                || is_recent(problem.recovered_at().as_slice(), REST)
                 || is_recent(&problem.onsets, FLAP_WINDOW)
                 || is_recent(&problem.recoveries, FAILURE_MEMORY)
         });
-        self.thread.take_if(|_| self.problems.is_empty());
     }
 
     pub(crate) fn shift_times(&mut self, jump: ClockJump) {
@@ -368,7 +258,6 @@ impl TopicState {
             jump.shift_past([&mut incident.began]);
             jump.shift_past(&mut incident.called);
             jump.shift_past(&mut incident.called_today);
-            jump.shift_past(incident.acks.values_mut().map(|ack| &mut ack.at));
         }
         for problem in self.problems.values_mut() {
             problem.shift_times(jump);

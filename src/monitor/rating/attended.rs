@@ -1,22 +1,23 @@
 //! Decides which reasons are attended: acknowledged, silenced or muted. These wake nobody.
 //!
-//! An acknowledgement is a [`snapshot`](super::snapshot). It holds for a harm of the same kind that
+//! An [acknowledgement](crate::monitor::cluster::harm::acks) holds for a harm of the same kind that
 //! has no further object, and is not and has not just been larger. A silence or a mute covers only
 //! its own problems, so a node or OSD that is down keeps their harm urgent.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use jiff::Timestamp;
+
 use crate::monitor::age;
 use crate::monitor::assessment::statement::Answer;
 use crate::monitor::assessment::{Assessment, Reason};
 use crate::monitor::cluster::Cluster;
-use crate::monitor::cluster::harm::HarmRecord;
+use crate::monitor::cluster::harm::acks::AckRecord;
 use crate::monitor::effect::Effect;
-use crate::monitor::harm::{HarmKind, Harms, Witness};
+use crate::monitor::harm::{HarmKind, Witness};
 use crate::monitor::problems::entity::Entity;
-use crate::monitor::problems::incident::Ack;
 use crate::monitor::problems::problem::{Bearing, Problem};
-use crate::timing::LONG_STANDING;
+use crate::timing::{LONG_STANDING, REST};
 
 impl Cluster {
     fn problems_of<'a>(
@@ -28,9 +29,9 @@ impl Cluster {
 
     /// Completes an assessment with what administrators have attended to.
     pub(super) fn mark_attended(&self, assessment: &mut Assessment) {
-        let acknowledged = self.harm.acknowledged_harms();
+        let acknowledged = self.harm.acks.harms();
         for reason in &mut assessment.reasons {
-            reason.is_attended = self.is_attended(reason, &acknowledged);
+            reason.is_attended = self.is_attended(reason);
         }
 
         let urgent = || assessment.reasons.iter().filter(|it| it.is_urgent());
@@ -47,11 +48,29 @@ impl Cluster {
             )
             .collect();
         assessment.urgent_harms = urgent().filter_map(Reason::harm).collect();
+        assessment.acknowledged_break = self.acknowledged_break(assessment);
         if assessment.reasons.iter().any(|it| it.is_attended) {
             let mut rest = assessment.clone();
             rest.reasons.retain(|it| !it.is_attended);
             assessment.unattended = Some(rest.into());
         }
+    }
+
+    fn acknowledged_break(&self, assessment: &Assessment) -> Option<Timestamp> {
+        let goes_on = |topic| {
+            let mut harms = assessment.harms();
+            harms.any(|(kind, reason)| {
+                reason.topic == topic && kind.stops_clients() && reason.is_attended
+            })
+        };
+        let records = self.harm.acks.records().iter();
+        let entries = records
+            .filter(|record| !goes_on(record.topic))
+            .flat_map(|record| &record.harms);
+        let of_clients = entries.filter(|entry| entry.kind.stops_clients());
+        of_clients
+            .filter_map(|entry| self.harm.table.get(entry.kind)?.ended)
+            .max()
     }
 
     /// An acknowledgement of a node also covers its OSDs.
@@ -61,12 +80,12 @@ impl Cluster {
             .clone()
             .and_then(|it| self.problem(&Entity::Node(it)))
             .filter(|it| it.is_active());
-        problem.is_acknowledged_cause
+        problem.coverage.is_cause
             || problem.is_acknowledged_by_name()
             || node.is_some_and(Problem::is_acknowledged_by_name)
     }
 
-    fn is_attended(&self, reason: &Reason, acknowledged: &Harms) -> bool {
+    fn is_attended(&self, reason: &Reason) -> bool {
         let failures = || self.problems_of(&reason.sources.failures);
         let reports = || self.problems_of(&reason.sources.reports);
         let is_each_report =
@@ -76,9 +95,9 @@ impl Cluster {
         {
             return true;
         }
-        let ack = self.ack_of(reason).filter(|_| reason.is_urgent());
         let has_failed_again = |failure: &Problem| {
-            failure.is_reported() && ack.is_some_and(|it| failure.unbroken_since() > it.at)
+            let record = self.own_ack(failure).filter(|_| reason.is_urgent());
+            failure.is_reported() && record.is_some_and(|record| record.predates_return_of(failure))
         };
         // Without an extent to compare, a harm stays as it was until something else fails.
         let is_as_it_was = |kind| {
@@ -87,7 +106,7 @@ impl Cluster {
                 .map(Problem::last_onset)
                 .max();
             (further.is_none() || reason.is_urgent())
-                && self.harm.acknowledged.has_covered(kind, further)
+                && self.harm.acks.has_covered(kind, further, &self.harm.table)
         };
         // Requests for blocked data hang at once. A hang that begins much later has another cause.
         let is_late_hang = |it: &Problem| {
@@ -104,23 +123,21 @@ impl Cluster {
                 false
             }
             Some(kind) if reason.is_urgent() && self.witness() == Witness::Manager => {
-                reason.is_among(acknowledged) && !self.harm.acknowledged.is_outgrown(kind)
+                let record = self.harm.acks.covering(kind, &reason.objects);
+                record.is_some_and(|record| {
+                    kind != HarmKind::PoolsFull || !self.has_later_quota(record)
+                })
             }
             // The pass is blind, or the harm can wait.
             Some(kind) => is_as_it_was(kind),
             None if reason.statement.repeats_last_seen() => {
-                let lasting = self
-                    .harm
-                    .spells
-                    .harms
-                    .iter()
-                    .filter(|it| it.ended.is_none());
-                // While the monitors answer, a file system is judged by its own statement.
-                let is_stated =
-                    |kind: &HarmKind| self.witness() > Witness::None && kind.is_of_file_system();
-                let mut kinds = lasting
-                    .map(|it| it.kind)
-                    .filter(|it| it.stops_clients() && !is_stated(it))
+                // While the monitors answer, what they report is judged by its own statement.
+                let is_stated = |kind: &HarmKind| {
+                    self.witness() > Witness::None
+                        && (kind.is_of_file_system() || *kind == HarmKind::PoolsFull)
+                };
+                let mut kinds = (self.harm.table.lasting().map(|harm| harm.kind))
+                    .filter(|kind| kind.stops_clients() && !is_stated(kind))
                     .peekable();
                 kinds.peek().is_some() && kinds.all(is_as_it_was)
             }
@@ -130,19 +147,40 @@ impl Cluster {
         }
     }
 
-    /// Returns the latest acknowledgement of an attended reason, or `None` if it is only silenced.
-    pub(crate) fn ack_of(&self, reason: &Reason) -> Option<&Ack> {
-        let incident = self.topic(reason.topic)?.incident.as_ref()?;
-        let own = reason
-            .sources
-            .all()
-            .filter_map(|it| incident.acks.get(&it.category()));
-        let is_silenced = self
+    /// Returns whether a pool has reached its quota since this record was made. A record about a full OSD
+    /// names no pools, because Ceph then calls them all full.
+    fn has_later_quota(&self, record: &AckRecord) -> bool {
+        self.reached_quotas().any(|(_, quota)| {
+            let is_later = |since| age(record.ack.at, since) >= REST;
+            quota.is_unattended()
+                && quota
+                    .refusal()
+                    .is_some_and(|refusal| is_later(refusal.since))
+        })
+    }
+
+    /// Returns the acknowledgement of an attended reason, or `None` if it is only silenced.
+    pub(crate) fn ack_of(&self, reason: &Reason) -> Option<&AckRecord> {
+        if self
             .problems_of(&reason.sources.reports)
-            .any(Problem::is_silenced);
-        own.max_by_key(|it| it.at)
-            .or(incident.last_ack())
-            .filter(|_| !is_silenced)
+            .any(Problem::is_silenced)
+        {
+            return None;
+        }
+        let of_harm = reason
+            .statement
+            .kind()
+            .and_then(|kind| self.harm.acks.covering(kind, &reason.objects));
+        let of_sources = || {
+            let records = reason
+                .sources
+                .all()
+                .filter_map(|entity| self.own_ack(self.problem(entity)?));
+            records.max_by_key(|record| record.ack.at)
+        };
+        of_harm
+            .or_else(of_sources)
+            .or_else(|| self.last_ack(reason.topic))
     }
 
     /// Records in each problem what the assessment says about it.
@@ -183,11 +221,5 @@ impl Cluster {
             };
             problem.bearing = bearings.get(entity).copied().unwrap_or(by_age);
         }
-    }
-}
-
-impl HarmRecord {
-    pub(crate) fn acknowledged_harms(&self) -> Harms {
-        self.acknowledged.harms()
     }
 }

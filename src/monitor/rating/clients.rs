@@ -11,7 +11,7 @@ use crate::monitor::cluster::Cluster;
 use crate::monitor::cluster::services::called::CallStatus;
 use crate::monitor::codes::{self, Source};
 use crate::monitor::effect::{Effect, Restriction};
-use crate::monitor::harm::{HarmLevel, Urgency};
+use crate::monitor::harm::{HarmKind, HarmLevel, Urgency, Witness};
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::problem::Problem;
 use crate::text::is_same_machine;
@@ -129,8 +129,17 @@ fn of_harmed_pools(cluster: &Cluster, access: ClientAccess) -> Vec<Clients> {
     let is_hang_unexplained = cluster.harm.counts.is_hang_wider_than_blocked_data()
         && !cluster
             .active(Category::Osds)
-            .any(|(_, it)| it.is_acknowledged_cause);
+            .any(|(_, it)| it.coverage.is_cause);
+    // Without a manager, full pools must not hide what clients suffered before.
+    let last_seen = [
+        (HarmKind::Pools, HarmLevel::Unreachable),
+        (HarmKind::Waiting, HarmLevel::Waiting),
+    ]
+    .into_iter()
+    .find(|(kind, _)| cluster.harm.table.was_present(*kind))
+    .filter(|_| cluster.witness() < Witness::Manager && !is_blocked && !do_requests_hang);
     [
+        last_seen.map(|(_, harm)| Clients::WereBlocked(harm)),
         is_blocked.then(|| {
             if is_outdated {
                 Clients::WereBlocked(HarmLevel::Unreachable)

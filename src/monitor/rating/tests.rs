@@ -12,11 +12,11 @@ use crate::facts::{
     Stop,
 };
 use crate::mail::render::webhook_message::WebhookMessage;
-use crate::mail::tests::play::{Play, at};
 use crate::monitor::Category;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::Urgency;
 use crate::report::verdict::{Level, Verdict};
+use crate::tests::play::{Play, at};
 use crate::wording::answers::AnswerWriter;
 
 /// A cluster that was healthy at 02:00.
@@ -87,6 +87,7 @@ impl Night {
     fn answers(&self) -> String {
         let sender = self.0.sender(Language::English);
         let writer = AnswerWriter {
+            unheard_topic: None,
             cluster: &self.0.state.cluster,
             counted: self.0.state.cluster.assessment(),
             catalog: &sender.catalog,

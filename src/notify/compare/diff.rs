@@ -62,11 +62,6 @@ impl Subscription {
             && self.checks.len() == CheckName::ALL.len()
     }
 
-    pub(crate) fn reads(&self, topic: Topic) -> bool {
-        let mut checks = self.checks.iter();
-        checks.any(|it| Category::from_check(*it).topic() == topic)
-    }
-
     pub(crate) fn wants(&self, entity: &Entity, problem: &Problem) -> bool {
         let is_theirs = if entity.is_contact() {
             !matches!(entity, Entity::Contact(name) if *name == self.reader)

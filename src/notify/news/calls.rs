@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use super::today;
 use crate::config::{Recipient, Shift, Turn, Wake};
 use crate::monitor::cluster::Cluster;
-use crate::monitor::problems::incident::{Ack, Incident};
+use crate::monitor::problems::ack::Ack;
 use crate::monitor::standby::Primary;
 use crate::monitor::{Category, Topic};
 use crate::notify::compare::Comparison;
@@ -50,7 +50,7 @@ impl<'a> Call<'a> {
                 .active()
                 .all(|(_, it)| !it.is_unattended() || it.detail.is_symptom() || it.predates(began))
         };
-        match incident.last_ack() {
+        match cluster.last_ack(topic).map(|record| &record.ack) {
             Some(ack) if cluster.assessment().is_attended(topic) => Call::Acknowledged(ack),
             Some(ack) if newest.is_some_and(is_attended) => Call::Attended(ack),
             _ => Call::Calm,
@@ -65,7 +65,7 @@ impl<'a> Call<'a> {
         subscription: &Subscription,
     ) -> Self {
         let incident = cluster.topic(topic).and_then(|it| it.incident.as_ref());
-        let last_ack = incident.and_then(Incident::last_ack);
+        let last_ack = cluster.last_ack(topic).map(|record| &record.ack);
         if today::is_needed(cluster, topic, subscription) {
             let clocks = [self.open_since(), incident.and_then(|it| it.called_today)];
             return clocks
@@ -162,7 +162,8 @@ impl Escalation<'_> {
         let has_ack_ended = found
             .cluster
             .harm
-            .ack_ended_at(found.topic, called)
+            .acks
+            .expired_at(found.topic, called)
             .is_some();
         ((is_handover || has_ack_ended) && found.told.mails.last() < Some(&since))
             .then(|| SendReason::CalledAgain.since(since))

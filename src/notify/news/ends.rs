@@ -14,10 +14,15 @@ use crate::notify::compare::Comparison;
 use crate::notify::compare::diff::ProblemRef;
 use crate::notify::deadlines::{News, SendReason, later};
 use crate::notify::queue::MailKind;
+use crate::notify::receivers::pages;
 use crate::timing::{ALL_CLEAR_WAIT, LONG_REST, REST};
 
 impl<'a> Comparison<'a> {
     pub(super) fn relief(self, damps_flapping: bool) -> Option<News> {
+        self.is_relief().then(|| self.relief_news(damps_flapping))
+    }
+
+    fn relief_news(self, damps_flapping: bool) -> News {
         let spells = &self.cluster.harm.spells;
         let ended = spells.urgent_ended.unwrap_or(Timestamp::MIN);
         let clients_back = (spells.clients_back).filter(|_| self.has_silenced_harm_ended());
@@ -37,8 +42,7 @@ impl<'a> Comparison<'a> {
         } else {
             REST
         };
-        self.is_relief()
-            .then(|| SendReason::Relief.since(later(ended, rest - REST)))
+        SendReason::Relief.since(later(ended, rest - REST))
     }
 
     /// Returns news if the last mail called the use of space critical, and it is only a warning now.
@@ -235,6 +239,14 @@ impl<'a> Comparison<'a> {
 }
 
 impl Case<'_> {
+    /// Returns news for a pager that got "no longer urgent" in a new page, and still needs the old page
+    /// resolved. That waits while the rest of the failure needs the recipient today.
+    pub(super) fn overdue_pages(&self) -> Option<News> {
+        let found = self.comparison;
+        let is_calm = !found.told.was_urgent() && self.escalation.call.open_since().is_none();
+        (is_calm && pages::is_any_overdue(found)).then(|| found.relief_news(self.notify.flapping))
+    }
+
     /// A problem counts as ended only after its rest, so the all-clear has no wait of its own.
     pub(super) fn all_clear(&self, relief: Option<News>) -> Option<News> {
         let Comparison {
@@ -247,7 +259,9 @@ impl Case<'_> {
         let well = self.ended().filter_map(|(_, it)| it.recovered_at()).max();
         let well = well.or(cluster.harm.spells.urgent_ended).unwrap_or(now);
         let since = eased.or_else(|| self.comparison.settled(well))?;
-        (self.has_ended() && self.wants_all_clear() && !self.comparison.is_alarm_attended())
+        let must_wait =
+            self.comparison.is_alarm_attended() || pages::is_any_harm_left(self.comparison);
+        (self.has_ended() && self.wants_all_clear() && !must_wait)
             .then(|| SendReason::AllClear.since(since))
     }
 

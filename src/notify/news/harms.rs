@@ -2,7 +2,7 @@
 
 use crate::monitor::Topic;
 use crate::monitor::assessment::Reason;
-use crate::monitor::cluster::harm::spells::HarmSpell;
+use crate::monitor::cluster::harm::table::Harm;
 use crate::monitor::harm::HarmKind;
 use crate::notify::compare::Comparison;
 use crate::notify::deadlines::{News, SendReason, later};
@@ -17,7 +17,7 @@ impl<'a> Comparison<'a> {
         harms
             .filter(move |(_, it)| it.topic == self.topic)
             .filter_map(move |(kind, reason)| {
-                let spell = self.cluster.harm.spells.harm(kind);
+                let harm = self.cluster.harm.table.get(kind);
                 let Alarm {
                     objects, attended, ..
                 } = &self.told.said.alarm;
@@ -32,7 +32,7 @@ impl<'a> Comparison<'a> {
                 {
                     SendReason::Harm.since(later(self.last_mail(), FOLLOW_UP_HOLD))
                 } else if self.told.said.harms.contains(&kind) {
-                    let is_back = spell.is_some_and(|it| it.since > self.last_mail());
+                    let is_back = harm.is_some_and(|it| it.since > self.last_mail());
                     let hourly = is_back.then(|| SendReason::MoreOfTheSame.since(self.last_mail()));
                     hourly
                         .into_iter()
@@ -41,8 +41,9 @@ impl<'a> Comparison<'a> {
                 } else if kind == HarmKind::NotRestored {
                     SendReason::NotRestored
                         .since(self.cluster.copies.lacks_copies_since.unwrap_or(self.now))
-                } else if let Some(relapse) =
-                    spell.and_then(HarmSpell::relapse).filter(|_| is_awake)
+                } else if let Some(relapse) = harm
+                    .and_then(Harm::relapse)
+                    .filter(|_| is_awake && self.has_told_returning_harm())
                 {
                     // Otherwise two harms that take turns would each be news every time.
                     SendReason::StaysDown.since(relapse)
@@ -51,6 +52,17 @@ impl<'a> Comparison<'a> {
                 };
                 Some((news, reason))
             })
+    }
+
+    fn has_told_returning_harm(self) -> bool {
+        let mut told = self.told.said.harms.iter();
+        told.any(|kind| {
+            self.cluster
+                .harm
+                .table
+                .get(*kind)
+                .is_some_and(Harm::has_returned)
+        })
     }
 
     /// Returns news if the last mail promised a repair of the copies that are still missing.

@@ -3,12 +3,15 @@
 //! Such a need often lasts for days. So a message rings only if it has news of that need, and not
 //! because it is sent beside it.
 
+use jiff::Timestamp;
+
 use crate::config::Wake;
 use crate::monitor::assessment::Reason;
 use crate::monitor::assessment::impact::DataRedundancy::{Complete, Restoring};
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::{HarmKind, HarmLevel};
 use crate::monitor::problems::problem::Problem;
+use crate::monitor::problems::topic_state::TopicState;
 use crate::monitor::{Topic, age};
 use crate::notify::compare::Comparison;
 use crate::notify::compare::diff::{ProblemRef, Subscription};
@@ -35,6 +38,22 @@ pub(crate) fn is_needed(cluster: &Cluster, topic: Topic, subscription: &Subscrip
     };
     let reasons = cluster.assessment().unattended().reasons();
     subscription.wake == Wake::Today && reasons.into_iter().any(|it| it.topic == topic && calls(it))
+}
+
+/// Returns whether what needed somebody today has been gone for less than [`REST`]. Such a break does not
+/// restart the escalation.
+pub(crate) fn is_interrupted(cluster: &Cluster, topic: Topic, now: Timestamp) -> bool {
+    let mut problems = cluster
+        .topic(topic)
+        .into_iter()
+        .flat_map(TopicState::announced);
+    problems.any(|(_, problem)| {
+        problem.pressing_since.is_some()
+            && problem.is_unattended()
+            && problem
+                .recovered_at()
+                .is_some_and(|end| age(end, now) < REST)
+    })
 }
 
 impl Comparison<'_> {
@@ -104,7 +123,7 @@ impl Comparison<'_> {
     /// Returns whether the last mail said that Ceph does not restore copies, and that is over.
     /// Beside a dead OSD, no problem ends then.
     pub(crate) fn is_repair_unstuck(self) -> bool {
-        let spell = self.cluster.harm.spells.harm(HarmKind::NotRestored);
+        let harm = self.cluster.harm.table.get(HarmKind::NotRestored);
         // OSDs that have returned get their all-clear.
         let known = self.diff.unchanged.iter();
         let mut osds = known.filter(|(it, _)| it.osd().is_some()).peekable();
@@ -116,6 +135,6 @@ impl Comparison<'_> {
             && are_osds_still_down
             && is_repair_seen
             && HarmKind::NotRestored.is_stated_in(&self.told.said.harms)
-            && spell.is_none_or(|it| it.ended.is_some_and(|end| age(end, self.now) >= REST))
+            && harm.is_none_or(|it| it.ended.is_some_and(|end| age(end, self.now) >= REST))
     }
 }

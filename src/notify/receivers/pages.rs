@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use super::open_alerts::{Pages, page_keys};
 use crate::config::Severity;
+use crate::monitor::cluster::harm::table::Harm;
 use crate::monitor::harm::HarmKind;
 use crate::monitor::problems::incident::Incident;
-use crate::monitor::{Category, Topic};
+use crate::monitor::{Category, Topic, age};
 use crate::notify::compare::Comparison;
 use crate::notify::compare::diff::ProblemRef;
 use crate::notify::deadlines::SendReason;
@@ -16,7 +17,7 @@ use crate::notify::queue::{MailKind, QueuedMail};
 use crate::notify::told::{LastNotified, ProblemList, Report};
 use crate::text::name::Name;
 use crate::text::sanitize_name;
-use crate::timing::LONG_STANDING;
+use crate::timing::{LONG_STANDING, SAME_FAILURE_WINDOW};
 
 /// Limits the size of the state. A page about more problems stays open until the all-clear.
 const MAX_PROBLEMS: usize = 200;
@@ -49,7 +50,7 @@ pub(crate) fn pager_keys(
     incident: &Incident,
     cluster_name: &str,
 ) -> Vec<String> {
-    let takeover = mail.takeover(incident);
+    let takeover = mail.takeover(found.cluster);
     let incident = found.told.thread_incident().unwrap_or(&incident.id);
     let key = |cluster: &str, page: &str| format!("{}/{page}", sanitize_name(cluster));
     let LastNotified {
@@ -78,6 +79,46 @@ pub(crate) fn pager_keys(
     keys.collect()
 }
 
+fn has_rung_for_harm(keys: &BTreeSet<Name>) -> bool {
+    let standstill = key_of(HarmKind::NotRestored);
+    keys.iter()
+        .any(|key| key.0.starts_with(HARM) && *key != standstill)
+}
+
+/// Returns whether a page that has rung for a harm is over, and still open.
+pub(crate) fn is_any_overdue(found: Comparison<'_>) -> bool {
+    let pages = &found.told.said.open_alerts.pages;
+    ended(found)
+        .iter()
+        .filter_map(|number| pages.get(number))
+        .any(has_rung_for_harm)
+}
+
+/// Returns the harms that last. A hang that a block only implies does not count.
+fn lasting_harms<'a>(found: Comparison<'a>) -> impl Iterator<Item = &'a Harm> {
+    let table = &found.cluster.harm.table;
+    table
+        .lasting()
+        .filter(|harm| harm.kind != HarmKind::Waiting || table.was_present(harm.kind))
+}
+
+/// Returns whether an open page has rung for a harm that began with its failure and outlasts it, as one
+/// that is silenced may.
+pub(crate) fn is_any_harm_left(found: Comparison<'_>) -> bool {
+    let pages = &found.told.said.open_alerts.pages;
+    let failure_began = found
+        .diff
+        .resolved
+        .iter()
+        .map(|(_, problem)| problem.since)
+        .min();
+    lasting_harms(found).any(|harm| {
+        harm.kind.stops_clients()
+            && failure_began.is_some_and(|began| began <= harm.since)
+            && pages.values().any(|keys| keys.contains(&key_of(harm.kind)))
+    })
+}
+
 /// Returns the numbers of the pages that good news resolves.
 pub(super) fn ended(found: Comparison<'_>) -> BTreeSet<u32> {
     let pages = &found.told.said.open_alerts.pages;
@@ -88,30 +129,33 @@ pub(super) fn ended(found: Comparison<'_>) -> BTreeSet<u32> {
         lasting(found),
         !found.told.was_urgent() || found.is_relief(),
     );
-    let harms = found
-        .cluster
-        .harm
-        .spells
-        .harms
-        .iter()
-        .filter(|it| it.ended.is_none());
-    let holds_only_first: BTreeMap<Name, bool> = (harms.map(|it| (key_of(it.kind), true)))
-        .chain(causes_of_missing_copies(found).map(|key| (key, true)))
-        .chain(
-            lasting
-                .into_iter()
-                .map(|(key, (_, it))| (key, is_calm && it.is_acknowledged())),
-        )
-        .collect();
-    // What was worse for a while still has its first page. A harm holds only that one, and so does
-    // an acknowledged problem once the recipient may rest.
-    let holds = |number: u32, key: &Name| {
-        holds_only_first
-            .get(key)
-            .is_some_and(|it| !it || pages.range(..number).all(|(_, keys)| !keys.contains(key)))
+    let keeps_only_first_open: BTreeMap<Name, bool> = (lasting_harms(found)
+        .map(|harm| (key_of(harm.kind), true)))
+    .chain(causes_of_missing_copies(found).map(|key| (key, true)))
+    .chain(
+        lasting
+            .into_iter()
+            .map(|(key, (_, it))| (key, is_calm && it.is_acknowledged())),
+    )
+    .collect();
+    // Several pages may have the same key. A harm keeps only the first of them open, and so does an
+    // acknowledged problem once nothing is urgent. Any other problem keeps all open, except that a page
+    // about a harm which is over stays open only if it is the problem's last.
+    let holds = |number: u32, keys: &BTreeSet<Name>, key: &Name| {
+        let mut numbers = pages
+            .iter()
+            .filter(|(_, page)| page.contains(key))
+            .map(|(other, _)| *other);
+        match keeps_only_first_open.get(key) {
+            Some(true) => numbers.next() == Some(number),
+            Some(false) => {
+                !(is_calm && has_rung_for_harm(keys)) || numbers.next_back() == Some(number)
+            }
+            None => false,
+        }
     };
     let over = pages.iter().filter(|(number, keys)| {
-        (is_calm || !keys.is_empty()) && !keys.iter().any(|it| holds(**number, it))
+        (is_calm || !keys.is_empty()) && !keys.iter().any(|key| holds(**number, keys, key))
     });
     over.map(|(number, _)| *number).collect()
 }
@@ -123,7 +167,10 @@ fn causes_of_missing_copies(found: Comparison<'_>) -> impl Iterator<Item = Name>
     let are_all_up = found.cluster.active(Category::Osds).next().is_none();
     let causes = found.diff.resolved.iter().filter(move |(entity, it)| {
         let is_cause = it.is_removed() || (are_all_up && it.severity == Severity::Warning);
-        lacks_copies && entity.is_node_or_osd() && is_cause
+        let incomplete_since = found.cluster.harm.spells.incomplete_since;
+        let were_missing_before =
+            incomplete_since.is_some_and(|since| age(since, it.since) >= SAME_FAILURE_WINDOW);
+        lacks_copies && entity.is_node_or_osd() && is_cause && !were_missing_before
     });
     causes.map(|(entity, _)| entity.key())
 }
@@ -164,8 +211,11 @@ pub(crate) fn after_message(found: Comparison<'_>, send_reason: Option<SendReaso
     let number = found.told.number.saturating_add(1);
     let harms = found.cluster.assessment().unattended().harms();
     let harms = harms.filter(|(kind, it)| it.topic == found.topic && kind.stops_clients());
+    // What is acknowledged of a harm does not keep the page about its growth open.
+    let acknowledged = &found.cluster.assessment().attended_harms;
     let harms = harms
         .flat_map(|(_, it)| it.snapshot())
+        .filter(|(kind, _)| acknowledged.get(*kind).is_none())
         .map(|(kind, _)| key_of(kind));
     match send_reason {
         Some(SendReason::AllClear) => pages.clear(),

@@ -5,7 +5,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::monitor::age;
-use crate::monitor::assessment::Assessment;
+use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::{HarmKind, HarmKinds, Harms, Objects};
 use crate::notify::deadlines::SendReason;
 use crate::stored::is_default;
@@ -52,16 +52,22 @@ impl Backstop {
         }
     }
 
-    pub(crate) fn observe(&mut self, blocked: &Harms, assessment: &Assessment, now: Timestamp) {
+    pub(crate) fn observe(&mut self, blocked: &Harms, cluster: &Cluster, now: Timestamp) {
+        let assessment = cluster.assessment();
         // A pass that cannot see a harm has not seen the end of those that it implies either.
         let kinds = self.said.iter().map(|(kind, _)| kind);
         let unseen = kinds.filter(|it| !assessment.can_see(*it));
         let unseen: HarmKinds = unseen.flat_map(HarmKind::with_implied).collect();
+        // One pass without a harm is no break.
+        let has_just_ended = |kind| {
+            let episode = cluster.harm.table.episode(kind);
+            episode.is_some_and(|episode| episode.absent_since == cluster.last_evaluated)
+        };
         let lasting = self.said.iter().filter_map(|(kind, said)| {
             match blocked.get(kind) {
                 // Names and counts may become known after the mail.
                 Some(it) if said.includes(it) => Some((kind, said.completed_by(it))),
-                None if !unseen.contains(&kind) => None,
+                None if !unseen.contains(&kind) && !has_just_ended(kind) => None,
                 _ => Some((kind, said)),
             }
         });

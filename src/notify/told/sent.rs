@@ -88,6 +88,8 @@ impl SentMail {
             extent: OutageExtent::measure(diff.active(), &cluster.machines.topology),
             backstop: last_notified.backstop_after_mail(blocked, mail.send_reason, now),
             open_alerts,
+            thread: (topic_state.incident.as_ref())
+                .map(|open| last_notified.next_thread(topic_state, open)),
         };
         SentMail {
             id,
@@ -118,13 +120,10 @@ fn harms_told_after(cluster: &Cluster, log: &NotificationLog, mail: &QueuedMail)
         )
     });
     let unseen = earlier
-        .flat_map(|told| {
-            let keeps_hang = recalls_block || HarmKind::Waiting.is_stated_in(told);
-            told.iter()
-                .copied()
-                .filter(move |it| *it != HarmKind::Waiting || keeps_hang)
-        })
-        .filter(|it| !assessment.can_see(*it) && cluster.harm.spells.has_harm(*it))
+        .flatten()
+        .copied()
+        .filter(|it| *it != HarmKind::Waiting || recalls_block)
+        .filter(|it| !assessment.can_see(*it) && cluster.harm.table.is_lasting(*it))
         .filter(|it| !it.stops_clients() || assessment.urgency() == Urgency::Now);
     unseen.chain(assessment.implied_harms()).collect()
 }

@@ -57,7 +57,10 @@ impl LastNotified {
     }
 
     pub(crate) fn is_alarm_over(&self, assessment: &Assessment) -> bool {
-        self.was_urgent() && !assessment.wakes() && assessment.has_only(&self.said.alarm.beside)
+        self.was_urgent()
+            && !assessment.wakes()
+            && assessment.acknowledged_break.is_none()
+            && assessment.has_only(&self.said.alarm.beside)
     }
 
     /// Returns whether the recipient was woken, and this pass has seen the reason end. An

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::*;
 use crate::mail::tests::assert_golden;
-use crate::mail::tests::play::{Play, at};
 use crate::monitor::cluster::CheckResult;
+use crate::tests::play::{Play, at};
 
 fn outcome(state: CheckState) -> CheckResult {
     CheckResult {

@@ -8,10 +8,12 @@ use super::json::items;
 use super::version_6::{is_webhook, keys_by_severity};
 use crate::config::{CheckName, Severity};
 use crate::monitor::Topic;
+use crate::monitor::acknowledging::AckRequest;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::harm::{HarmKind, HarmLevel, Harms, Objects, Urgency};
+use crate::monitor::problems::ack::Ack;
 use crate::monitor::problems::entity::Entity;
-use crate::monitor::problems::incident::{Ack, Incident};
+use crate::monitor::problems::incident::Incident;
 use crate::monitor::problems::problem::Problem;
 use crate::monitor::problems::silence::Silence;
 use crate::notify::receivers::open_alerts::OpenAlerts;
@@ -129,16 +131,26 @@ fn open_alerts(
 /// Up to 1.5, an acknowledgement had no harms, and covered those that began before it.
 fn acknowledge_harms(cluster: &mut Cluster) {
     for topic in Topic::all() {
-        if let Some(ack) = (cluster.topic(topic)).and_then(|it| it.incident.as_ref()?.last_ack()) {
-            // A revision is a time in milliseconds.
-            let revision = u64::try_from(ack.at.as_millisecond()).unwrap_or(0);
-            cluster.acknowledge_harms(&harms_before(cluster, topic, ack), revision);
+        let last = cluster.last_ack(topic).map(|record| record.ack.clone());
+        if let Some(ack) = &last {
+            let harms = harms_before(cluster, topic, ack);
+            cluster.harm.table.assume(&harms, ack.at);
+            cluster.acknowledge(AckRequest {
+                topic,
+                ack,
+                until: None,
+                is_named: &|_| false,
+                harms: &harms,
+                keeps_authors: false,
+                // A revision is a time in milliseconds.
+                revision: u64::try_from(ack.at.as_millisecond()).unwrap_or(0),
+            });
         }
         let open = cluster.assessment().unattended().reasons().into_iter();
         let urgent = open.filter(|it| it.topic == topic && it.is_urgent());
         let since = urgent.filter_map(|it| it.since).min();
         if let Some(incident) = cluster.incident_mut(topic) {
-            let earliest = incident.last_ack().map_or(incident.began, |it| it.at);
+            let earliest = last.map_or(incident.began, |it| it.at);
             incident.called = incident.called.or(since.map(|it| it.max(earliest)));
         }
     }
@@ -150,8 +162,8 @@ fn harms_before(cluster: &Cluster, topic: Topic, ack: &Ack) -> Harms {
     let was_there = |kind| {
         cluster
             .harm
-            .spells
-            .harm(kind)
+            .table
+            .get(kind)
             .is_none_or(|it| it.since <= ack.at)
     };
     // A full OSD took the acknowledgement off the refused writes, but not off each quota.

@@ -85,8 +85,8 @@ fn both_releases_migrate_to_the_same_state() {
             .map(|(osd, _)| osd.osd().unwrap().0)
             .collect();
         assert_eq!(listed, [4], "no mail about osd.12 has left yet");
-        assert!(of(4).acknowledged.is_some() && of(12).acknowledged.is_none());
-        let ack = &outage.incident.as_ref().unwrap().acks[&Category::Osds];
+        assert!(of(4).is_acknowledged() && !of(12).is_acknowledged());
+        let ack = state.cluster.ack_of_check(Category::Osds, &[]).unwrap();
         assert_eq!(ack.why.as_deref(), Some("disk ordered"));
         let of_storage = state
             .notified

@@ -4,7 +4,11 @@ use serde_json::{Value, json};
 
 use super::json::{Object, members, objects_at, put, take, values_at};
 
+mod acks;
+
 pub(super) fn upgrade(mut document: Value) -> Value {
+    acks::upgrade(&mut document);
+    upgrade_threads(&mut document);
     for history in objects_at(&mut document, "certificates") {
         let Some(keys) = history.get_mut("keys") else {
             continue;
@@ -17,6 +21,35 @@ pub(super) fn upgrade(mut document: Value) -> Value {
         put(history, "ends", ends.into());
     }
     document
+}
+
+/// A thread belonged to its topic, and `thread` in the log was the id of a recipient's first mail.
+fn upgrade_threads(document: &mut Value) {
+    for topic in ["capacity", "outage"] {
+        let state = &document["cluster"]["topics"][topic];
+        let (thread, ended) = (state["thread"].clone(), state["ended"].clone());
+        // After an incident, the log was empty, and only `contacts` had the recipients.
+        if thread.is_object() && ended.is_string() && state["incident"].is_null() {
+            let contacts = members(&document["contacts"]).map(|(name, _)| name.clone());
+            let recipients: Vec<String> = contacts.filter(|name| name.contains('@')).collect();
+            for log in objects_at(document, "notified") {
+                for to in &recipients {
+                    if let Some(topics) = log.entry(to).or_insert(json!({})).as_object_mut() {
+                        topics
+                            .entry(topic)
+                            .or_insert(json!({"closed": ended, "said": {}}));
+                    }
+                }
+            }
+        }
+        for told in objects_at(document, &format!("notified/*/{topic}")) {
+            let first = take(told, "thread");
+            put(told, "first_mail", first);
+            if let Some(said) = told.get_mut("said").and_then(Value::as_object_mut) {
+                put(said, "thread", thread.clone());
+            }
+        }
+    }
 }
 
 /// Each server had one key, and perhaps an accepted `successor`. Entries of the new form stay.

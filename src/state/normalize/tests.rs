@@ -5,10 +5,9 @@ use serde_json::{Value, json};
 
 use crate::ha::merge::{adopt, merge};
 use crate::mail::tests::PLAYED;
-use crate::mail::tests::play::{Play, at};
-use crate::monitor::problems::incident::{Ack, Incident};
-use crate::monitor::{Category, Topic};
+use crate::monitor::Topic;
 use crate::state::{Clock, State, parse, serialize};
+use crate::tests::play::{Play, at};
 
 /// Asserts that saving and loading return the same state.
 #[track_caller]
@@ -26,10 +25,6 @@ fn edited(state: &State, edit: impl FnOnce(&mut Value)) -> State {
     let mut document = serde_json::from_slice(&serialize(state).unwrap()).unwrap();
     edit(&mut document);
     parse(document.to_string().as_bytes()).unwrap()
-}
-
-fn incident(state: &mut State) -> &mut Incident {
-    state.cluster.incident_mut(Topic::Outage).unwrap()
 }
 
 #[test]
@@ -52,20 +47,6 @@ fn times_that_the_clock_correction_makes_equal_are_kept_once() {
     state.correct_clock_jump(Clock { wall, uptime_ms: 0 });
     let begun = &state.cluster.topic(Topic::Outage).unwrap().begun;
     assert_eq!(begun.iter().filter(|it| **it == wall).count(), 1);
-    assert_sound(&state);
-}
-
-#[test]
-fn acknowledgement_of_a_check_without_problems_is_dropped_at_once() {
-    let ack = Ack {
-        at: at("02:41"),
-        why: None,
-        by: None,
-    };
-    let mut state = told();
-    incident(&mut state).acks = [(Category::Osds, ack.clone()), (Category::Health, ack)].into();
-    state.normalize();
-    assert!(incident(&mut state).acks.keys().eq([&Category::Osds]));
     assert_sound(&state);
 }
 

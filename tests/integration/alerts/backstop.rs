@@ -33,7 +33,7 @@ fn edit_blocked_groups<const NUMBER: usize>(question: &str, answer: &mut Value) 
     site::warn(question, answer, "PG_AVAILABILITY", &summary, &[]);
 }
 
-fn hang_on(osds: &[i64]) -> impl Fn(&mut World) + use<> {
+pub(super) fn hang_on(osds: &[i64]) -> impl Fn(&mut World) + use<> {
     let names: Vec<String> = osds.iter().map(|id| format!("osd.{id}")).collect();
     let summary = format!(
         "412 slow ops, oldest one blocked for 305 sec, daemons [{}] have slow ops.",
@@ -42,15 +42,15 @@ fn hang_on(osds: &[i64]) -> impl Fn(&mut World) + use<> {
     move |world| warn(world, "SLOW_OPS", &summary, [])
 }
 
-fn hang(world: &mut World) {
+pub(super) fn hang(world: &mut World) {
     hang_on(&[4, 7])(world);
 }
 
-fn end_hang(world: &mut World) {
+pub(super) fn end_hang(world: &mut World) {
     world.warnings.remove("SLOW_OPS");
 }
 
-fn lose_objects(number: i64) -> impl Fn(&mut World) {
+pub(super) fn lose_objects(number: i64) -> impl Fn(&mut World) {
     let summary = format!("{number}/128000 objects unfound (0.1%)");
     move |world| warn(world, "OBJECT_UNFOUND", &summary, [])
 }
@@ -205,9 +205,9 @@ fn hang_that_returns_after_two_good_minutes_rings_once() {
 #[test]
 fn wait_for_a_ring_doubles_while_a_hang_keeps_returning_in_quiet_hours() {
     let mut crew = Crew::of(&[SLEEPER]);
-    crew.play([1, 2, 3, 9], hang);
-    for (minute, wait) in [(11, 10), (23, 20), (45, 40)] {
-        crew.play([minute - 1], end_hang);
+    crew.play([1, 2, 3, 8], hang);
+    for (minute, wait) in [(11, 10), (24, 20), (47, 40)] {
+        crew.play([minute - 2, minute - 1], end_hang);
         crew.play([minute, minute + 1, minute + wait - 1, minute + wait], hang);
         assert_eq!(crew.told(SLEEPER, minute..), [minute + wait]);
         assert_eq!(crew.rung(SLEEPER, minute..), [minute + wait]);

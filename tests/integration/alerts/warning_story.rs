@@ -4,7 +4,7 @@ use jiff::{SignedDuration, Timestamp};
 use petanotify::config::{CheckName, Checks, Hold, Notify, Recipient, Severity};
 use petanotify::facts::{Health, HealthCheck, HealthSeverity};
 use petanotify::monitor::evaluation::Observations;
-use petanotify::monitor::problems::incident::Ack;
+use petanotify::monitor::problems::ack::Ack;
 use petanotify::monitor::problems::silence::{Silence, SilenceScope};
 use petanotify::notify::compare::diff::ProblemRef;
 use petanotify::playback::{Attempt, PlayedPass};

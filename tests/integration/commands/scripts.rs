@@ -66,7 +66,8 @@ fn name_of_an_osd_or_a_node_acknowledges_no_other() {
     assert!(!is_change(&cluster, &["osds"]));
     assert!(is_change(&cluster, &["--undo", "osd.3"]));
     assert!(!is_change(&cluster, &["osd.1", "osd.4"]));
-    assert!(!is_change(&cluster, &["osd.1", "--why", "as before"]));
+    assert!(is_change(&cluster, &["osd.1", "--why", "cable"]));
+    assert!(!is_change(&cluster, &["osd.1", "--why", "cable"]));
     assert!(is_change(&cluster, &["osds"]));
     cluster
         .run(&["ack", "osd.2"])

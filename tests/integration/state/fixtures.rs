@@ -58,11 +58,14 @@ const CONVERTED: &[(&str, &str)] = &[
         "the threads of 1.1 are joined, and that of the nodes stands for both",
     ),
     ("/answers/is_", "`wakefulness` has a variant for each pair"),
+    ("/is_known_cause", "it is a role in `acks`"),
+    ("/has_spread", "it follows from the table of harms"),
+    ("/thread/", "it passes to each recipient"),
     ("/lasts", "it is a variant of `state`"),
     ("/removed", "it is a variant of `state`"),
 ];
 
-/// The fields of version 7 whose values version 8 has in another form.
+/// The fields of version 7 whose values version 8 has in another form, or in another place.
 const CONVERTED_FROM_7: &[(&str, &str)] = &[
     ("/version", "it is raised"),
     (
@@ -70,6 +73,20 @@ const CONVERTED_FROM_7: &[(&str, &str)] = &[
         "`keys_of_1_13_stay_accepted` compares them",
     ),
     ("/certificates/ends/", "they were in `keys`"),
+    (
+        "/harm/spells/harms/",
+        "`harms_of_1_13_keep_their_times` compares them",
+    ),
+    ("/closed", "it is `ended` of the topic"),
+    ("/harm/table/", "they were in `spells`"),
+    (
+        "/ack_limits/",
+        "`acknowledgements_of_1_13_keep_their_authors_and_ends` compares them",
+    ),
+    ("/acks/", "as `ack_limits`"),
+    ("/acknowledged", "as `ack_limits`"),
+    ("/is_acknowledged_cause", "as `ack_limits`"),
+    ("/thread/", "it passes to each recipient"),
 ];
 
 const CONSUL_KEY: &str = "petanotify/state";
@@ -220,7 +237,11 @@ fn without_list_keys(mut values: Vec<(String, Value)>) -> BTreeSet<String> {
 fn states_of_version_7_lose_no_value() {
     let values = |document: &Value| {
         let mut values = leaves("", document);
-        values.retain(|(path, _)| !CONVERTED_FROM_7.iter().any(|(it, _)| path.starts_with(it)));
+        let is_converted = |path: &str| CONVERTED_FROM_7.iter().any(|(it, _)| path.contains(it));
+        values.retain(|(path, _)| path.starts_with("/history/") || !is_converted(path));
+        for (path, _) in &mut values {
+            *path = path.replace("/first_mail", "/thread");
+        }
         without_list_keys(values)
     };
     let compare = |fixture: Fixture| {
@@ -228,6 +249,73 @@ fn states_of_version_7_lose_no_value() {
         similar_asserts::assert_eq!(old, new, "{}", fixture.name);
     };
     assert!(Fixture::of("1.13").map(compare).count() > 0);
+}
+
+fn items(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
+}
+
+#[test]
+fn harms_of_1_13_keep_their_times() {
+    let mut compared = 0;
+    for fixture in Fixture::of("1.13") {
+        let (old, new) = (fixture.json(), fixture.saved());
+        for (place, spell) in items(&old["cluster"]["harm"]["spells"]["harms"]).enumerate() {
+            let kept = leaves("", &new["cluster"]["harm"]["table"][place]);
+            assert!(
+                leaves("", spell).iter().all(|value| kept.contains(value)),
+                "{}",
+                fixture.name
+            );
+            compared += 1;
+        }
+    }
+    assert!(compared > 0);
+}
+
+#[test]
+fn acknowledgements_of_1_13_keep_their_authors_and_ends() {
+    let mut compared = 0;
+    for fixture in Fixture::of("1.13") {
+        let (old, new) = (&fixture.json()["cluster"], fixture.saved());
+        let records: Vec<&Value> = items(&new["cluster"]["harm"]["acks"]).collect();
+        let mut assert_kept = |what: &Value, is_in: &dyn Fn(&Value) -> bool| {
+            assert!(
+                records.iter().any(|record| is_in(record)),
+                "{}: {what}",
+                fixture.name
+            );
+            compared += 1;
+        };
+        for limit in items(&old["harm"]["ack_limits"]) {
+            assert_kept(limit, &|record| {
+                (&record["ack"], &record["until"], &record["expired"])
+                    == (&limit["ack"], &limit["until"], &limit["ended"])
+            });
+            if !limit["earlier_ack"].is_null() && limit["ended"].is_null() {
+                assert_kept(limit, &|record| record["ack"] == limit["earlier_ack"]);
+            }
+        }
+        for harm in items(&old["harm"]["acknowledged"]) {
+            assert_kept(harm, &|record| {
+                items(&record["harms"]).any(|entry| {
+                    (&entry["kind"], &entry["is_provisional"])
+                        == (&harm["kind"], &harm["is_provisional"])
+                        && leaves("", &entry["baseline"]) == leaves("", &harm["objects"])
+                })
+            });
+        }
+        for topic in ["capacity", "outage"].map(|name| &old["topics"][name]) {
+            for item in items(&topic["problems"]).filter(|item| !item[1]["acknowledged"].is_null())
+            {
+                let entry = json!({"entity": item[0], "role": {"named": item[1]["acknowledged"]}});
+                assert_kept(item, &|record| {
+                    items(&record["problems"]).any(|kept| *kept == entry)
+                });
+            }
+        }
+    }
+    assert!(compared > 0);
 }
 
 #[test]
@@ -270,7 +358,8 @@ fn states_of_version_6_lose_no_value() {
         let parts: Vec<&str> = path.split('/').skip(1).collect();
         match parts[..] {
             ["told", to, ..] | ["notified", to, ..] => format!("told/{to}"),
-            ["cluster", "topics", ..] => "topics".to_owned(),
+            ["cluster", "harm", "acks", _, "harms", ..] => "cluster".to_owned(),
+            ["cluster", "topics", ..] | ["cluster", "harm", "acks", ..] => "topics".to_owned(),
             _ => parts[0].to_owned(),
         }
     };
@@ -315,6 +404,10 @@ fn is_converted(path: &str, value: &Value, saved: &Value) -> bool {
         // The id of a part follows from that of the incident.
         "id" if path.contains("/incident/") => {
             has(&saved["cluster"], text.split_once('-').unwrap().1)
+        }
+        // An acknowledgement that covers nothing any more is only in the history.
+        "at" if path.contains("/incident/ack/") => {
+            saved["cluster"]["harm"]["acks"].is_null() && has(&saved["history"], text)
         }
         "kind" if text == "rgw-nfs" => has(saved, "\"kind\":\"nfs\""),
         // The default is left out.

@@ -11,6 +11,8 @@ pub(super) struct Answers {
     pub urgency: Urgency,
     /// Set if the mail leaves something out of its own urgency, because that is known.
     pub is_discounted: bool,
+    /// Set if only an acknowledged alert of the other topic is urgent, and the mail does not call it so.
+    pub is_of_other_alert: bool,
     /// Set if the answer "Urgent" gives a reason of its own, or "Cause" does.
     pub has_reason: bool,
     pub claims: Vec<Claim>,
@@ -19,9 +21,13 @@ pub(super) struct Answers {
 
 impl Answers {
     pub(super) fn read(urgent: &str, clients: &str, data: &str) -> Result<Self, Fault> {
-        let (news, known) = urgent
-            .split_once(". Still urgent, but ")
-            .unwrap_or((urgent, ""));
+        let still_urgent = urgent.split_once(". Still urgent, but ");
+        let other_alert = urgent.split_once(". There is another alert, which ");
+        let first = still_urgent
+            .into_iter()
+            .chain(other_alert)
+            .min_by_key(|(news, _)| news.len());
+        let (news, known) = first.unwrap_or((urgent, ""));
         let plain = news.replace(" (not counting what is already known)", "");
         let ((own, has_reason), is_discounted) = (read_urgency(&plain)?, plain != urgent);
         let urgency = match own {
@@ -33,6 +39,7 @@ impl Answers {
         Ok(Answers {
             urgency,
             is_discounted,
+            is_of_other_alert: other_alert.is_some() && still_urgent.is_none(),
             has_reason: has_reason || is_discounted,
             claims: [read_clients(clients)?, read_data(data)?].concat(),
             text: format!("{urgent} | {clients} | {data}"),

@@ -31,6 +31,8 @@ pub(super) enum Claim {
     ClientsWereHindered,
     ClientsUnknown,
     NoMonitor,
+    /// An acknowledged outage has paused, and may go on.
+    TooEarly,
     Complete,
     Missing {
         percent: Option<u64>,
@@ -58,7 +60,8 @@ pub(super) enum Claim {
     DataUnknown,
 }
 
-const OF_CLIENTS: [(&str, Claim); 17] = [
+const OF_CLIENTS: [(&str, Claim); 18] = [
+    ("too early to call it over", Claim::TooEarly),
     ("can read and write everything", Claim::ClientsFine),
     ("are served", Claim::ClientsServed),
     ("somebody has paused", Claim::ClientsPaused),
@@ -217,6 +220,8 @@ impl Claim {
             Claim::ClientsWereFine => is_unclear && !truth.were_users_blocked,
             Claim::ClientsWereHindered => is_unclear && truth.were_clients_hindered,
             Claim::ClientsUnknown | Claim::DataUnknown => is_unclear,
+            // It only warns, and the other claims say what clients can do.
+            Claim::TooEarly => true,
             Claim::NoMonitor => truth.sight == Sight::NoMonitor,
             Claim::Complete => truth
                 .pools
@@ -334,6 +339,7 @@ impl Claim {
             | Claim::DataUnknown => (No, Today),
             Claim::ClientsFine
             | Claim::ClientsWereFine
+            | Claim::TooEarly
             | Claim::Complete
             | Claim::Missing { .. }
             | Claim::Margin { .. }

@@ -28,6 +28,8 @@ pub(super) const JUDGE_ERRORS: KnownFaults = &[
 pub(super) const IN_HISTORIES: KnownFaults = &[
     // `status` dates a `PG_BACKFILL_FULL` of two hours from the manager's return.
     (452, UNREADABLE, 27),
+    // A file system fails in an acknowledged pause. Its silent mail says that it can wait.
+    (462, "a mail calls known what nobody has acknowledged", 3),
     // An OSD fails beside an acknowledged harm, and the mail to a recipient of critical alerts
     // leaves it out.
     (535, NOTHING, 1),
@@ -44,8 +46,6 @@ pub(super) const IN_RESTLESS_HISTORIES: KnownFaults = &[
     (298, "a mail has only what is silenced or acknowledged", 7),
     // An OSD that failed before its node has the node's time.
     (343, "not its own begin (Osd)", 25),
-    // A hang returns after "no longer critical", and joins the thread of a node that is down.
-    (421, OTHER_THREAD, 1),
     // Twenty minutes after the monitors return, an urgent mail is repeated in the quiet hours.
     (516, QUIET_HOURS, 1),
 ];
@@ -61,16 +61,10 @@ pub(super) const IN_HISTORIES_WITH_ROTA: KnownFaults = &[
     (598, FLOOD, 1),
     // A further harm shows just after the acknowledgement, and the second person hears of neither.
     (233, "on call: a takeover is not told", 1),
-    // Back on duty, a recipient gets a failure from the time off duty without the mark "new".
-    (245, "a mail calls known what is new", 1),
     // Only the urgency of an acknowledged outage has changed.
     (295, NOTHING, 2),
-    // Back on duty, a recipient gets a mail that differs only in the state of the recovery.
-    (346, NOTHING, 1),
     // The last mail names an acknowledged harm of the other topic, whose end this reader does not get.
-    (380, "left with Alarm: urgency", 75),
     (404, "left with Alarm: urgency", 55),
-    (552, "left with Alarm: urgency", 19),
     // A file system fails in a paused cluster, and counts as part of that acknowledged harm.
     (450, "a mail calls known what nobody has acknowledged", 2),
     // As in the histories without a rota.

@@ -135,10 +135,24 @@ impl Moment<'_> {
         self.world.last_ack.is_some() && self.truth.visible_stops().into_iter().all(is_known)
     }
 
-    /// Returns for how long the oldest stop has lasted that began after a mail in this minute.
+    /// Returns for how long the oldest stop has lasted that began after a mail in this minute. Only "a
+    /// break of two runs or more" counts.
     pub(super) fn untold_for(self, mailed: Minute) -> Option<Minute> {
-        let things = self.truth.visible_stops().into_iter().map(thing_of);
-        let onsets = things.filter_map(|it| Some(self.open_spell(it)?.first_wrong));
+        let onset = |thing| {
+            let mut begin = self.open_spell(thing)?.first_wrong;
+            for earlier in self.ledger.spells(thing).iter().rev().skip(1) {
+                if earlier.first_well == Some(begin - self.settings.interval) {
+                    begin = earlier.first_wrong;
+                }
+            }
+            Some(begin)
+        };
+        let onsets = self
+            .truth
+            .visible_stops()
+            .into_iter()
+            .map(thing_of)
+            .filter_map(onset);
         let first = onsets.filter(|it| *it > mailed).min()?;
         Some(self.world.now - first)
     }

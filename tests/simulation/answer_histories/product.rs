@@ -7,7 +7,7 @@ use jiff::SignedDuration;
 use jiff::tz::TimeZone;
 use petanotify::config::rota::assign_shifts;
 use petanotify::config::{CheckName, Checks, Hold, Notify, Recipient};
-use petanotify::monitor::problems::incident::Ack;
+use petanotify::monitor::problems::ack::Ack;
 use petanotify::monitor::problems::silence::{Silence, SilenceScope, next_id};
 use petanotify::playback::{Attempt, PlayedPass};
 use petanotify::state::{self, Clock, LastPass, State};
@@ -33,7 +33,7 @@ pub(super) struct Product {
     recipients: [Recipient; 4],
     state: State,
     observer: Observer,
-    threads: HashMap<String, String>,
+    threads: HashMap<(String, String), String>,
     /// Waits for a pass that has a mail to send.
     kill: Option<Kill>,
 }

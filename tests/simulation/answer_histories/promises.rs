@@ -100,7 +100,8 @@ impl Letter {
             is_update: mail.is_update,
             is_takeover: mail.is_takeover,
             is_acknowledged: mail.is_takeover
-                || mail.body.contains("Still urgent, but acknowledged"),
+                || mail.body.contains("Still urgent, but acknowledged")
+                || answers.is_some_and(|it| it.is_of_other_alert),
             has_solved: mail.text.details.iter().any(|it| it == "Solved:"),
         }
     }
@@ -478,13 +479,6 @@ impl<'a> Mailbox<'a> {
         ))
     }
 
-    /// An urgent mail without figures cannot see a hang, so it takes back none that was stated.
-    fn has_standing_hang(&self) -> bool {
-        let is_blind = |it: &Letter| it.is_urgent && it.claims.contains(&Claim::DataUnknown);
-        let last = self.letters.iter().rfind(|it| !is_blind(it));
-        last.is_some_and(|it| it.is_urgent && it.claims.contains(&Claim::ClientsWaiting))
-    }
-
     /// Promise 1.
     fn judge_stop(
         &self,
@@ -492,9 +486,11 @@ impl<'a> Mailbox<'a> {
         (since, passes): Run,
         moment: Moment<'_>,
     ) -> Result<(), Fault> {
-        // That no monitor answers takes back nothing that an earlier mail has said.
-        let counts =
-            |it: &Letter| stop == Stop::NoMonitor || !it.claims.contains(&Claim::NoMonitor);
+        // Neither "no monitor answers" nor "too early to call it over" takes back an earlier mail.
+        let counts = |it: &Letter| {
+            (stop == Stop::NoMonitor || !it.claims.contains(&Claim::NoMonitor))
+                && !it.claims.contains(&Claim::TooEarly)
+        };
         let before = self.letters.iter().rfind(|it| it.at < since && counts(it));
         // Such a mail still names what was known, and may be the first that has arrived.
         let later = (self.counted()).filter(|it| before.is_none_or(|last| it.at > last.at));
@@ -506,9 +502,7 @@ impl<'a> Mailbox<'a> {
         };
         if passes < due
             || letters.any(|it| it.says(stop))
-            || (stop == Stop::Hanging && self.has_standing_hang())
             || self.has_heard_of_acknowledged(stop, moment)
-            || self.is_just_back_after_acknowledgement(stop, since, moment)
             || self.takes_turns(stop, since, moment)
         {
             return Ok(());
@@ -536,25 +530,6 @@ impl<'a> Mailbox<'a> {
         due <= ack
             && moment.are_all_stops_acknowledged()
             && self.letters_of_incident().any(has_told)
-    }
-
-    /// "If you acknowledge while clients briefly work, an outage that returns rings again after 5
-    /// minutes."
-    fn is_just_back_after_acknowledgement(
-        &self,
-        stop: Stop,
-        since: Minute,
-        moment: Moment<'_>,
-    ) -> bool {
-        let World { now, last_ack, .. } = *moment.world;
-        let [.., earlier, _] = moment.ledger.spells(thing_of(stop)) else {
-            return false;
-        };
-        let was_in_brief_break = (earlier.first_well.zip(last_ack))
-            .is_some_and(|(well, ack)| (well..=since).contains(&ack) && ack - well < REST);
-        was_in_brief_break
-            && now - since < 5 + URGENT_BY * moment.settings.interval
-            && self.letters_of_incident().any(|it| it.says(stop))
     }
 
     /// "Stays down: after 10 minutes" also holds for a harm that has returned three times in a row,

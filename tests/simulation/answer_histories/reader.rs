@@ -84,6 +84,7 @@ impl Untruth {
             | Claim::ClientsWereFine
             | Claim::ClientsWereHindered
             | Claim::ClientsUnknown
+            | Claim::TooEarly
             | Claim::Missing { .. }
             | Claim::RestoringSome
             | Claim::MayLackRoom
@@ -112,6 +113,7 @@ impl<'a> Reader<'a> {
             believed: Answers {
                 urgency: Urgency::No,
                 is_discounted: false,
+                is_of_other_alert: false,
                 has_reason: false,
                 claims: vec![Claim::ClientsFine, Claim::Complete],
                 text: "no mail, so all is well".to_owned(),
@@ -126,7 +128,9 @@ impl<'a> Reader<'a> {
     pub(super) fn read(&mut self, mail: &Mail, now: Minute) -> Result<(), Fault> {
         if let Ok(answers) = &mail.text.answers {
             self.believed = answers.clone();
-            self.was_woken = answers.is_urgent() && (self.was_woken || !answers.is_discounted);
+            self.was_woken = answers.is_urgent()
+                && !answers.is_of_other_alert
+                && (self.was_woken || !answers.is_discounted);
         }
         self.last_mail = Some(now);
         self.untrue.clear();
@@ -147,6 +151,7 @@ impl<'a> Reader<'a> {
 
     fn untruths(&self, truth: &Truth) -> Vec<(Untruth, String)> {
         let of_urgency = match (self.believed.is_urgent(), truth.is_urgent()) {
+            (false, Some(true)) if self.believed.claims.contains(&Claim::TooEarly) => None,
             (false, Some(true)) if truth.sight == Sight::NoMonitor => {
                 Some(Untruth::CalmWithoutMonitor)
             }

@@ -8,7 +8,7 @@ use petanotify::Name;
 use petanotify::config::{CheckName, Checks, Notify, Recipient};
 use petanotify::mail::render::webhook_message::WebhookMessage;
 use petanotify::monitor::evaluation::Observations;
-use petanotify::monitor::problems::incident::Ack;
+use petanotify::monitor::problems::ack::Ack;
 use petanotify::monitor::problems::silence::{Silence, SilenceScope, next_id};
 use petanotify::notify::queue::recipient_name;
 use petanotify::playback::{Attempt, PlayedPass};

@@ -31,7 +31,13 @@ class Row(NamedTuple):
         return COUNTED_SEEDS if self.seed is None else {self.seed}
 
 
-INTENDED = []
+INTENDED = [
+    Row(
+        r"extra: pager gets the all-clear ",
+        9,
+        "A page ends with the harm that it rang for. The all-clear resolves it once more, with the later keys.",
+    ),
+]
 
 # For test_settings.py. The count is that of its files.
 INTENDED_SETTINGS = []

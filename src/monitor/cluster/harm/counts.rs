@@ -48,7 +48,11 @@ impl HarmCounts {
             .0
             .get(&Measure::InactiveGroups)
             .zip(self.0.get(&Measure::HangingDaemons));
-        counts.is_some_and(|(groups, daemons)| groups.seen > 0 && daemons.lasting > groups.seen)
+        // A group with unfound objects stays active, but blocks requests too.
+        let unfound = self.0.get(&Measure::UnfoundObjects);
+        let least = u64::from(unfound.is_some_and(|objects| objects.seen > 0));
+        counts
+            .is_some_and(|(groups, daemons)| (1..daemons.lasting).contains(&groups.seen.max(least)))
     }
 
     pub(crate) fn extent(&self, measures: &[Measure]) -> Extent {

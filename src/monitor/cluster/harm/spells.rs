@@ -7,11 +7,10 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::blocks::Blocks;
-use crate::monitor::harm::{HarmKind, HarmKinds};
 use crate::monitor::problems::problem::FLAP_THRESHOLD;
 use crate::monitor::{Topic, age};
 use crate::stored::is_default;
-use crate::timing::{FLAP_WINDOW, FOLLOW_UP_HOLD, LONG_REST, RECOVERY_MENTIONED, REST};
+use crate::timing::{FLAP_WINDOW, RECOVERY_MENTIONED};
 
 #[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,8 +18,6 @@ use crate::timing::{FLAP_WINDOW, FOLLOW_UP_HOLD, LONG_REST, RECOVERY_MENTIONED, 
 pub struct Spells {
     /// By the name of the statement. Leaves out those of a healthy cluster.
     pub statements: BTreeMap<String, Timestamp>,
-    /// The kinds of harm that last, or ended less than [`LONG_REST`] ago.
-    pub harms: Vec<HarmSpell>,
     /// Since when no pass has found all copies there.
     pub incomplete_since: Option<Timestamp>,
     pub clients_back: Option<Timestamp>,
@@ -33,51 +30,6 @@ pub struct Spells {
     pub urgent_since: Option<Timestamp>,
     pub blocks_by_outage: Blocks,
     pub blocks_by_capacity: Blocks,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HarmSpell {
-    pub kind: HarmKind,
-    /// A break of less than [`REST`] does not count.
-    pub since: Timestamp,
-    /// When it last returned, oldest first: at most [`FLAP_THRESHOLD`] times, and only as far back as
-    /// each break was brief.
-    #[serde(default, skip_serializing_if = "is_default")]
-    pub returns: Vec<Timestamp>,
-    #[serde(default, skip_serializing_if = "is_default")]
-    pub ended: Option<Timestamp>,
-    /// Set if it has been seen itself since its last onset, and not only as part of a greater harm.
-    #[serde(default, skip_serializing_if = "is_default")]
-    was_stated: bool,
-}
-
-impl HarmSpell {
-    fn resume(&mut self, now: Timestamp) {
-        let Some(ended) = self.ended.take() else {
-            return;
-        };
-        if age(ended, now) >= REST {
-            self.since = now;
-        }
-        // After a longer break it has a cause of its own, and is news like the first time.
-        if !std::mem::take(&mut self.was_stated) || age(ended, now) >= FOLLOW_UP_HOLD {
-            self.returns.clear();
-        }
-        self.returns.push(now);
-        let surplus = self.returns.len().saturating_sub(FLAP_THRESHOLD);
-        self.returns.drain(..surplus);
-    }
-
-    /// Returns since when it has lasted without any break.
-    pub(crate) fn last_onset(&self) -> Timestamp {
-        self.returns.last().copied().unwrap_or(self.since)
-    }
-
-    /// Returns the time of its last return, if it keeps returning.
-    pub(crate) fn relapse(&self) -> Option<Timestamp> {
-        let (first, last) = self.returns.first().zip(self.returns.last())?;
-        (self.returns.len() >= FLAP_THRESHOLD && age(*first, *last) <= FLAP_WINDOW).then_some(*last)
-    }
 }
 
 /// Whether something was so in the previous pass, and whether it is in this one.
@@ -106,42 +58,6 @@ impl Spells {
         let before = std::mem::take(&mut self.statements);
         let since = |name| before.get(name).map_or(now, |it: &Timestamp| now.min(*it));
         self.statements = names.map(|it| (it.to_owned(), since(it))).collect();
-    }
-
-    /// A harm that this pass cannot see has not ended.
-    pub(crate) fn record_harms(
-        &mut self,
-        found: &HarmKinds,
-        can_see: impl Fn(HarmKind) -> bool,
-        now: Timestamp,
-    ) {
-        self.harms
-            .retain(|it| it.ended.is_none_or(|ended| age(ended, now) < LONG_REST));
-        let begun = found.iter().filter(|it| self.harm(**it).is_none());
-        let begun = begun.map(|kind| HarmSpell {
-            kind: *kind,
-            since: now,
-            returns: Vec::new(),
-            ended: None,
-            was_stated: false,
-        });
-        self.harms.extend(begun.collect::<Vec<_>>());
-        for spell in &mut self.harms {
-            if found.contains(&spell.kind) {
-                spell.resume(now);
-                spell.was_stated |= spell.kind.is_stated_in(found);
-            } else if can_see(spell.kind) {
-                spell.ended.get_or_insert(now);
-            }
-        }
-    }
-
-    pub(crate) fn harm(&self, kind: HarmKind) -> Option<&HarmSpell> {
-        self.harms.iter().find(|it| it.kind == kind)
-    }
-
-    pub(crate) fn has_harm(&self, kind: HarmKind) -> bool {
-        self.harm(kind).is_some_and(|it| it.ended.is_none())
     }
 
     pub(crate) fn record_harm_to_clients(&mut self, change: Change, now: Timestamp) {
@@ -202,12 +118,6 @@ impl Spells {
     pub(crate) fn times_mut(&mut self) -> impl Iterator<Item = &mut Timestamp> {
         self.statements
             .values_mut()
-            .chain(self.harms.iter_mut().flat_map(|it| {
-                [&mut it.since]
-                    .into_iter()
-                    .chain(&mut it.returns)
-                    .chain(&mut it.ended)
-            }))
             .chain(&mut self.incomplete_since)
             .chain(&mut self.clients_back)
             .chain(&mut self.pauses)

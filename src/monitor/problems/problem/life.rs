@@ -7,11 +7,14 @@ use jiff::Timestamp;
 use super::scope::{AnnouncedScope, Growth};
 use super::{Problem, ProblemState};
 use crate::monitor::age;
+use crate::monitor::problems::ack::Coverage;
 use crate::monitor::problems::detail::ProblemDetail;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::osd_cause::OsdCause;
 use crate::stored::is_default;
-use crate::timing::{FAILURE_MEMORY, FALL_REST, FLAP_WINDOW, FOLLOW_UP_HOLD, REBOOT, WOBBLE_REST};
+use crate::timing::{
+    FAILURE_MEMORY, FALL_REST, FLAP_WINDOW, FOLLOW_UP_HOLD, REBOOT, REST, WOBBLE_REST,
+};
 
 impl Problem {
     pub(crate) fn record_onset(&mut self, now: Timestamp) {
@@ -33,7 +36,10 @@ impl Problem {
     ) {
         let was_reported = self.is_resolved() && self.changed > 0;
         if was_reported && entity.is_node_or_osd() && self.earlier.is_none() {
-            self.earlier = Some(Box::new(self.clone()));
+            self.earlier = Some(Box::new(Problem {
+                coverage: Coverage::default(),
+                ..self.clone()
+            }));
         }
         self.refusal = self.next_refusal(&detail, now);
         if !self.is_active() {
@@ -48,14 +54,18 @@ impl Problem {
             ProblemState::Recovering(_) => {
                 self.state = ProblemState::Firing(self.detail.severity())
             }
-            ProblemState::Resolved(_) | ProblemState::Removed(_) => {
+            ProblemState::Resolved(end) | ProblemState::Removed(end) => {
+                let first = self.held_since.unwrap_or(self.since);
+                let was_announced = self.recoveries.last() == Some(&end);
+                self.held_since = (!was_announced && age(end, now) < REST).then_some(first);
+                self.begin_episode();
                 (self.since, self.passes, self.renewed, self.stayed) = (now, 0, 0, 0);
-                (self.scope, self.is_acknowledged_cause) = (AnnouncedScope::default(), false);
+                self.scope = AnnouncedScope::default();
                 (self.pressing_since, self.eased_from) = (None, None);
                 (self.restored_at, self.has_long_appearance) = (None, false);
                 // The name of what was removed may now belong to something else.
                 if std::mem::take(&mut self.is_abandoned) || self.is_removed() {
-                    (self.acknowledged, self.machine) = (None, None);
+                    self.machine = None;
                 }
                 self.state = ProblemState::Pending;
             }
@@ -66,7 +76,10 @@ impl Problem {
                 self.scope = AnnouncedScope::of(entity, &self.detail);
             }
             let growth = self.scope.growth(entity, &detail, age(self.since, now));
-            let growth = growth.max(detail.is_worse_than(&self.detail).then_some(Growth::Worse));
+            // A refusal outlasts a dip below the quota, so the end of that dip is no news.
+            let is_old_refusal = self.refusal.is_some_and(|refusal| refusal.since < now);
+            let is_worse = detail.is_worse_than(&self.detail) && !is_old_refusal;
+            let growth = growth.max(is_worse.then_some(Growth::Worse));
             if let Some(growth) = growth {
                 self.scope.include(entity, &detail);
                 match growth {
@@ -76,24 +89,21 @@ impl Problem {
             }
         }
         let onset = self.last_onset();
-        if self.stayed == 0 && onset > self.since && age(onset, now) >= FOLLOW_UP_HOLD {
+        if self.stayed == 0
+            && !self.is_silenced()
+            && onset > self.since
+            && age(onset, now) >= FOLLOW_UP_HOLD
+        {
             self.stayed = revision;
         }
         self.passes = self.passes.saturating_add(1);
         self.detail = detail;
     }
 
-    /// Ends an acknowledgement from `acknowledged_at` if the problem has rested since, and now stays.
-    /// It was meant for the earlier failure, and this one may be for good.
-    pub(in crate::monitor::problems) fn outlive_acknowledgement(
-        &mut self,
-        acknowledged_at: Timestamp,
-        now: Timestamp,
-    ) {
-        let has_rested = self.unbroken_since() > acknowledged_at;
-        if self.is_active() && has_rested && age(self.last_onset(), now) >= FOLLOW_UP_HOLD {
-            (self.acknowledged, self.is_acknowledged_cause) = (None, false);
-        }
+    /// Makes this another problem than the one that may have been acknowledged.
+    pub(crate) fn begin_episode(&mut self) {
+        self.episode = self.episode.wrapping_add(1);
+        self.coverage = Coverage::default();
     }
 
     /// Lets recipients who know of the problem get one more mail about it.
@@ -101,7 +111,7 @@ impl Problem {
         if matches!(self.state, ProblemState::Firing(_)) {
             (self.changed, self.renewed) = (revision, revision);
             // The administrator acknowledged less than is known now.
-            (self.acknowledged, self.is_acknowledged_cause) = (None, false);
+            self.begin_episode();
         }
     }
 
@@ -163,7 +173,7 @@ impl Problem {
         if let ProblemState::Removed(since) = self.state
             && !self.is_abandoned
         {
-            (self.state, self.acknowledged) = (ProblemState::Resolved(since), None);
+            self.state = ProblemState::Resolved(since);
         }
     }
 
@@ -207,10 +217,6 @@ impl Problem {
                 return false;
             }
         };
-        // Once a lower level has lasted, the acknowledgement covers only that level.
-        if before.is_some() && self.eased_from.is_some_and(|it| it <= now) {
-            self.acknowledged = self.acknowledged.min(before);
-        }
         let severity = self.detail.severity();
         let is_worse = Some(severity) > before && self.suppressed.is_none();
         if is_worse {
@@ -218,7 +224,7 @@ impl Problem {
         } else if Some(severity) < before {
             self.eased = revision;
             let rest = match self.eased_from {
-                None if self.acknowledged < before => FALL_REST,
+                None if self.coverage.severity < before => FALL_REST,
                 _ => WOBBLE_REST,
             };
             self.eased_from = now.checked_add(rest).ok();

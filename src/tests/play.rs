@@ -25,11 +25,11 @@ use crate::mail::{Composer, MailSource, Notification, SenderSettings};
 use crate::monitor::codes::laggy;
 use crate::monitor::diagnosis::questions::Inquiry;
 use crate::monitor::evaluation::Observations;
+use crate::monitor::problems::ack::Ack;
 use crate::monitor::problems::entity::Entity;
-use crate::monitor::problems::incident::Ack;
 use crate::monitor::problems::silence::{self, Silence};
 use crate::monitor::{Category, age};
-use crate::notify::queue::QueuedMail;
+use crate::notify::queue::{MailKind, QueuedMail};
 use crate::playback::{Attempt, PlayedPass};
 use crate::state::{LastPass, State};
 use crate::text::strip_device_class;
@@ -361,7 +361,10 @@ impl Play {
                 .insert("undersized+degraded+peered".to_owned(), 1);
         }
         if health.checks.contains_key("PG_AVAILABILITY") && self.pool.min_size <= self.pool.size {
-            health.pg_states.insert("incomplete".to_owned(), 12);
+            health
+                .pg_states
+                .entry("incomplete".to_owned())
+                .or_insert(12);
         }
         health.pg_states.insert("active+clean".to_owned(), 500);
         let awaited = down.iter().filter(|(_, osd)| !osd.out).count();
@@ -445,7 +448,7 @@ impl Play {
     }
 
     /// Returns a placement group that has lost a copy on each host with an OSD that is down.
-    pub(super) fn worst_group(&self) -> PlacementGroup {
+    pub(crate) fn worst_group(&self) -> PlacementGroup {
         let (up, down): (Vec<_>, Vec<_>) = self.osds.iter().partition(|(_, it)| it.status == UP);
         let hosts: BTreeSet<_> = down.iter().map(|(_, osd)| &osd.host).collect();
         let left = self.pool.size.saturating_sub(hosts.len());
@@ -611,7 +614,7 @@ impl Play {
         step(pass, &mut self.state);
     }
 
-    fn pass_at(mut self, now: Timestamp) -> Self {
+    pub(crate) fn pass_at(mut self, now: Timestamp) -> Self {
         self.now = now;
         self.give_up_osds();
         let observed = self.observed();
@@ -639,6 +642,18 @@ impl Play {
             });
         });
         play
+    }
+
+    /// Delivers the mails that are due without writing them. Returns the kind of each, and whether it rings.
+    pub(crate) fn deliver(&mut self) -> Vec<(MailKind, bool)> {
+        let mut sent = Vec::new();
+        self.step(|pass, state| {
+            pass.deliver(state, |notice| {
+                sent.push((notice.queued.kind, notice.rings()));
+                Attempt::Accepted
+            });
+        });
+        sent
     }
 
     /// Simulates one pass while no server accepts mails.
