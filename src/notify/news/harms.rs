@@ -41,10 +41,7 @@ impl<'a> Comparison<'a> {
                 } else if kind == HarmKind::NotRestored {
                     SendReason::NotRestored
                         .since(self.cluster.copies.lacks_copies_since.unwrap_or(self.now))
-                } else if let Some(relapse) = harm
-                    .and_then(Harm::relapse)
-                    .filter(|_| is_awake && self.has_told_returning_harm())
-                {
+                } else if let Some(relapse) = harm.and_then(Harm::relapse).filter(|_| is_awake) {
                     // Otherwise two harms that take turns would each be news every time.
                     SendReason::StaysDown.since(relapse)
                 } else {
@@ -52,17 +49,6 @@ impl<'a> Comparison<'a> {
                 };
                 Some((news, reason))
             })
-    }
-
-    fn has_told_returning_harm(self) -> bool {
-        let mut told = self.told.said.harms.iter();
-        told.any(|kind| {
-            self.cluster
-                .harm
-                .table
-                .get(*kind)
-                .is_some_and(Harm::has_returned)
-        })
     }
 
     /// Returns news if the last mail promised a repair of the copies that are still missing.

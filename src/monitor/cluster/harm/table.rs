@@ -159,10 +159,6 @@ impl Harm {
         self.returns.last().copied().unwrap_or(self.since)
     }
 
-    pub(crate) fn has_returned(&self) -> bool {
-        !self.returns.is_empty()
-    }
-
     /// Returns the time of its last return, if it keeps returning.
     pub(crate) fn relapse(&self) -> Option<Timestamp> {
         let (first, last) = self.returns.first().zip(self.returns.last())?;

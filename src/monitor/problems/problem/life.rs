@@ -89,11 +89,7 @@ impl Problem {
             }
         }
         let onset = self.last_onset();
-        if self.stayed == 0
-            && !self.is_silenced()
-            && onset > self.since
-            && age(onset, now) >= FOLLOW_UP_HOLD
-        {
+        if self.stayed == 0 && onset > self.since && age(onset, now) >= FOLLOW_UP_HOLD {
             self.stayed = revision;
         }
         self.passes = self.passes.saturating_add(1);
