@@ -213,3 +213,24 @@ fn acknowledgement_from_a_clock_that_is_ahead_keeps_its_length() {
     assert_eq!(record.acks.expire(|_, _| false, start), []);
     assert_eq!(record.acks.expire(|_, _| false, start + hour).len(), 1);
 }
+
+#[test]
+fn new_failure_ends_the_acknowledgement_of_uncounted_blocked_pools() {
+    for (objects, is_kept) in [(blocked(1), true), (Objects::all(), false)] {
+        let (mut record, now) = (HarmRecord::default(), Timestamp::UNIX_EPOCH);
+        let present = Harms::from(vec![(HarmKind::Pools, objects.clone())]);
+        follow(&mut record, present.clone(), true, now);
+        acknowledge(&mut record, HarmKind::Pools, objects, now, None);
+        let blind = Readings {
+            present: Harms::default(),
+            implied: [].into(),
+            can_see: &|_| false,
+        };
+        let changes = MachineChanges {
+            has_new_failure: true,
+            ..MachineChanges::default()
+        };
+        record.follow(&blind, &blind.present, changes, 0, now + STEP);
+        assert_eq!(record.acks.harms() == present, is_kept);
+    }
+}
