@@ -7,7 +7,7 @@ use super::compare::diff::{ProblemRef, Subscription};
 use super::news::calls::Escalation;
 use super::round::Round;
 use super::wait::WaitReason;
-use crate::config::{Notify, Recipient};
+use crate::config::{Notify, Recipient, Severity};
 use crate::monitor::assessment::Reason;
 use crate::monitor::problems::problem::Suppression;
 
@@ -74,9 +74,13 @@ impl<'a> Case<'a> {
             .filter(|it| self.suppression(it).is_none())
     }
 
+    /// If a harm can wait, a reader of critical alerts does not get it through an acknowledged problem:
+    /// its new cause is a warning, which their mail would leave out.
     pub(super) fn wants(&self, harm: &Reason) -> bool {
+        let is_theirs = harm.is_urgent() || self.recipient.severity == Severity::Warning;
         self.wanted()
-            .any(|it| self.comparison.cluster.carries(it, harm))
+            .filter(|problem| is_theirs || self.suppression(problem).is_none())
+            .any(|problem| self.comparison.cluster.carries(problem, harm))
     }
 
     /// Returns why mails to this recipient must not report the problem, if there is a reason.

@@ -157,7 +157,7 @@ impl State {
     ) -> SentMail {
         let revision = self.cluster.next_revision(now);
         if let Some(topic_state) = self.cluster.topics.get_mut(&mail.topic()) {
-            topic_state.record_mail(revision);
+            topic_state.record_mail(revision, now);
         }
         SentMail::new(&self.cluster, &self.notified, mail, id, now)
     }

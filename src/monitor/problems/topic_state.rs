@@ -148,11 +148,9 @@ impl TopicState {
         }
     }
 
-    /// Records that the mail with this revision calls the recovering problems solved for now.
-    pub(crate) fn record_mail(&mut self, revision: u64) {
-        let problems = self.problems.values_mut();
-        for problem in problems.filter(|it| matches!(it.state, ProblemState::Recovering(_))) {
-            problem.shown_gone = revision;
+    pub(crate) fn record_mail(&mut self, revision: u64, now: Timestamp) {
+        for problem in self.problems.values_mut() {
+            problem.record_mail(revision, now);
         }
     }
 

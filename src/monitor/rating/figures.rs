@@ -35,7 +35,7 @@ impl Cluster {
         ignores: impl Fn(&str) -> bool + Copy,
         now: Timestamp,
     ) {
-        if tree.is_some_and(|it| self.is_another_outage(it)) {
+        if tree.is_some_and(|it| self.has_outage_ended_unseen(it)) {
             self.copies.lacks_copies_since = None;
         }
         let before = (
@@ -69,13 +69,13 @@ impl Cluster {
         }
     }
 
-    /// Returns whether, while Ceph could not tell, all OSDs have returned and others have failed.
-    fn is_another_outage(&self, tree: &OsdTree) -> bool {
+    /// Returns whether, while Ceph could not tell, all OSDs that were down have returned. Copies
+    /// that are missing afterwards have another cause.
+    fn has_outage_ended_unseen(&self, tree: &OsdTree) -> bool {
         let was_down = |id: &OsdId| self.is_active(&Entity::Osd(*id));
         self.harm
             .impact
             .is_some_and(|it| it.data == DataRedundancy::Unknown)
-            && !tree.down.is_empty()
             && !tree.down.keys().any(was_down)
             && tree.up.iter().any(was_down)
     }

@@ -146,7 +146,7 @@ impl<'a> Comparison<'a> {
     pub(super) fn returns(self) -> impl Iterator<Item = (News, ProblemRef<'a>)> {
         let last = self.last_mail();
         let returned = self.diff.unchanged.iter().filter(move |(_, it)| {
-            let is_stay_reported = (1..self.told.said.revision).contains(&it.stayed);
+            let is_stay_reported = (1..=self.told.said.revision).contains(&it.stayed);
             let is_unreported = it.shown_gone >= self.told.said.revision
                 || (it.detail.is_down() && !is_stay_reported);
             it.is_active() && it.last_onset() > last && !it.detail.is_symptom() && is_unreported

@@ -3,6 +3,7 @@
 use super::calls::on_schedule;
 use crate::notify::case::Case;
 use crate::notify::compare::Comparison;
+use crate::notify::compare::diff::ProblemRef;
 use crate::notify::deadlines::{News, SendReason, later};
 use crate::notify::wait::WaitReason;
 use crate::timing::MAX_REMINDER_PAUSE;
@@ -11,13 +12,25 @@ impl Case<'_> {
     /// Returns news if a mail that is already in the queue still has something to report.
     pub(super) fn undelivered(&self) -> Option<News> {
         let Comparison {
-            told, diff, now, ..
+            cluster,
+            topic,
+            told,
+            diff,
+            now,
+            ..
         } = self.comparison;
         // A mail that was not confirmed may have been lost, so the next one repeats its contents.
         let may_be_lost = self.unconfirmed_at.is_some() || told.may_be_lost;
-        let to_repeat = diff.unchanged.iter().filter(|_| may_be_lost);
-        let mut contents = diff.new.iter().chain(&diff.resolved).chain(to_repeat);
         let lacks_outage = self.needs_acknowledged_outage();
+        let lacks_harm = (cluster.assessment().harms()).any(|(kind, reason)| {
+            reason.topic == topic && reason.is_urgent() && !told.said.harms.contains(&kind)
+        });
+        let has_returned_unheard = |(_, problem): &&ProblemRef<'_>| {
+            lacks_outage && lacks_harm && problem.last_onset() > self.comparison.last_mail()
+        };
+        let to_repeat =
+            (diff.unchanged.iter()).filter(|problem| may_be_lost || has_returned_unheard(problem));
+        let mut contents = diff.new.iter().chain(&diff.resolved).chain(to_repeat);
         let is_needed = (self.has_queued_mail || told.may_be_lost)
             && !diff.is_all_clear()
             && contents.any(|it| match self.suppression(it) {

@@ -83,7 +83,7 @@ impl<'a> Panel<'a> {
         }
         if pass.interrupted.is_some() || pass.world.refusing.contains(name) {
             let is_interrupted = pass.interrupted.as_deref() == Some(name);
-            self.knowledge.note_obstacle(is_interrupted);
+            self.knowledge.note_obstacle(is_interrupted, moment);
             self.mailbox.may_miss_mail |= is_interrupted;
             return Vec::new();
         }
@@ -137,6 +137,7 @@ pub(super) fn judge(story: &Story, passes: &[Pass], mails: &[Mail]) -> Account {
     let (mut account, mut ledger) = (Account::default(), Ledger::default());
     let (mut alarms, mut was_critical) = (Vec::<Minute>::new(), false);
     let mut mails = mails.iter().peekable();
+    let mut previous_world = None;
     for pass in passes {
         let Pass { world, truth, .. } = pass;
         let now = world.now;
@@ -148,6 +149,7 @@ pub(super) fn judge(story: &Story, passes: &[Pass], mails: &[Mail]) -> Account {
         let moment = Moment {
             settings: story.settings,
             world,
+            previous_world: previous_world.replace(world).unwrap_or(world),
             truth,
             ledger: &ledger,
             alarms: &alarms,

@@ -100,8 +100,10 @@ impl<'a> Knowledge<'a> {
             })
     }
 
-    pub(super) fn note_obstacle(&mut self, was_mail_interrupted: bool) {
+    pub(super) fn note_obstacle(&mut self, was_mail_interrupted: bool, moment: Moment<'_>) {
         self.was_unreachable = true;
+        // petanotify must assume that the mail has arrived, and has woken its recipient.
+        self.was_woken |= was_mail_interrupted && moment.is_wrong(Thing::Clients);
         self.is_in_doubt |= was_mail_interrupted;
     }
 

@@ -30,7 +30,10 @@ pub(super) enum Thing {
     Storage,
     /// The same by the figures alone.
     Usage,
+    /// OSDs are nearly full, or a pool is at its quota.
     NearlyFull,
+    /// The same for OSDs alone.
+    NearlyFullOsds,
     BackfillFull,
     Full,
     /// Ceph refuses writes, because it is full or a pool is at its quota.
@@ -98,6 +101,7 @@ impl Ledger {
                     Thing::NearlyFull,
                     world.percent >= NEARFULL_PERCENT || truth.is_at_quota,
                 ),
+                (Thing::NearlyFullOsds, world.percent >= NEARFULL_PERCENT),
                 (Thing::BackfillFull, truth.lacks_room),
                 (Thing::Full, truth.is_full),
                 (Thing::Writes, truth.is_full || truth.is_at_quota),

@@ -16,6 +16,8 @@ const BACK_FOR: Minute = 10;
 pub(super) struct Moment<'a> {
     pub settings: Settings,
     pub world: &'a World,
+    /// The world of the pass before, whose failed deliveries this pass knows.
+    pub previous_world: &'a World,
     pub truth: &'a Truth,
     pub ledger: &'a Ledger,
     /// The minutes in which `status --nagios` became CRITICAL.
@@ -112,6 +114,12 @@ impl Moment<'_> {
         !(has_rested && self.open_spell(thing).is_some_and(is_back))
     }
 
+    /// An acknowledgement keeps people asleep only "unless it gets worse".
+    pub(super) fn has_failure_since_ack(self) -> bool {
+        let mut things = self.ledger.listable().chain([Thing::Clients]);
+        (self.world.last_ack).is_some_and(|ack| things.any(|it| self.last_onset(it) >= Some(ack)))
+    }
+
     /// Returns whether all that stops clients has lasted since the last acknowledgement.
     pub(super) fn are_all_stops_acknowledged(self) -> bool {
         let was_acknowledged = |thing| {
@@ -129,6 +137,8 @@ impl Moment<'_> {
             Stop::Blocked | Stop::Hanging => {
                 was_acknowledged(thing_of(stop)) || was_acknowledged(Thing::Clients)
             }
+            // "A file system that fails during an acknowledged pause … rings only after the pause."
+            Stop::FileSystem if self.truth.is_paused && was_acknowledged(Thing::Pause) => true,
             Stop::NoMonitor if self.truth.passes_without_monitor == 1 => true,
             _ => was_acknowledged(thing_of(stop)),
         };

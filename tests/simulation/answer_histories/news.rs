@@ -3,6 +3,7 @@
 use petanotify::notify::queue::MailKind;
 
 use super::account::{Fault, ensure};
+use super::claims::Claim;
 use super::exceptions::{BACKSTOP_WAIT, HOUR};
 use super::knowledge::Knowledge;
 use super::ledger::Thing;
@@ -118,6 +119,8 @@ impl News<'_> {
             let is_back = harms.any(|it| self.has_begun_since_last_mail(it));
             last.gist() != self.mail.gist()
                 || (is_discounted(last) && !is_discounted(self.mail))
+                || (last.is_takeover && self.mail.rings() && self.moment.has_failure_since_ack())
+                || self.mail.has_less_data_than(last)
                 || (is_back && self.mail.at - last.at >= HOUR)
                 || self.moment.untold_for(last.at) >= Some(BACKSTOP_WAIT)
         })
@@ -231,7 +234,9 @@ impl News<'_> {
         let was_urgent = self.last().is_some_and(Mail::is_urgent);
         let may_wake = if mail.is_all_clear() {
             // "The all-clear of any other critical outage passes too."
-            let was_critical = |it: &Mail| it.subject.contains("no active manager");
+            let was_critical = |it: &Mail| {
+                it.subject.contains("no active manager") || it.subject.contains("hears of no OSD")
+            };
             known.was_woken
                 || self.last().is_some_and(was_critical)
                 || self.has_begun_since_last_mail(Thing::Clients)
@@ -247,7 +252,8 @@ impl News<'_> {
                 || self.has_silence_of_harm_ended()
                 || (mail.is_takeover && was_urgent)
         } else {
-            was_urgent
+            // "Too early to call it over" takes nothing back.
+            was_urgent || (self.last()).is_some_and(|it| it.claims().contains(&Claim::TooEarly))
         };
         is_asleep(known.recipient, mail.at) && !may_wake && !known.is_in_doubt
     }
@@ -269,7 +275,14 @@ impl News<'_> {
 
     fn calls_known_what_is_new(&self) -> bool {
         let listing = &self.mail.listing;
-        let has_marks = self.known.open().any(|it| !matches!(it, Thing::Code(_)));
+        // Marks refer to the last mail that was no update.
+        let is_markable = |it| !matches!(it, Thing::Code(_));
+        let counted = self.known.last_counted;
+        let has_marks = self.known.open().any(is_markable)
+            && counted.is_some_and(|last| {
+                let resting = last.listing.resting.iter().copied();
+                last.listing.wrong().chain(resting).any(is_markable)
+            });
         let mut old = listing
             .unmarked
             .iter()

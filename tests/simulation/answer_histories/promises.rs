@@ -220,7 +220,7 @@ impl<'a> Mailbox<'a> {
             self.judge_thread(&letter, moment),
             judge_discount(mail, moment),
             self.judge_acknowledgement(mail, moment),
-            self.judge_waking(mail, &letter, moment.world),
+            self.judge_waking(mail, &letter, moment),
         ];
         self.may_miss_mail = false;
         self.letters.push(letter);
@@ -228,15 +228,19 @@ impl<'a> Mailbox<'a> {
     }
 
     /// Only what is urgent is repeated or wakes a second person, and each thread tells a takeover once.
-    fn judge_waking(&self, mail: &Mail, letter: &Letter, world: &World) -> Result<(), Fault> {
+    fn judge_waking(&self, mail: &Mail, letter: &Letter, moment: Moment<'_>) -> Result<(), Fault> {
+        let world = moment.world;
         let last = self.last_about(&letter.topic);
         // An all-clear that names a silenced harm is followed by the end of that harm.
         let is_first =
             last.is_none_or(|it| it.is_all_clear && !it.is_urgent) && !self.may_miss_mail;
         // "A recipient with `after` gets only escalated alerts, alerts that reach nobody else, and
         // their end."
-        let is_unreached =
-            |name: &&str| world.absent.contains(name) || world.refusing.contains(name);
+        let is_unreached = |name: &&str| {
+            world.absent.contains(name)
+                || world.refusing.contains(name)
+                || moment.previous_world.refusing.contains(name)
+        };
         let is_second = self.recipient.after.is_some() && self.recipient.duty.is_none();
         let stands_in = READERS_OF_WARNINGS.iter().all(is_unreached) && !mail.rings();
         let needs_urgency =
@@ -503,6 +507,7 @@ impl<'a> Mailbox<'a> {
         if passes < due
             || letters.any(|it| it.says(stop))
             || self.has_heard_of_acknowledged(stop, moment)
+            || self.resumes_acknowledged(stop, moment)
             || self.takes_turns(stop, since, moment)
         {
             return Ok(());
@@ -513,8 +518,18 @@ impl<'a> Mailbox<'a> {
         )
     }
 
+    /// An all-clear that is still urgent has ended only the other topic.
     fn letters_of_incident(&self) -> impl Iterator<Item = &Letter> {
-        self.counted().rev().take_while(|it| !it.is_all_clear)
+        let is_open = |letter: &&Letter| !letter.is_all_clear || letter.is_urgent;
+        self.counted().rev().take_while(is_open)
+    }
+
+    /// "An outage that pauses for less than 3 minutes stays acknowledged." The reader has been rung for
+    /// the stop, and the last mail is urgent about another part of that outage.
+    fn resumes_acknowledged(&self, stop: Stop, moment: Moment<'_>) -> bool {
+        moment.are_all_stops_acknowledged()
+            && self.last_about(OUTAGE).is_some_and(|last| last.is_urgent)
+            && self.letters_of_incident().any(|letter| letter.says(stop))
     }
 
     /// "An acknowledged harm is still named in mails, but does not make them urgent." That concerns a

@@ -14,7 +14,12 @@ use super::story::{DAY, Minute, at};
 /// A recovery in a longer time without a check has no known time.
 const LONGEST_BLIND_TIME: Minute = 60;
 
-const FULL_OSDS: &[Thing] = &[Thing::Full, Thing::BackfillFull, Thing::NearlyFull];
+const FULL_OSDS: &[Thing] = &[
+    Thing::Full,
+    Thing::BackfillFull,
+    Thing::NearlyFull,
+    Thing::NearlyFullOsds,
+];
 
 /// The words by which lines name things other than nodes and OSDs. They may mean any in the list.
 const NAMES: &[(&str, &[Thing])] = &[
@@ -62,9 +67,9 @@ const NAMES: &[(&str, &[Thing])] = &[
     ("pool is full", &[Thing::Writes, Thing::NearlyFull]),
     ("completely full any more", &[Thing::Full, Thing::Writes]),
     ("backfillfull", &[Thing::BackfillFull]),
-    ("nearfull", &[Thing::NearlyFull]),
+    ("nearfull", &[Thing::NearlyFull, Thing::NearlyFullOsds]),
     ("backfill limit", &[Thing::BackfillFull]),
-    ("warning limit", &[Thing::NearlyFull]),
+    ("warning limit", &[Thing::NearlyFull, Thing::NearlyFullOsds]),
     ("at Ceph's limit", FULL_OSDS),
     ("is full", FULL_OSDS),
     ("are full", FULL_OSDS),
@@ -75,6 +80,7 @@ const NAMES: &[(&str, &[Thing])] = &[
             Thing::Writes,
             Thing::BackfillFull,
             Thing::NearlyFull,
+            Thing::NearlyFullOsds,
         ],
     ),
 ];

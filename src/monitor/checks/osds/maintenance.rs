@@ -1,5 +1,6 @@
 //! Notices OSDs that do not come back from a maintenance.
 
+use crate::config::Severity;
 use crate::monitor::checks::Evaluation;
 use crate::monitor::problems::problem::MaintenanceStage;
 
@@ -37,7 +38,10 @@ impl Evaluation<'_> {
                     Some(MaintenanceStage::Lifted(passes + 1))
                 }
                 Some(MaintenanceStage::Lifted(_)) => {
-                    problem.renew(revision);
+                    // Whoever is rung for the outage of this OSD needs no second ring.
+                    if problem.severity < Severity::Critical || problem.is_acknowledged() {
+                        problem.renew(revision);
+                    }
                     Some(MaintenanceStage::Failed)
                 }
             };

@@ -56,7 +56,8 @@ pub(crate) struct Harm {
     /// The last [`FLAP_THRESHOLD`] returns after a brief break, oldest first.
     returns: Vec<Timestamp>,
     pub ended: Option<Timestamp>,
-    /// Set if a statement has named the harm since its last onset.
+    /// Set if a statement has named the harm since its last onset, and no new failure has followed its
+    /// end. Only then does its return count as a relapse.
     was_stated: bool,
     pub unknown_since: Option<Timestamp>,
     pub episode: Option<Episode>,
@@ -177,6 +178,7 @@ impl HarmTable {
             let is_forced = has_new_failure && harm.kind.topic() == Topic::Outage;
             harm.episode
                 .take_if(|episode| !episode.settle(is_forced, now));
+            harm.was_stated &= !(is_forced && harm.ended.is_some());
         }
         self.0
             .retain(|harm| harm.ended.is_none_or(|end| age(end, now) < LONG_REST));

@@ -88,12 +88,20 @@ impl Problem {
                 }
             }
         }
-        let onset = self.last_onset();
-        if self.stayed == 0 && onset > self.since && age(onset, now) >= FOLLOW_UP_HOLD {
-            self.stayed = revision;
-        }
         self.passes = self.passes.saturating_add(1);
         self.detail = detail;
+    }
+
+    /// Records what the mail with this revision says about the problem: that it is solved for now, or
+    /// that it has returned and stayed.
+    pub(in crate::monitor::problems) fn record_mail(&mut self, revision: u64, now: Timestamp) {
+        let onset = self.last_onset();
+        let has_stayed = onset > self.since && age(onset, now) >= FOLLOW_UP_HOLD;
+        if matches!(self.state, ProblemState::Recovering(_)) {
+            self.shown_gone = revision;
+        } else if self.stayed == 0 && has_stayed && self.is_reported() {
+            self.stayed = revision;
+        }
     }
 
     /// Makes this another problem than the one that may have been acknowledged.
