@@ -197,6 +197,8 @@ pub struct Health {
     pub laggy_servers: BTreeMap<String, Vec<String>>,
     /// The number of file systems in `MDS_ALL_DOWN` that an administrator has set down.
     pub file_systems_set_down: u64,
+    /// Ceph's own verdict, which leaves out muted checks.
+    pub status: Option<HealthStatus>,
     pub quorum: BTreeSet<String>,
     /// The number of monitors in the monitor map, or 0 if Ceph does not give it.
     pub monitor_count: u64,
@@ -221,6 +223,8 @@ pub struct Health {
     pub has_unresponsive_osds: bool,
     /// The metadata servers that are `up:active`, without `mds.` in their names.
     pub active_metadata_servers: BTreeSet<String>,
+    /// The number of file systems that have a metadata server.
+    pub served_file_systems: usize,
     /// The number of missing copies (`pgmap.degraded_objects`).
     pub degraded_objects: u64,
     /// The size of all objects, without their copies and with their holes (`pgmap.data_bytes`).
@@ -304,6 +308,15 @@ pub enum HealthSeverity {
     #[serde(alias = "warn")]
     Warning,
     Error,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, strum::Display)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[strum(serialize_all = "SCREAMING_SNAKE_CASE")]
+pub enum HealthStatus {
+    HealthOk,
+    HealthWarn,
+    HealthErr,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

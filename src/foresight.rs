@@ -21,10 +21,12 @@ use crate::config::Hosts;
 use crate::crush::placement;
 use crate::crush::room::{Room, Shortage};
 use crate::facts::{OsdId, Part, PlacementGroup, Pool, Survey, SurveyGap};
+use crate::monitor::age;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::diagnosis::margins::PoolMargin;
 use crate::monitor::diagnosis::pg_states;
 use crate::text::name::Name;
+use crate::timing::DAY;
 
 /// What a loss comes on top of.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -86,6 +88,8 @@ pub struct Layout<'a> {
     room: Option<Room>,
     /// For how long passes have seen the cluster's flag `noout`.
     noout_age: Option<Duration>,
+    /// Set if all disks have been asked for their health, and none has answered.
+    lacks_smart: bool,
 }
 
 impl<'a> Layout<'a> {
@@ -121,6 +125,11 @@ impl<'a> Layout<'a> {
             services,
             groups_on,
             standings,
+            lacks_smart: (cluster
+                .machines
+                .smart_silent_since
+                .zip(cluster.last_evaluated))
+            .is_some_and(|(since, now)| age(since, now) >= DAY),
             noout_age: (cluster.work.noout_since.zip(cluster.last_evaluated))
                 .map(|(since, now)| crate::monitor::age(since, now)),
             unsettled: unsettled.collect(),

@@ -83,13 +83,22 @@ impl History {
         let gap = self.observed.map_or(Duration::ZERO, |then| age(then, now));
         let counted = gap.min(MAX_COUNTED_GAP);
         let mut affected = Duration::ZERO;
-        for entry in self.entries.iter_mut().filter(|it| it.is_harming) {
-            entry.affected_seconds = entry.affected_seconds.saturating_add(counted.as_secs());
-            affected = counted;
-        }
+        let harming = self
+            .entries
+            .iter()
+            .enumerate()
+            .filter(|(_, it)| it.is_harming);
+        let were_harming: Vec<usize> = harming.map(|(place, _)| place).collect();
         let was_any_open = self.entries.iter().any(Entry::is_open);
         for topic in Topic::all() {
             affected = affected.max(self.observe_topic(cluster, topic, describe, now));
+        }
+        // As in the all-clear, only the time between two passes that have both found the harm counts.
+        for place in were_harming {
+            if let Some(entry) = self.entries.get_mut(place).filter(|it| it.is_harming) {
+                entry.affected_seconds = entry.affected_seconds.saturating_add(counted.as_secs());
+                affected = affected.max(counted);
+            }
         }
         let has_failed = cluster.checks.values().any(|it| it.error.is_some());
         self.tally.record(has_failed, affected, gap, now);

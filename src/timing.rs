@@ -291,6 +291,10 @@ pub(crate) const MAX_PLANNING: Duration = days(366);
 /// does not miss its pass.
 pub(crate) const PASS_JITTER: Duration = Duration::from_secs(30);
 
+/// A timer starts a pass up to this much earlier than the one that began a wait. The wait is over
+/// then, or it would last a whole minute longer than announced.
+pub(crate) const TIMER_JITTER: Duration = Duration::from_secs(5);
+
 /// A mail that has waited this long counts as undeliverable, even if no server could be tried.
 pub(crate) const UNDELIVERABLE_AFTER: Duration = minutes(2);
 

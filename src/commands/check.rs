@@ -1,8 +1,11 @@
 //! `petanotify check`: runs one [`pass`], and prints what it has found.
 
-use std::collections::BTreeSet;
+use std::cell::LazyCell;
 use std::time::Instant;
 
+use jiff::Timestamp;
+use lettre::Address;
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::silence;
@@ -13,11 +16,13 @@ use crate::notify::deadlines::SendReason;
 use crate::notify::queue::recipient_name;
 use crate::pass::Summary;
 use crate::pass::conclude::{have_all_checks_run, whole_milliseconds};
+use crate::pass::evaluate::PassEvaluation;
 use crate::pass::evaluate::evaluate;
 use crate::pass::identify::identify;
 use crate::pass::import::CacheUse;
 use crate::pass::log_lines::{log_findings, mail_subject};
 use crate::pass::observe::{Mode, ask_ceph, observe};
+use crate::pass::routing::mail_sender;
 use crate::report::{json, waits};
 use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
@@ -54,6 +59,68 @@ fn format_summary(context: &Context, summary: &Summary<'_>) -> String {
     }
 }
 
+/// The names of the fields are part of `check --dry-run --json`.
+#[derive(Serialize)]
+struct DueMail {
+    to: String,
+    subject: String,
+    /// `None` for a mail about no incident, whose subject gives its reason.
+    reason: Option<&'static str>,
+}
+
+/// Returns the mails about no incident that a run would send now.
+fn due_bulletins(
+    context: &Context,
+    state: &State,
+    PassEvaluation {
+        routing,
+        mistakes: found,
+        ..
+    }: &PassEvaluation,
+    report_time: Option<Timestamp>,
+) -> Vec<DueMail> {
+    let (catalog, cluster) = (&context.catalog, context.mail_source(state).name);
+    // No subject depends on the sender's address.
+    let sender = mail_sender(
+        context,
+        Address::new_dangerous("nobody", "petanotify.invalid").into(),
+    );
+    let of_mistakes = (pass::mistakes::due(context, state, routing, found).into_iter())
+        .map(|to| (to, mistakes::subject(catalog, cluster, &sender.node, found)));
+    let of_certificate = (pass::certificate_end::due(context, state, routing).into_iter())
+        .flat_map(|notice| notice.lacking)
+        .map(|to| (to, certificate_end::subject(catalog, cluster)));
+    let of_damage = (pass::damage::due(context, state, routing).into_iter())
+        .map(|(to, news)| (to, damage::subject(catalog, cluster, &news)));
+    let of_risks = (pass::risks::due(context, state, routing).into_iter()).map(|to| {
+        (
+            to,
+            pass::risks::write(context, state, &sender, to).subject(),
+        )
+    });
+    let report = LazyCell::new(|| {
+        let written =
+            pass::weekly_report::write_report(context, state, routing, &sender, report_time);
+        written.to_bulletin().subject()
+    });
+    let of_report = (pass::weekly_report::lacking(context, state, routing)
+        .into_iter()
+        .flatten())
+    .filter(|to| pass::bulletins::is_outside_quiet_hours(context, to))
+    .map(|to| (to, report.clone()));
+    let all = of_mistakes
+        .chain(of_certificate)
+        .chain(of_damage)
+        .chain(of_risks)
+        .chain(of_report);
+    all.map(|(to, subject)| DueMail {
+        to: recipient_name(Some(&to.address)),
+        subject,
+        reason: None,
+    })
+    .collect()
+}
+
 /// Prints which mails would be sent now (`--dry-run`). Does not lock or change the state, so that a
 /// real check can run at the same time.
 fn dry_run(context: &Context, format: cli::OutputFormat) -> Result<Completion, CommandError> {
@@ -76,51 +143,20 @@ fn dry_run(context: &Context, format: cli::OutputFormat) -> Result<Completion, C
     let evaluation = evaluate(context, &mut state, seen, CacheUse::Read);
     log_findings(context, &state);
     evaluation.routing.log_gaps(context);
-    let mut lines = Vec::new();
-    let mut mails = Vec::new();
-    let mut reasons = BTreeSet::new();
+    let report_time = pass::weekly_report::advance(context, &mut state);
     let mut subjects = Subjects::default();
-    for mail in state.queue.due(context.now) {
-        let to = recipient_name(mail.address());
-        let subject = mail_subject(context, &state, mail, &mut subjects);
-        lines.push(format!(
-            "would mail {}: {subject}",
-            context.settings.label(&to)
-        ));
-        mails.push(
-            json!({"to": to, "subject": subject, "reason": mail.send_reason.map(SendReason::name)}),
-        );
-        reasons.extend(mail.send_reason);
-    }
+    let alerts = state
+        .queue
+        .due(context.now)
+        .into_iter()
+        .map(|mail| DueMail {
+            to: recipient_name(mail.address()),
+            subject: mail_subject(context, &state, mail, &mut subjects),
+            reason: mail.send_reason.map(SendReason::name),
+        });
+    let mut mails: Vec<DueMail> = alerts.collect();
     let others = state.queue.len() - mails.len();
-    let (catalog, cluster) = (&context.catalog, context.mail_source(&state).name);
-    let (routing, found) = (&evaluation.routing, &evaluation.mistakes);
-    let of_mistakes = pass::mistakes::due(context, &state, routing, found).into_iter();
-    let of_damage = pass::damage::due(context, &state, routing).into_iter();
-    let of_certificate = pass::certificate_end::due(context, &state, routing).into_iter();
-    let of_certificate = of_certificate.flat_map(|it| it.lacking);
-    let bulletins = of_mistakes
-        .map(|to| {
-            (
-                to,
-                mistakes::subject(catalog, cluster, &context.node_name(), found),
-            )
-        })
-        .chain(of_certificate.map(|to| (to, certificate_end::subject(catalog, cluster))))
-        .chain(of_damage.map(|(to, news)| (to, damage::subject(catalog, cluster, &news))));
-    for (recipient, subject) in bulletins {
-        let to = recipient_name(Some(&recipient.address));
-        lines.push(format!(
-            "would mail {}: {subject}",
-            context.settings.label(&to)
-        ));
-        mails.push(json!({"to": to, "subject": subject, "reason": null}));
-    }
-    lines.extend(
-        reasons
-            .into_iter()
-            .map(|it| format!("reason: {}", it.name())),
-    );
+    mails.extend(due_bulletins(context, &state, &evaluation, report_time));
     if format.json {
         let summary = Summary {
             duration_ms: whole_milliseconds(begin.elapsed()),
@@ -132,6 +168,14 @@ fn dry_run(context: &Context, format: cli::OutputFormat) -> Result<Completion, C
         document["would_mail"] = json!(mails);
         context.print_json(&document)?;
     } else {
+        let described = mails.iter().flat_map(|mail| {
+            let to = context.settings.label(&mail.to);
+            let reason = mail.reason.map(|reason| format!("  reason: {reason}"));
+            [format!("would mail {to}: {}", mail.subject)]
+                .into_iter()
+                .chain(reason)
+        });
+        let mut lines: Vec<String> = described.collect();
         if others > 0 {
             let others = count(others, "mail");
             lines.push(format!(

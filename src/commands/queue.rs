@@ -19,6 +19,7 @@ use crate::pass::deliver::deliver;
 use crate::pass::import::CacheUse;
 use crate::pass::log_lines::{log_former_recipients, log_undelivered, mail_subject};
 use crate::pass::routing::{Routing, mail_sender};
+use crate::pass::self_monitoring::write_metrics;
 use crate::pass::time_budget::mail_time_budget;
 use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
@@ -100,6 +101,7 @@ fn format_table(context: &Context, state: &State) -> String {
         usize::MAX
     };
     let room = width.saturating_sub(INDENT).max(20);
+    let mut shown_error = None;
     for (mail, subject) in with_subjects(context, state, &state.queue) {
         let next = match mail.next_attempt.max(mail.held_until) {
             Some(next) if next > context.now => {
@@ -125,6 +127,12 @@ fn format_table(context: &Context, state: &State) -> String {
             }
         }
         if let Some(error) = &mail.last_error {
+            let is_repeated = shown_error.replace(error) == Some(error);
+            let error = if is_repeated {
+                "the same error as above"
+            } else {
+                error
+            };
             for line in wrap(&one_line(error), width.saturating_sub(2)) {
                 text += &format!("  {}\n", style.red(&line));
             }
@@ -294,13 +302,16 @@ fn send_all(
     let log = context.log.errors_only();
     locked.save()?;
     let time = mail_time_budget(begin.elapsed());
-    let sent = deliver(context, &log, locked, &routing, time)?.sent;
+    let counts = deliver(context, &log, locked, &routing, time)?;
     locked.save()?;
+    if let Some(last_pass) = &locked.state.last_pass {
+        write_metrics(context, locked, last_pass, &counts);
+    }
     // Quiet hours hold a failed mail again, but it was tried like the others, and counts.
     let mut left = locked.state.queue.clone();
     left.make_due();
     log_undelivered(&log, &left);
-    Ok((mails, sent))
+    Ok((mails, counts.sent))
 }
 
 /// Drops the mails that the user chose. If one of the given ids is unknown or ambiguous, drops

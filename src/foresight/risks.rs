@@ -80,6 +80,8 @@ pub enum Danger {
         percent: u32,
         place: String,
     },
+    /// No disk reports its health.
+    NoSmart,
     /// A disk counts damage. This is not stored, because the log of damage has it.
     #[serde(skip)]
     Damaged {
@@ -111,10 +113,14 @@ pub struct PoolBuild {
 }
 
 impl Danger {
+    pub(crate) fn loses_data(&self) -> bool {
+        matches!(self, Danger::Pool { build, left } if *left < build.needed)
+    }
+
     /// The first part of an id. Administrators' scripts and stored acceptances use these names.
     pub(crate) fn kind(&self) -> &'static str {
         match self {
-            Danger::Pool { build, left } if *left < build.needed => "pool-lost",
+            Danger::Pool { .. } if self.loses_data() => "pool-lost",
             Danger::Pool { .. } => "pool-stops",
             Danger::Service { kind, .. } => kind.as_str(),
             Danger::NoSpareCopy { .. } => "no-spare-copy",
@@ -122,6 +128,7 @@ impl Danger {
             Danger::HostRoom(_) => "host-room",
             Danger::Noout { .. } => "noout",
             Danger::Worn { .. } => "worn-ssd",
+            Danger::NoSmart => "no-smart",
             Danger::Damaged {
                 has_grown: false, ..
             } => OLD_DAMAGE,
@@ -138,7 +145,10 @@ impl Danger {
             Danger::Service { kind, .. } => Some(kind.part_of(subject)),
             Danger::OsdRoom(_) | Danger::HostRoom(_) => Some(Part::Room),
             Danger::Worn { .. } => Some(Part::Wear),
-            Danger::NoSpareCopy { .. } | Danger::Noout { .. } | Danger::Damaged { .. } => None,
+            Danger::NoSpareCopy { .. }
+            | Danger::Noout { .. }
+            | Danger::NoSmart
+            | Danger::Damaged { .. } => None,
         }
     }
 
@@ -150,7 +160,7 @@ impl Danger {
             }
             Danger::Service { kind, .. } => kind.check(),
             Danger::OsdRoom(_) | Danger::HostRoom(_) => CheckName::Capacity,
-            Danger::Worn { .. } | Danger::Damaged { .. } => CheckName::Health,
+            Danger::Worn { .. } | Danger::NoSmart | Danger::Damaged { .. } => CheckName::Health,
         }
     }
 
@@ -174,7 +184,7 @@ impl Danger {
             | Danger::Damaged {
                 has_grown: true, ..
             } => (5, None),
-            Danger::Damaged { .. } => (7, None),
+            Danger::NoSmart | Danger::Damaged { .. } => (7, None),
         }
     }
 
@@ -186,6 +196,7 @@ impl Danger {
             Danger::NoSpareCopy { .. }
             | Danger::Worn { .. }
             | Danger::Noout { .. }
+            | Danger::NoSmart
             | Danger::Damaged { .. } => 0,
         }
     }

@@ -97,5 +97,6 @@ fn minutes_before_a_pause_of_the_harm_count_once() {
         }
         history.observe(&cluster, &|_| String::new());
     }
-    assert_eq!(history.entries[0].affected_seconds, 20 * 60);
+    // The minute before the pass that finds the pause does not count.
+    assert_eq!(history.entries[0].affected_seconds, 19 * 60);
 }

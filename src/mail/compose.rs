@@ -143,6 +143,7 @@ impl Notification<'_> {
     /// Returns the colour and the word of the HTML part. They agree with the answer "Urgent".
     pub(super) fn tone(&self) -> Tone {
         match self.urgency() {
+            Urgency::Now if self.is_all_clear_beside_unheard() => return Tone::Neutral,
             Urgency::Now => return Tone::Now,
             Urgency::Today => return Tone::Today,
             Urgency::No => {}
@@ -205,7 +206,9 @@ impl Notification<'_> {
                 self.queued.is_update(),
                 self.rings(),
                 self.unheard_topic,
-                (self.incident_to_take_over()).map(|it| (&it.id, &self.queued.ack_advice)),
+                Some(self.incidents_to_take_over())
+                    .filter(|ids| !ids.is_empty())
+                    .map(|ids| (ids, &self.queued.ack_advice)),
             ),
         );
         format!(

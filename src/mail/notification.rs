@@ -186,18 +186,31 @@ impl<'a> Notification<'a> {
             || self.rings_for_today()
     }
 
-    /// Returns the incident that the reader is advised to acknowledge. A mail of one topic also
-    /// rings for the other.
-    pub(super) fn incident_to_take_over(&self) -> Option<&'a Incident> {
-        let QueuedMail {
-            ack_advice,
-            subscription,
-            ..
-        } = self.queued;
-        ack_advice.as_ref().filter(|_| self.rings())?;
-        let mut topics = [self.queued.topic()].into_iter().chain(Topic::all());
-        let open = topics.find(|it| calls::is_open_for(self.cluster, *it, subscription))?;
-        self.cluster.topic(open)?.incident.as_ref()
+    /// Returns the incidents that the reader is advised to acknowledge: all that the mail calls urgent,
+    /// its own first. A mail of one topic also rings for the other.
+    pub(super) fn incidents_to_take_over(&self) -> Vec<&'a str> {
+        let (own, cluster) = (self.queued.topic(), self.cluster);
+        if self.queued.ack_advice.is_none() || !self.rings() {
+            return Vec::new();
+        }
+        let is_open = |topic| calls::is_open_for(cluster, topic, &self.queued.subscription);
+        let other = Topic::all()
+            .filter(|topic| *topic != own)
+            .filter(|topic| cluster.assessment().wakes_for(*topic) || !is_open(own));
+        let open = [own]
+            .into_iter()
+            .chain(other)
+            .filter(|topic| is_open(*topic));
+        open.filter_map(|topic| Some(cluster.topic(topic)?.incident.as_ref()?.id.as_str()))
+            .collect()
+    }
+
+    /// Returns whether this is an all-clear, and only the other incident is urgent, of which the reader
+    /// has no alert.
+    pub(super) fn is_all_clear_beside_unheard(&self) -> bool {
+        matches!(self.occasion(), Occasion::AllClear { .. })
+            && self.unheard_topic.is_some()
+            && !self.cluster.assessment().wakes_for(self.queued.topic())
     }
 
     pub(super) fn is_relief(&self) -> bool {

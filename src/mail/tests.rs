@@ -10,6 +10,7 @@ mod overlaps;
 pub(crate) mod stories;
 mod subjects;
 pub(crate) mod suspects;
+mod two_incidents;
 mod weekly;
 
 use std::collections::BTreeSet;

@@ -194,11 +194,8 @@ fn back_after_crashes(
             let osd = entity.osd()?;
             let is_in_doubt = problem.cause.crashed_at.is_some()
                 && problem.recovered_at().is_none_or(|it| age(it, now) < REST)
-                && !before
-                    .warnings
-                    .crashes
-                    .replacements
-                    .is_of_former_osd(osd, problem);
+                && (problem.cause.disk_error.is_some()
+                    || !(before.warnings.crashes.replacements).is_of_former_osd(osd, problem));
             (is_in_doubt && tree?.up.contains(&osd)).then_some(osd)
         })
 }

@@ -134,6 +134,6 @@ impl Case<'_> {
     }
 
     fn is_update_due(&self) -> bool {
-        (self.update()).is_some_and(|it| it.deadline <= self.comparison.now)
+        (self.update()).is_some_and(|it| it.is_due(self.comparison.now))
     }
 }

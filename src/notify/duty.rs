@@ -35,7 +35,7 @@ impl Case<'_> {
     fn is_in_turn(&self) -> bool {
         let Comparison { told, now, .. } = self.comparison;
         // Off duty, the last mail may only have reported an end.
-        let was_called = || self.second_person().is_some_and(|it| it.deadline <= now);
+        let was_called = || self.second_person().is_some_and(|it| it.is_due(now));
         self.recipient.turn() == Turn::First
             || (self.escalation.stands_in && self.escalation.call.open_since().is_none())
             || (self.escalation.has_reached(told)
@@ -47,7 +47,28 @@ impl Case<'_> {
         let call = self
             .escalation
             .second_person(told, self.recipient.turn(), now);
-        call.filter(|_| self.wanted().next().is_some())
+        let earliest = call.into_iter().chain(self.end_of_own_ack()).min();
+        earliest.filter(|_| self.wanted().next().is_some())
+    }
+
+    /// Whoever has taken over is called once when that runs out, even out of their turn.
+    fn end_of_own_ack(&self) -> Option<News> {
+        let Comparison {
+            cluster,
+            topic,
+            told,
+            ..
+        } = self.comparison;
+        let since = self.escalation.call.open_since()?;
+        let author = cluster
+            .harm
+            .acks
+            .expired_at(topic, since)?
+            .ack
+            .by
+            .as_ref()?;
+        let is_own = author.to_lowercase() == self.recipient.name.as_ref()?.to_lowercase();
+        (is_own && told.mails.last() < Some(&since)).then(|| SendReason::CalledAgain.since(since))
     }
 
     /// Out of their turn, a recipient hears only of the end of what they were told.

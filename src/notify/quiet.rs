@@ -66,8 +66,7 @@ fn is_urgent(found: Comparison<'_>, read: &LastNotified) -> bool {
     // Clients may suffer in a new way, although no check has found a new problem.
     let mut harms = found.harms();
     if diff.active().next().is_some()
-        && harms
-            .any(|(news, it)| news.deadline <= found.now && it.statement.urgency() == Urgency::Now)
+        && harms.any(|(news, it)| news.is_due(found.now) && it.statement.urgency() == Urgency::Now)
     {
         return true;
     }
@@ -96,7 +95,7 @@ impl Case<'_> {
             self.escalation.call.open_since().is_some() || self.escalation.is_awake_elsewhere;
         let repeat = self
             .repeat()
-            .filter(|it| it.deadline <= now && self.is_for_recipient(it.send_reason));
+            .filter(|it| it.is_due(now) && self.is_for_recipient(it.send_reason));
         (self.recipient.turn() != Turn::First && is_open)
             || send_reason == SendReason::CalledAgain
             || (told.has_open_alert() && repeat.is_some())

@@ -75,7 +75,7 @@ pub(super) fn conclude(
     replica::record_pass_result(state, result, context.now);
     let saved = obstacles::save_as_leader(&mut locked);
     last_pass.complete &= saved.is_ok() && locked.fallback_reason.is_none();
-    self_monitoring::write_metrics(context, &locked.state, &last_pass, &counts);
+    self_monitoring::write_metrics(context, &locked, &last_pass, &counts);
     self_monitoring::write_verdict(context, &locked.state);
     sent?;
     let duration_ms = last_pass.duration_ms;

@@ -30,7 +30,7 @@ pub(super) fn follow(
     self_monitoring::write_verdict(context, state);
     saved?;
     if let Some(last_pass) = &state.last_pass {
-        self_monitoring::write_metrics(context, state, last_pass, &DeliveryCounts::default());
+        self_monitoring::write_metrics(context, &locked, last_pass, &DeliveryCounts::default());
     }
     let message = "another node sends the mail; what this one knows: petanotify status";
     context.log.info(message);

@@ -2,6 +2,7 @@
 
 use std::time::Instant;
 
+use super::bulletins::is_outside_quiet_hours;
 use super::bulletins::{Round, may_be_sent_twice, readers};
 use super::errands::is_smart_wanted;
 use super::routing::Routing;
@@ -11,6 +12,8 @@ use crate::foresight::Layout;
 use crate::foresight::risks::Risk;
 use crate::history::risk_log::Look;
 use crate::mail;
+use crate::mail::SenderSettings;
+use crate::mail::bulletin::Bulletin;
 use crate::monitor::codes::is_of_file_systems;
 use crate::monitor::harm::Urgency;
 use crate::notify::told::recipient_key;
@@ -22,6 +25,7 @@ use crate::state::State;
 pub(super) fn record_look(context: &Context, state: &mut State, survey: Option<&Survey>) {
     if !is_smart_wanted(context) {
         state.cluster.machines.worn_disks.clear();
+        state.cluster.machines.smart_silent_since = None;
     }
     if let Some((survey, places)) = survey.and_then(|it| Some((it, it.places.as_ref()?))) {
         let mut codes = survey.health.checks.keys();
@@ -67,35 +71,51 @@ impl<'a> News<'a> {
     }
 }
 
-/// Sends one mail to each reader for whom a risk is due, until `until`.
+/// Returns who would get a mail now.
+pub(crate) fn due<'a>(
+    context: &Context,
+    state: &State,
+    routing: &'a Routing,
+) -> Vec<&'a Recipient> {
+    // The mail says that nobody has to get up.
+    let is_calm = state.cluster.assessment().unattended().urgency() == Urgency::No;
+    let is_due = context.settings.reports_risks && state.history.risks.is_mail_due(context.now);
+    if !is_due || !is_calm || may_be_sent_twice(state) {
+        return Vec::new();
+    }
+    let mut lacking = readers(context, state, routing);
+    lacking.retain(|to| {
+        is_outside_quiet_hours(context, to) && !News::of(context, state, to).due.is_empty()
+    });
+    lacking
+}
+
+pub(crate) fn write<'a>(
+    context: &Context,
+    state: &'a State,
+    sender: &'a SenderSettings,
+    to: &Recipient,
+) -> Bulletin<'a> {
+    let (news, found) = (News::of(context, state, to), state.history.risks.revision());
+    mail::risks::write(&context.mail_source(state), &news.due, found, sender)
+}
+
+/// Sends the mails that are [`due`], until `until`.
 pub(super) fn send_if_due(
     context: &Context,
     locked: &mut LockedState<'_>,
     routing: &Routing,
     until: Instant,
 ) {
-    let state = &locked.state;
-    let log = &state.history.risks;
-    // The mail says that nobody has to get up.
-    let is_calm = state.cluster.assessment().unattended().urgency() == Urgency::No;
-    let is_due = context.settings.reports_risks && log.is_mail_due(context.now);
-    if !is_due || !is_calm || may_be_sent_twice(state) || Instant::now() >= until {
+    let lacking = due(context, &locked.state, routing);
+    if lacking.is_empty() || Instant::now() >= until {
         return;
     }
-    let mut lacking = readers(context, state, routing);
-    lacking.retain(|to| !News::of(context, state, to).due.is_empty());
     let round = Round {
         context,
         routing,
         what: "the mail about new risks",
-        write: &|known, sender, to| {
-            mail::risks::write(
-                &context.mail_source(known),
-                &News::of(context, known, to).due,
-                known.history.risks.revision(),
-                sender,
-            )
-        },
+        write: &|known, sender, to| write(context, known, sender, to),
         record: &|known, to| {
             let silenced = News::of(context, known, to).silenced;
             let withheld = silenced.into_iter().map(Risk::id).collect();

@@ -8,6 +8,7 @@ use super::bulletins::{Round, may_be_sent_twice, readers};
 use super::channel::Channel;
 use super::routing::Routing;
 
+use crate::config::Recipient;
 use crate::mail::SenderSettings;
 use crate::mail::weekly::{RouteKind, RouteStatus, WeeklyReport};
 use crate::notify::told::recipient_key;
@@ -59,6 +60,30 @@ pub(crate) fn write_report<'a>(
     }
 }
 
+/// Begins the report whose time has come. Returns when the schedule wanted it.
+pub(crate) fn advance(context: &Context, state: &mut State) -> Option<Timestamp> {
+    let schedule = context.settings.report;
+    let due = schedule.and_then(|it| it.last(context.now, &context.zone));
+    if !may_be_sent_twice(state) {
+        state.history.report.advance(due, context.now);
+    }
+    due
+}
+
+/// Returns those who still lack the report, or `None` if none is due.
+pub(crate) fn lacking<'a>(
+    context: &Context,
+    state: &State,
+    routing: &'a Routing,
+) -> Option<Vec<&'a Recipient>> {
+    let log = &state.history.report;
+    (log.is_due(context.now) && !may_be_sent_twice(state)).then(|| {
+        let mut all = readers(context, state, routing);
+        all.retain(|to| !log.has_reached(&recipient_key(&to.address)));
+        all
+    })
+}
+
 /// Sends the report to those who still lack it, until `until`.
 pub(crate) fn send_if_due(
     context: &Context,
@@ -66,24 +91,11 @@ pub(crate) fn send_if_due(
     routing: &Routing,
     until: Instant,
 ) {
-    let now = context.now;
-    let schedule = context.settings.report;
-    let due = schedule.and_then(|it| it.last(now, &context.zone));
-    let state = &mut locked.state;
-    if may_be_sent_twice(state) {
+    let due = advance(context, &mut locked.state);
+    let Some(lacking) = lacking(context, &locked.state, routing).filter(|_| Instant::now() < until)
+    else {
         return;
-    }
-    state.history.report.advance(due, now);
-    if !state.history.report.is_due(now) || Instant::now() >= until {
-        return;
-    }
-    let mut lacking = readers(context, state, routing);
-    lacking.retain(|to| {
-        !state
-            .history
-            .report
-            .has_reached(&recipient_key(&to.address))
-    });
+    };
     let round = Round {
         context,
         routing,
@@ -102,6 +114,6 @@ pub(crate) fn send_if_due(
     if outcome.is_complete && !routing.recipients.is_empty() {
         log.finish();
     } else if outcome.has_failed {
-        log.record_failure(now);
+        log.record_failure(context.now);
     }
 }

@@ -73,7 +73,7 @@ impl Timeline<'_> {
             .unwrap_or_else(|| "no effect on clients or data was seen".to_owned());
         if entry.affected_seconds > 0 {
             let time = format_duration(whole_minutes(entry.affected_seconds));
-            effect += &format!("; clients were affected for {time}");
+            effect += &format!("; clients were affected for at least {time}");
         }
         let mails = match entry.mails {
             _ if entry.is_silenced => "none: it was silenced".to_owned(),

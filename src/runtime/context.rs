@@ -269,6 +269,13 @@ impl Context {
         whole.unwrap_or_default().to_string_lossy().into_owned()
     }
 
+    /// Returns the value of `--config` that an advised command needs to find these settings.
+    pub(crate) fn config_option(&self) -> Option<String> {
+        let (file, absolute) = (self.settings.config_file.as_deref()?, self.config_file());
+        let is_found = |path| locate::is_searched(path, &self.environment);
+        (!is_found(file) && !is_found(Path::new(&absolute))).then(|| absolute.clone())
+    }
+
     /// Changes to the state of a second cluster. It is not shared, because the state in Consul is
     /// that of the first.
     pub(crate) fn use_state_of_other_cluster(&mut self, file: PathBuf) {

@@ -31,6 +31,8 @@ pub(crate) struct LockedState<'a> {
     /// Set if the state file could not be written, and the state was saved in another file instead.
     /// The text contains the reason.
     pub fallback_reason: Option<String>,
+    /// How many mails about no incident servers have accepted under this lock.
+    pub bulletins_sent: usize,
 }
 
 fn lock_error(error: LockError) -> CommandError {
@@ -162,6 +164,7 @@ impl<'a> LockedState<'a> {
             peers: others,
             state: loaded.state,
             fallback_reason: None,
+            bulletins_sent: 0,
         }
     }
 

@@ -290,6 +290,15 @@ impl Action {
 }
 
 impl Step {
+    /// See [`Command::with_config`].
+    pub(super) fn with_config(mut self, file: Option<&str>) -> Step {
+        let listed = self.lines.iter_mut().map(|line| &mut line.command);
+        for command in self.quoted.iter_mut().chain(listed) {
+            *command = command.clone().with_config(file);
+        }
+        self
+    }
+
     pub(crate) fn of_code(step: CodeStep, names: Names) -> Step {
         Step {
             quoted: shell::of_code(step, &names),

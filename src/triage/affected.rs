@@ -22,6 +22,7 @@ use crate::notify::queue::MailKind;
 use crate::notify::receivers::check_events::CheckEvent;
 use crate::text::name::Name;
 use crate::text::sanitize_long_name;
+use crate::triage::groups::pending_problems;
 
 /// The names of the fields are part of the format `json`.
 #[derive(Debug, Clone, Default, Serialize)]
@@ -239,8 +240,13 @@ impl Affected {
 fn lasting_problems<'a>(event: &CheckEvent, found: Comparison<'a>) -> Vec<ProblemRef<'a>> {
     let diff = found.diff;
     let reported = [&diff.new[..], &diff.unchanged, &diff.eased].concat();
-    let (active, _) = partition_active(&reported);
+    let (mut active, _) = partition_active(&reported);
     let has_own = active.iter().any(|(it, _)| it.category() == event.check);
+    // The subject of an urgent outage also counts what is silenced.
+    if found.cluster.assessment().wakes() && active.iter().any(|(it, _)| it.is_node_or_osd()) {
+        let pending = pending_problems(found.cluster).into_iter();
+        active.extend(pending.filter(|(entity, it)| entity.is_node_or_osd() && it.is_silenced()));
+    }
     if has_own || event.kind != MailKind::Raised {
         active
     } else {

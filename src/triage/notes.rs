@@ -72,7 +72,11 @@ fn withheld<'a>(outline: &Outline<'a>) -> Vec<(ProblemRef<'a>, ProblemLabel)> {
     pending
         .map(|it| (it, ProblemLabel::why_withheld(it.1)))
         .filter(|((entity, _), label)| {
-            outline.is_all_clear()
+            // The urgent alert of the other incident reports these.
+            let is_elsewhere = *label == ProblemLabel::Unreported
+                && entity.topic() != outline.reader.topic
+                && outline.cluster.assessment().wakes_for(entity.topic());
+            (outline.is_all_clear() && !is_elsewhere)
                 || (needs_action && *label != ProblemLabel::Unreported && entity.is_node_or_osd())
         })
         .collect()

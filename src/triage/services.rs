@@ -8,6 +8,7 @@ use super::suspects::may_have_lost_network;
 use crate::facts::{Closure, Gateway, GatewayKind};
 use crate::monitor::Category;
 use crate::monitor::cluster::Cluster;
+use crate::monitor::cluster::machines::topology::KnownDaemon;
 use crate::monitor::cluster::work::Work;
 use crate::monitor::codes::{CodeStep, details};
 use crate::monitor::diagnosis::Diagnosis;
@@ -48,19 +49,34 @@ impl StartHosts {
     }
 }
 
-/// While the file systems work, only the servers count that Ceph no longer lists.
-pub(super) fn needed_metadata_hosts(cluster: &Cluster) -> BTreeSet<Name> {
-    let servers = || {
-        cluster
-            .machines
-            .topology
-            .daemons_of("mds")
-            .map(|(_, it)| it)
-    };
+/// While the file systems work, only the servers count that Ceph no longer lists. One that serves a
+/// file system needs no start.
+pub(super) fn needed_metadata_servers(
+    cluster: &Cluster,
+) -> impl Iterator<Item = (&str, &KnownDaemon)> {
+    let topology = &cluster.machines.topology;
     let are_all_needed = cluster.assessment().consequences.file_system().is_some()
-        || !servers().any(|it| it.is_missing);
-    let needed = servers().filter(|it| are_all_needed || it.is_missing);
-    needed.map(|it| it.host.clone()).collect()
+        || !topology
+            .daemons_of("mds")
+            .any(|(_, server)| server.is_missing);
+    let is_serving = |id: &str, server: &KnownDaemon| {
+        let mut findings =
+            (cluster.active(Category::Health)).filter_map(|(_, it)| it.detail.finding());
+        topology.active_metadata_servers.contains(&Name::from(id))
+            && !findings.any(|finding| finding.laggy_servers.iter().any(|laggy| laggy == id))
+            && !cluster
+                .situation()
+                .machine(&server.host)
+                .seems_switched_off()
+    };
+    (topology.daemons_of("mds")).filter(move |(id, server)| {
+        (are_all_needed || server.is_missing) && !is_serving(id, server)
+    })
+}
+
+pub(super) fn needed_metadata_hosts(cluster: &Cluster) -> BTreeSet<Name> {
+    let servers = needed_metadata_servers(cluster);
+    servers.map(|(_, server)| server.host.clone()).collect()
 }
 
 /// The missing gateways, except those on hosts in maintenance mode.

@@ -17,6 +17,8 @@ pub(crate) enum ProblemLabel {
     Eased,
     Silenced,
     Maintenance,
+    /// The alert about its machine has named this monitor.
+    Known,
     Unreported,
 }
 
@@ -32,6 +34,9 @@ impl ProblemLabel {
             _ if problem.is_silenced() => ProblemLabel::Silenced,
             Some(MaintenanceStage::Running | MaintenanceStage::Lifted(_)) => {
                 ProblemLabel::Maintenance
+            }
+            _ if problem.quoted_since.is_some() && problem.detail.is_of_missing_monitors() => {
+                ProblemLabel::Known
             }
             _ => ProblemLabel::Unreported,
         }

@@ -87,7 +87,10 @@ pub(super) fn plan(outline: &Outline<'_>, watcher: Watcher<'_>) -> Vec<Step> {
     if !cluster.services.iscsi.running.is_empty() {
         steps.stagger_starts();
     }
-    steps.finish()
+    let planned = steps.finish().into_iter();
+    planned
+        .map(|step| step.with_config(watcher.config_file))
+        .collect()
 }
 
 fn add_pressing_faults(context: Context<'_>, items: &[Item<'_>], steps: &mut StepList) {

@@ -52,6 +52,7 @@ fn print_briefs(play: &Play, saved: &str, node: &str) -> String {
     let watcher = Watcher {
         node,
         is_on_petasan: false,
+        config_file: None,
     };
     let briefs = play.due().into_iter().map(|mail| {
         let brief = play.notice(&mail).brief(watcher);

@@ -7,7 +7,7 @@ use crate::facts::{GatewayKind, ServiceProtocol};
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::cluster::services::Services;
-use crate::monitor::cluster::services::called::{CallStatus, MissingPart};
+use crate::monitor::cluster::services::called::{CallStatus, CalledService, MissingPart};
 use crate::text::name::Name;
 use crate::tr;
 
@@ -51,7 +51,13 @@ pub(super) fn describe_services(
     let servers = called
         .missing()
         .filter(|it| matches!(it.part(), MissingPart::Server { .. }));
+    let is_partial = |name: &&Name| {
+        called
+            .get(name)
+            .is_some_and(CalledService::is_partly_served)
+    };
     match (status, servers.count()) {
+        (_, 0) if services.iter().all(is_partial) => tr!(catalog, "address-silent-title", what),
         (CallStatus::Lost | CallStatus::InDoubt, _) => {
             tr!(catalog, "nfs-silent-title", what, number)
         }

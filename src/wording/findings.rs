@@ -91,10 +91,9 @@ pub(crate) fn meaning(
         (_, Some(Effect::Waiting), _) if row.is_some_and(|it| it.hangs_after.is_some()) => {
             Some(tr!(catalog, "health-fs-hangs"))
         }
-        (_, Some(effect @ Effect::MonitorDisk), _) => Some(match list_monitors(catalog, finding) {
-            Some((number, names)) => tr!(catalog, "monitors-may-stop", number, names),
-            None => tr!(catalog, "effect", effect = effect.selector()),
-        }),
+        (_, Some(Effect::MonitorDisk), _) => {
+            Some(describe_full_monitors(catalog, cluster, finding))
+        }
         (.., Some(title)) => Some(catalog.message(title, &[])),
         _ if is_total => Some(tr!(catalog, "effect-everything")),
         _ if restriction == Some(Restriction::Pools) && found.may_all_groups_be_idle => {
@@ -157,8 +156,9 @@ pub(super) fn finding_titles(
         // The reason under "Urgent" says what may follow.
         _ if finding.effect == Some(Effect::MonitorDisk) => {
             let title = tr!(catalog, "monitor-disk-title");
-            let named = list_monitors(catalog, finding)
-                .map(|(_, names)| tr!(catalog, "title-names", what = title.as_str(), names));
+            let (number, names) = count_and_list(catalog, monitors_of(finding), MAX_NAMES);
+            let named =
+                (number > 0).then(|| tr!(catalog, "title-names", what = title.as_str(), names));
             return named.into_iter().chain([title]).collect();
         }
         _ if !daemons.is_empty() => vec![with(&list_first(catalog, daemons, MAX_NAMES))],
@@ -201,13 +201,26 @@ fn name_osds_with_disks(
     ]
 }
 
-/// Lists the monitors that a health check names. Returns `None` if it names none.
-fn list_monitors(catalog: &Catalog, finding: &Finding) -> Option<(usize, String)> {
+fn monitors_of(finding: &Finding) -> BTreeSet<Name> {
     let lines = finding.details.iter().chain([&finding.check.summary]);
-    let daemons: BTreeSet<String> = lines.flat_map(|it| subjects::names(it)).collect();
-    let monitors = daemons.iter().filter_map(|it| it.strip_prefix("mon."));
-    let names: Vec<String> = monitors.map(|it| quote_word(catalog, it)).collect();
-    (!names.is_empty()).then(|| (names.len(), list_first(catalog, &names, MAX_NAMES)))
+    let daemons = lines.flat_map(|line| subjects::names(line));
+    daemons
+        .filter_map(|daemon| daemon.strip_prefix("mon.").map(Name::from))
+        .collect()
+}
+
+/// Says which monitors may stop for their full disks, or else which have stopped.
+fn describe_full_monitors(catalog: &Catalog, cluster: &Cluster, finding: &Finding) -> String {
+    let down = &cluster.machines.topology.monitors_down;
+    let (stopped, running): (Vec<_>, Vec<_>) =
+        (monitors_of(finding).into_iter()).partition(|name| down.contains_key(name));
+    if let (number @ 1.., names) = count_and_list(catalog, running, MAX_NAMES) {
+        tr!(catalog, "monitors-may-stop", number, names)
+    } else if let (number @ 1.., names) = count_and_list(catalog, stopped, MAX_NAMES) {
+        tr!(catalog, "monitors-stopped-full", number, names)
+    } else {
+        tr!(catalog, "effect", effect = Effect::MonitorDisk.selector())
+    }
 }
 
 /// Returns, for example, `no S3 gateway is running`, or `1 of 2 S3 gateways of zone east down`.

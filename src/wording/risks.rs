@@ -46,7 +46,8 @@ impl<'a> RiskGroup<'a> {
                     return it.first.danger.kind() == risk.danger.kind();
                 }
                 if it.is_of_missing_copies() {
-                    return RiskGroup::of_one(risk).is_of_missing_copies();
+                    return RiskGroup::of_one(risk).is_of_missing_copies()
+                        && it.first.danger.loses_data() == risk.danger.loses_data();
                 }
                 (&it.first.danger, &it.first.trigger) == (&risk.danger, &risk.trigger)
                     && it.risks.len() < MAX_SUBJECTS
@@ -97,6 +98,7 @@ impl<'a> RiskGroup<'a> {
             Danger::OsdRoom(_) | Danger::HostRoom(_) => tr!(catalog, "risk-topic-room"),
             Danger::Noout { .. } => tr!(catalog, "risk-topic-noout"),
             Danger::Worn { .. } => tr!(catalog, "risk-topic-worn"),
+            Danger::NoSmart => tr!(catalog, "risk-topic-no-smart"),
             Danger::Damaged { .. } => tr!(catalog, "heading-damage"),
         }
     }
@@ -110,6 +112,9 @@ impl<'a> RiskGroup<'a> {
         } = self.first;
         let (what, number) = (self.topic(catalog), self.risks.len());
         let effect = match danger {
+            Danger::Pool { .. } if trigger.is_passing && danger.loses_data() => {
+                return tr!(catalog, "risk-last-copies", what);
+            }
             Danger::Pool { .. } if trigger.is_passing => {
                 return tr!(catalog, "risk-missing-copies", what);
             }
@@ -136,6 +141,7 @@ impl<'a> RiskGroup<'a> {
                 return tr!(catalog, "risk-no-spare", what, coded, min, failures);
             }
             Danger::Noout { .. } => return tr!(catalog, "risk-noout"),
+            Danger::NoSmart => return tr!(catalog, "risk-no-smart"),
             Danger::Worn { percent, place } => {
                 let (disk, place) = (subject.to_string(), one_line(place));
                 return tr!(catalog, "risk-worn", disk, place, percent = *percent);
@@ -235,6 +241,12 @@ impl<'a> RiskGroup<'a> {
                         .iter()
                         .map(|it| Command::unset(*it).to_string())
                         .collect(),
+                };
+            }
+            Danger::NoSmart => {
+                return Remedy {
+                    text: tr!(catalog, "remedy-no-smart"),
+                    commands: vec![Command::SmartReport(Word::new("osd.N")).to_string()],
                 };
             }
             Danger::Worn { .. } => tr!(catalog, "remedy-worn"),

@@ -57,6 +57,15 @@ pub(crate) fn name_problem(cluster: &Cluster, entity: &Entity) -> String {
 
 /// Returns a [`summarize_check`] without the names, for example `2 of 24 OSDs down`.
 pub(crate) fn headline(catalog: &Catalog, cluster: &Cluster, category: Category) -> String {
+    known_headline(catalog, cluster, category).unwrap_or_else(|| tr!(catalog, "known-nothing"))
+}
+
+/// Returns `None` if the check has failed, and has no earlier result to show.
+pub(crate) fn known_headline(
+    catalog: &Catalog,
+    cluster: &Cluster,
+    category: Category,
+) -> Option<String> {
     let unresolved: Vec<ProblemRef<'_>> = cluster.unresolved(category).collect();
     let outcome = cluster
         .checks
@@ -65,20 +74,15 @@ pub(crate) fn headline(catalog: &Catalog, cluster: &Cluster, category: Category)
     let outcome = outcome.map_or_else(Default::default, |(_, outcome)| outcome.clone());
     let is_unknown = outcome.state == CheckState::Unknown && outcome.total == 0;
     if is_unknown && unresolved.is_empty() && category != Category::Capacity {
-        return tr!(catalog, "known-nothing");
+        return None;
     }
     let down = cluster.active(category).count();
     let total = outcome.total;
     let mut what = match category {
-        Category::Capacity => summarize_storage(catalog, cluster),
+        Category::Capacity => summarize_storage(catalog, cluster)?,
         Category::Nodes => tr!(catalog, "known-nodes", down, total),
         Category::Osds => tr!(catalog, "known-osds", down, total),
-        Category::Health if down == 0 => {
-            let number = outcome.left_out.len();
-            let codes = outcome.left_out.iter().map(|code| sanitize_name(code));
-            let codes = phrases::list_first(catalog, codes, MAX_NAMES);
-            tr!(catalog, "known-health-fine", number, codes)
-        }
+        Category::Health if down == 0 => summarize_left_out(catalog, cluster, &outcome.left_out),
         Category::Health => {
             let number = CauseGroup::group(&partition_active(&unresolved).0).len();
             let is_from_ceph = |it: &Entity| {
@@ -107,7 +111,26 @@ pub(crate) fn headline(catalog: &Catalog, cluster: &Cluster, category: Category)
         });
         what += &tr!(catalog, "notes", notes = phrases::list(catalog, counts));
     }
-    what
+    Some(what)
+}
+
+/// Lists the health checks that are no problem of the check `health`: those without any alert, and
+/// those that another check reports.
+fn summarize_left_out(catalog: &Catalog, cluster: &Cluster, left_out: &[String]) -> String {
+    let list = |codes: &[&String]| {
+        let names = codes.iter().map(|code| sanitize_name(code));
+        phrases::list_first(catalog, names, MAX_NAMES)
+    };
+    let (covered, unmailed): (Vec<_>, Vec<_>) =
+        (left_out.iter()).partition(|code| cluster.warnings.covered.contains(*code));
+    let (number, codes) = (unmailed.len(), list(&unmailed));
+    let own = tr!(catalog, "known-health-fine", number, codes);
+    let elsewhere = tr!(catalog, "known-health-covered", codes = list(&covered));
+    match (covered.len(), number) {
+        (0, _) => own,
+        (_, 0) => elsewhere,
+        _ => own + &tr!(catalog, "note-separator") + &elsewhere,
+    }
 }
 
 /// Returns one line about all problems in this topic, written like the subject of a mail.
@@ -176,9 +199,9 @@ pub(crate) fn describe_effect(catalog: &Catalog, effect: PastImpact) -> Option<S
 }
 
 /// Returns, for example, `storage 61 % full (warning threshold 60 %), 55.7 TiB of 90.9 TiB`.
-fn summarize_storage(catalog: &Catalog, cluster: &Cluster) -> String {
+fn summarize_storage(catalog: &Catalog, cluster: &Cluster) -> Option<String> {
     let full = cluster
-        .unresolved(Category::Capacity)
+        .active(Category::Capacity)
         .find_map(|(_, problem)| match &problem.detail {
             ProblemDetail::Full(fullness) => {
                 Some(describe_fullness(catalog, &Entity::Full, fullness))
@@ -191,8 +214,5 @@ fn summarize_storage(catalog: &Catalog, cluster: &Cluster) -> String {
         .into_iter()
         .map(|storage| phrases::describe_space(catalog, cluster, storage));
     let categories: Vec<String> = full.into_iter().chain(storages).collect();
-    if categories.is_empty() {
-        return tr!(catalog, "known-nothing");
-    }
-    categories.join(&tr!(catalog, "note-separator"))
+    (!categories.is_empty()).then(|| categories.join(&tr!(catalog, "note-separator")))
 }

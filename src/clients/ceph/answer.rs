@@ -16,6 +16,7 @@ use serde_json::{Map, Value};
 use super::budget::Budget;
 use super::fsmap::{active_servers, add_laggy_servers, add_stopped_file_systems};
 use super::question::beginning;
+use crate::facts::HealthStatus;
 use crate::facts::{
     ClusterFlags, ClusterStatus, DiskLocation, Domain, DownOsd, Gateway, GatewayKind, GatewayZone,
     Health, HealthCheck, HealthSeverity, Host, OsdId, OsdTree, PoolSpace, Quota, SpaceUsage,
@@ -345,6 +346,7 @@ pub fn parse_health(printed: &[u8]) -> anyhow::Result<Health> {
     let awaited = osd_count(&whole, "num_in_osds").saturating_sub(up);
     let is_deaf = up > 0 && whole["pgmap"]["bytes_total"] == 0;
     let mut health = Health {
+        status: HealthStatus::deserialize(&whole["health"]["status"]).ok(),
         quorum: answer.quorum_names,
         monitor_count: whole["monmap"]["num_mons"].as_u64().unwrap_or(0),
         quorum_age: whole["quorum_age"].as_u64().map(Duration::from_secs),
@@ -353,6 +355,7 @@ pub fn parse_health(printed: &[u8]) -> anyhow::Result<Health> {
         degraded_objects: whole["pgmap"]["degraded_objects"].as_u64().unwrap_or(0),
         data_bytes: whole["pgmap"]["data_bytes"].as_u64(),
         active_metadata_servers: active_servers(&whole["fsmap"]),
+        served_file_systems: super::fsmap::count_served(&whole["fsmap"]),
         has_cephadm: has_module(&whole, "cephadm"),
         has_rook: has_module(&whole, "rook"),
         is_nautilus: matches!(

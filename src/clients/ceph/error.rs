@@ -280,6 +280,9 @@ pub(super) fn advice_for_stderr(
             format!(
                 "may this user read the keyring of {name}{keyring}, and does it hold the key that Ceph knows? {remedy}"
             )
+        } else if says("[errno 2]") && settings.keyring.as_deref().is_some_and(is_missing) {
+            // Ceph has the same words for a missing keyring as for missing monitors.
+            format!("the keyring of {name}{keyring} does not exist: correct ceph.keyring")
         } else if says("[errno 2]") || says("[errno 22]") {
             format!(
                 "no monitor is known: does {conf} name them in mon_host, and can their names be resolved?"
@@ -288,6 +291,10 @@ pub(super) fn advice_for_stderr(
             return None;
         },
     )
+}
+
+fn is_missing(file: &Path) -> bool {
+    file.try_exists().is_ok_and(|exists| !exists)
 }
 
 fn lacks_last_newline(keyring: &Path) -> bool {

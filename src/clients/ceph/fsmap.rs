@@ -23,6 +23,13 @@ struct Server<'a> {
     status: &'a str,
 }
 
+/// Counts the file systems that have a metadata server.
+pub(super) fn count_served(fsmap: &Value) -> usize {
+    let entries = fsmap["by_rank"].as_array().into_iter().flatten();
+    let ids = entries.filter_map(|entry| entry["filesystem_id"].as_u64());
+    ids.collect::<BTreeSet<_>>().len()
+}
+
 pub(super) fn active_servers(fsmap: &Value) -> BTreeSet<String> {
     let entries = fsmap["by_rank"].as_array().into_iter().flatten();
     let servers = entries.filter_map(|it| Server::deserialize(it).ok());

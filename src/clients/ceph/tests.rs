@@ -868,7 +868,11 @@ fn malformed_health_is_not_taken_for_good_health() {
     };
     assert_eq!(health.checks["A"], of(HealthSeverity::Error, "a b [1m"));
     assert_eq!(health.checks["B"], of(HealthSeverity::Warning, ""));
-    assert_eq!(health_of(whole("{}").as_bytes()), Ok(Health::default()));
+    let without_checks = Health {
+        status: Some(crate::facts::HealthStatus::HealthErr),
+        ..Health::default()
+    };
+    assert_eq!(health_of(whole("{}").as_bytes()), Ok(without_checks));
     for (printed, error) in [
         (whole("null"), "invalid type: null"),
         (

@@ -9,7 +9,7 @@ use anyhow::anyhow;
 
 use crate::cli;
 use crate::config::environment::Environment;
-use crate::config::keys::example_file;
+use crate::config::keys::{example_file, short_example_file};
 use crate::config::locate;
 use crate::logging::Log;
 use crate::runtime::exit::{CommandError, Completion};
@@ -28,8 +28,13 @@ pub(crate) fn init(
     environment: &Environment,
     log: &Log,
 ) -> Result<Completion, CommandError> {
+    let example = if options.all {
+        example_file()
+    } else {
+        short_example_file()
+    };
     if options.path.as_deref() == Some(Path::new("-")) {
-        log.console().print(&example_file())?;
+        log.console().print(&example)?;
         return Ok(Completion::Complete);
     }
     let named = options.path.as_deref().or(flag);
@@ -41,7 +46,7 @@ pub(crate) fn init(
         ));
         return Ok(Completion::Incomplete);
     }
-    if let Err(error) = write_example(&path) {
+    if let Err(error) = write_example(&path, &example) {
         let advice = match error.kind() {
             io::ErrorKind::PermissionDenied => {
                 "; run this as root, or name another place: petanotify config init FILE"
@@ -59,14 +64,14 @@ pub(crate) fn init(
 
 /// Creates the file, and its folder if necessary. Sets the modes explicitly, because a strict umask
 /// would keep the service from reading the file.
-fn write_example(path: &Path) -> io::Result<()> {
+fn write_example(path: &Path, example: &str) -> io::Result<()> {
     let folder = path.parent().unwrap_or(path);
     if !folder.as_os_str().is_empty() && !folder.is_dir() {
         fs::create_dir_all(folder)?;
         fs::set_permissions(folder, Permissions::from_mode(FOLDER_MODE))?;
     }
     let mut file = File::create_new(path)?;
-    file.write_all(example_file().as_bytes())
+    file.write_all(example.as_bytes())
         .and_then(|()| file.set_permissions(Permissions::from_mode(FILE_MODE)))
         // The next attempt would refuse to replace an incomplete file.
         .inspect_err(|_| drop(fs::remove_file(path)))
@@ -83,7 +88,7 @@ fn next_steps(path: &Path, needs_flag: bool) -> String {
         (String::new(), timer)
     };
     format!(
-        "Wrote {path}. Every line in it is a comment that shows a default, so nothing has changed yet.\n\
+        "Wrote {path}. Every line in it is a comment, so nothing has changed yet.\n\
          Next, edit the settings that you want to change (a PetaSAN node may need none), then test them:\n  \
          petanotify{option} config check\n  \
          petanotify{option} test-mail\n{timer}"
@@ -107,7 +112,7 @@ mod tests {
         let results: Vec<io::Result<()>> = thread::scope(|scope| {
             let start = || {
                 barrier.wait();
-                write_example(&path)
+                write_example(&path, &example_file())
             };
             let threads: Vec<_> = (0..8).map(|_| scope.spawn(start)).collect();
             threads.into_iter().map(|t| t.join().unwrap()).collect()

@@ -1,4 +1,4 @@
-//! Writes the example file, which shows every key.
+//! Writes the example files: a short one to begin with, and one that shows every key.
 
 use super::{KEYS, Key, SECTIONS, heading};
 use crate::text::wrap;
@@ -24,6 +24,15 @@ const ESSENTIALS: &str = r#"# petanotify.toml. A PetaSAN node needs no setting. 
 
 
 "#;
+
+const REFERENCE: &str = "
+# All settings: man petanotify.toml, or with their defaults: petanotify config init --all -
+";
+
+/// Returns what a new user needs.
+pub fn short_example_file() -> String {
+    [ESSENTIALS, REFERENCE].concat()
+}
 
 pub fn example_file() -> String {
     let comment = |text: &str| {

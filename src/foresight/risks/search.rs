@@ -222,6 +222,13 @@ impl Search<'_> {
             ..Trigger::default()
         };
         let mut risks = found.into_risks(everyone, &occasion);
+        // A pool that may lose data is named only for that.
+        let at_stake = risks.iter().filter(|risk| risk.danger.loses_data());
+        let at_stake: BTreeSet<Name> = at_stake.map(|risk| risk.subject.clone()).collect();
+        risks.retain(|risk| {
+            let is_of_pool = matches!(risk.danger, Danger::Pool { .. });
+            !is_of_pool || risk.danger.loses_data() || !at_stake.contains(&risk.subject)
+        });
         for risk in &mut risks {
             if let Danger::Service { kind, .. } = risk.danger
                 && kind.knows_absent_members()
@@ -305,8 +312,10 @@ impl Layout<'_> {
             let (percent, place) = (it.percent, it.place.clone());
             (id.clone(), Danger::Worn { percent, place })
         });
+        let unwatched = self.lacks_smart.then_some(Danger::NoSmart);
+        let of_cluster = self.forgotten_noout().into_iter().chain(unwatched);
         let mut risks: Vec<Risk> = (search.pools_without_spare().chain(of_disks))
-            .chain(self.forgotten_noout().map(|it| (Name::default(), it)))
+            .chain(of_cluster.map(|danger| (Name::default(), danger)))
             .map(|(subject, danger)| Risk {
                 subject,
                 danger,
@@ -324,7 +333,7 @@ impl Layout<'_> {
         }
     }
 
-    /// While an OSD is down, its alert says what the flag does.
+    /// While an OSD is down and in, its alert says what the flag does.
     fn forgotten_noout(&self) -> Option<Danger> {
         let set = &self.survey.flags;
         let are_all_up = self
@@ -332,7 +341,7 @@ impl Layout<'_> {
             .osd_map
             .osds
             .values()
-            .all(|it| it.is_up || it.is_new);
+            .all(|it| it.is_up || it.is_new || !it.is_in);
         let is_forgotten = set.contains(&Flag::Noout) && self.noout_age >= Some(DAY) && are_all_up;
         let flags = MAINTENANCE_FLAGS.into_iter().filter(|it| set.contains(it));
         is_forgotten.then(|| Danger::Noout {

@@ -93,9 +93,10 @@ fn is_to_webhook(notification: &Notification<'_>) -> bool {
 
 fn command(notification: &Notification<'_>, sender: &SenderSettings) -> Option<Command> {
     let advice = notification.queued.ack_advice.as_ref()?;
-    Some(Command::TakeOver(TakeOver {
-        incident: Word::new(&notification.incident_to_take_over()?.id),
+    let incidents = notification.incidents_to_take_over();
+    let command = Command::TakeOver(TakeOver {
+        incidents: incidents.iter().map(Word::new).collect(),
         by: advice.by.as_ref().map(Word::new),
-        config_file: sender.config_file.as_ref().map(Word::new),
-    }))
+    });
+    (!incidents.is_empty()).then(|| command.with_config(sender.config_file.as_deref()))
 }

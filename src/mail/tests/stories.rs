@@ -540,10 +540,10 @@ pub(crate) const STORIES: &[Story] = &[
         first.reports(Error, "PG_DAMAGED", damaged).pass("02:31")
     }),
     ("health-cleared", || {
-        fine_again(mons_down().told("02:14")).calm("02:31")
+        with_third_monitor(mons_down().told("02:14")).calm("02:31")
     }),
     ("health-never-told", || {
-        fine_again(mons_down().failed("02:14"))
+        with_third_monitor(mons_down().failed("02:14"))
             .failed("02:28")
             .pass("02:31")
     }),
@@ -721,6 +721,10 @@ fn at_work() -> Play {
 fn monitors(names: &[&str]) -> Play {
     let names = names.iter().map(|name| (*name).to_owned());
     Play::small().with(|play| play.health.quorum.extend(names))
+}
+
+fn with_third_monitor(play: Play) -> Play {
+    fine_again(play.with(|it| _ = it.health.quorum.insert("node3".to_owned())))
 }
 
 /// Returns a cluster in which a monitor has failed, while its machine is still up.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::machines::osd_reports::OsdReports;
@@ -9,7 +10,7 @@ use super::machines::smart::SmartCursor;
 use super::machines::topology::Topology;
 use super::machines::wear::WornDisks;
 use crate::config::CheckName;
-use crate::facts::{OsdId, Presence};
+use crate::facts::{Disks, OsdId, Presence};
 use crate::stored::is_default;
 use crate::text::name::Name;
 use crate::timing::jump::ClockJump;
@@ -32,12 +33,21 @@ pub struct Machines {
     /// OSDs that are down, and whose last slow requests Ceph still shows.
     pub outdated_slow_osds: Vec<OsdId>,
     pub smart: SmartCursor,
+    /// Since when Ceph has listed disks, and none of them has reported its health.
+    pub smart_silent_since: Option<Timestamp>,
     pub worn_disks: WornDisks,
 }
 
 impl Machines {
     pub(super) fn shift_times(&mut self, jump: ClockJump) {
         jump.shift_past(self.topology.monitors_down.values_mut());
+        jump.shift_past(&mut self.smart_silent_since);
+    }
+
+    pub(crate) fn observe_disks(&mut self, disks: &Disks, now: Timestamp) {
+        wear::observe(&mut self.worn_disks, disks);
+        let is_silent = !disks.known.is_empty() && disks.failing.is_empty();
+        self.smart_silent_since = is_silent.then(|| self.smart_silent_since.unwrap_or(now));
     }
 
     pub(super) fn forget(&mut self, check: CheckName) {

@@ -1,12 +1,13 @@
 //! Ceph's warnings and crash reports, as far as no problem holds them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::warnings::crashes::CrashCount;
 use crate::config::CheckName;
+use crate::facts::HealthStatus;
 use crate::monitor::problems::problem::scope::AnnouncedWarnings;
 use crate::stored::is_default;
 use crate::text::name::Name;
@@ -18,6 +19,10 @@ pub(crate) mod crashes;
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Warnings {
+    /// Ceph's own verdict in its last answer.
+    pub status: Option<HealthStatus>,
+    /// The codes of the health checks that petanotify's other checks report.
+    pub covered: BTreeSet<String>,
     /// Ceph's words for the health checks that get no mail of their own. The key is the code.
     pub unmailed: BTreeMap<String, String>,
     pub announced: AnnouncedWarnings,
@@ -42,6 +47,8 @@ impl Warnings {
 
     pub(super) fn forget(&mut self, check: CheckName) {
         if check == CheckName::Health {
+            self.status = None;
+            self.covered.clear();
             self.unmailed.clear();
             self.quoted_since.clear();
         }

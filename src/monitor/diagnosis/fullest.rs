@@ -12,7 +12,11 @@ const MAX_PERMILLE_AFTER_MOVE: u16 = 850;
 /// A smaller difference may be less than one placement group.
 const MIN_GAP_PERMILLE: u16 = 100;
 
-/// Returns the fullest OSD of each device class, the fullest first.
+/// A mail has a step for at most this many full OSDs.
+const MAX_FULL_OSDS: usize = 5;
+
+/// Returns the fullest OSD of each device class, and the next few if they are nearly full too. The
+/// fullest comes first.
 pub(super) fn read(evidence: &Evidence, tree: &OsdTree) -> Option<Vec<OsdUsage>> {
     let usages = evidence
         .osd_space
@@ -36,8 +40,11 @@ pub(super) fn read(evidence: &Evidence, tree: &OsdTree) -> Option<Vec<OsdUsage>>
         });
     let (mut osds, mut classes) = (usages.collect::<Vec<_>>(), BTreeSet::new());
     osds.sort_by_key(|it| std::cmp::Reverse(it.permille));
-    let fullest = osds.iter().filter(|it| classes.insert(&it.class));
-    let with_weight = fullest.map(|osd| OsdUsage {
+    let fullest = osds.iter().zip(0..).filter(|(osd, rank)| {
+        classes.insert(&osd.class)
+            || (*rank < MAX_FULL_OSDS && osd.permille >= MAX_PERMILLE_AFTER_MOVE)
+    });
+    let with_weight = fullest.map(|(osd, _)| OsdUsage {
         lower_weight: lower_weight(osd, &osds, evidence),
         ..osd.clone()
     });

@@ -29,10 +29,18 @@ impl Replacements {
         metadata: &BTreeMap<OsdId, OsdMetadata>,
         now: Timestamp,
     ) {
+        // An OSD that was made anew on its faulty disk is no replacement. Ceph keeps the old metadata
+        // until the new OSD starts, so only later metadata shows that.
+        let (kept, problems): (Vec<_>, Vec<_>) = problems.partition(|(osd, problem)| {
+            metadata.get(osd).is_some_and(|new| {
+                new.created_at > Some(problem.last_onset())
+                    && problem.cause.is_faulty_disk_kept(&new.disks)
+            })
+        });
         let created = metadata
             .iter()
             .filter_map(|(osd, it)| Some((*osd, it.created_at?)));
-        let replaced = problems.filter_map(|(osd, problem)| {
+        let replaced = problems.into_iter().filter_map(|(osd, problem)| {
             let is_destroyed = problem.detail.osd().is_some_and(DownOsd::is_destroyed);
             let has_new_disk = metadata
                 .get(&osd)
@@ -44,6 +52,9 @@ impl Replacements {
         for (osd, time) in created.chain(replaced).filter(|(_, it)| *it <= now) {
             let known = self.times.entry(osd).or_insert(time);
             *known = time.max(*known);
+        }
+        for (osd, _) in kept {
+            self.times.remove(&osd);
         }
         self.times.retain(|_, time| age(*time, now) <= RETENTION);
     }

@@ -79,6 +79,14 @@ impl OsdCause {
         self.stop != Some(Stop::Orderly) && self.crashed_at.is_none()
     }
 
+    /// Returns whether the serial numbers show that the disk which had an error is among the `current` ones.
+    pub(crate) fn is_faulty_disk_kept(&self, current: &[Disk]) -> bool {
+        let suspects = self.suspect_disks();
+        let is_kept =
+            |old: &&Disk| old.id.is_some() && current.iter().any(|disk| disk.id == old.id);
+        self.disk_error.is_some() && !suspects.is_empty() && suspects.iter().all(is_kept)
+    }
+
     /// Returns whether the serial numbers show that no suspect disk is among the `current` ones.
     pub(crate) fn is_disk_gone(&self, current: &[Disk]) -> bool {
         let suspects = self.suspect_disks();

@@ -171,7 +171,7 @@ impl Escalation<'_> {
 
     pub(crate) fn repeat(self, last_mail: Timestamp, every: Duration) -> Option<News> {
         let last = self.call.open_since()?.max(last_mail);
-        Some(SendReason::Repeat.since(later(last, every.saturating_sub(PASS_JITTER))))
+        Some(SendReason::Repeat.since(later(last, every)))
     }
 
     /// Returns when a second person is woken. Whoever is up anyway reads in each mail that this topic

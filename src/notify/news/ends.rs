@@ -66,8 +66,7 @@ impl<'a> Comparison<'a> {
     }
 
     pub(crate) fn has_level_fallen(self) -> bool {
-        self.fallen_level()
-            .is_some_and(|it| it.deadline <= self.now)
+        self.fallen_level().is_some_and(|it| it.is_due(self.now))
     }
 
     /// Returns whether a mail would only report that something is better.
@@ -92,7 +91,7 @@ impl<'a> Comparison<'a> {
             .chain(self.broken_promise());
         is_better
             && !has_new_problem
-            && !bad_news.any(|it| it.deadline <= self.now)
+            && !bad_news.any(|it| it.is_due(self.now))
             && self.growth().is_none()
     }
 
@@ -287,7 +286,7 @@ impl Case<'_> {
     pub(crate) fn misses_relief(&self) -> bool {
         let relief = self.comparison.relief(self.notify.flapping);
         relief.is_some_and(|it| {
-            it.deadline <= self.comparison.now && !self.is_for_recipient(it.send_reason)
+            it.is_due(self.comparison.now) && !self.is_for_recipient(it.send_reason)
         })
     }
 

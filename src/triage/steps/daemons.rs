@@ -11,6 +11,7 @@ use crate::monitor::codes::{CodeStep, details};
 use crate::monitor::problems::finding::Finding;
 use crate::text::name::Name;
 use crate::triage::action::{Action, Step};
+use crate::triage::services::needed_metadata_servers;
 use crate::triage::services::{
     MissingGateways, StartHosts, closed_file_systems, file_systems_of, may_start_daemons_on,
 };
@@ -196,11 +197,7 @@ fn s3_instance(gateway: &Gateway) -> Option<Instance<'_>> {
 /// A restart would disturb a server that replays its journal, or serves another file system.
 fn metadata_servers<'a>(cluster: &'a Cluster, finding: &Finding) -> Vec<Instance<'a>> {
     let hosts = StartHosts::of_metadata_servers(cluster).names;
-    let servers = cluster
-        .machines
-        .topology
-        .daemons_of("mds")
-        .filter(|(_, it)| hosts.contains(&it.host));
+    let servers = needed_metadata_servers(cluster).filter(|(_, it)| hosts.contains(&it.host));
     servers
         .map(|(id, it)| Instance {
             id: id.to_owned(),

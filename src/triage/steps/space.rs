@@ -6,10 +6,12 @@ use crate::facts::Quota;
 use crate::monitor::Category;
 use crate::monitor::assessment::statement::Data;
 use crate::monitor::cluster::Cluster;
+use crate::monitor::codes::details;
 use crate::monitor::codes::{CodeStep, leading_number};
 use crate::monitor::diagnosis::Diagnosis;
 use crate::monitor::problems::detail::ProblemDetail;
 use crate::monitor::problems::entity::Entity;
+use crate::monitor::problems::problem::Problem;
 use crate::monitor::problems::usage::OsdUsage;
 use crate::triage::action::{Action, Step};
 use crate::triage::groups::CauseGroup;
@@ -65,12 +67,13 @@ pub(super) fn add_steps(cluster: &Cluster, fault: &CauseGroup<'_>, steps: &mut S
         vec![CodeStep::BackfillFull.into()]
     } else {
         // The balancer takes hours, and evens out the number of groups rather than the usage.
-        let reweight = fault.full_osds().and_then(|_| reweight_fullest(cluster));
+        let full = fault.full_osds().into_iter();
+        let reweight = full.flat_map(|(_, problem)| reweight_full_osds(cluster, problem));
         let later = [
             balance(cluster),
             Action::MakeRoomIfBalancerFails.quoting(Command::OsdUsage),
         ];
-        reweight.into_iter().chain(later).collect()
+        reweight.chain(later).collect()
     };
     match fault.full_osds().and_then(|_| raise_full_ratio(cluster)) {
         // Clients can then write again, so whatever else is broken is next.
@@ -82,10 +85,17 @@ pub(super) fn add_steps(cluster: &Cluster, fault: &CauseGroup<'_>, steps: &mut S
     }
 }
 
-fn reweight_fullest(cluster: &Cluster) -> Option<Step> {
-    let fullest = cluster.fullest_osd(None)?;
-    let command = Command::reweight(fullest.osd, fullest.lower_weight?);
-    Some(Action::Reweight(fullest.osd).quoting(command))
+/// Returns a step for the fullest OSD, and for each other one that Ceph calls full.
+fn reweight_full_osds(cluster: &Cluster, problem: &Problem) -> Vec<Step> {
+    let lines = problem.detail.details().iter();
+    let full: Vec<_> = lines.filter_map(|line| details::full_osd(line)).collect();
+    let measured = cluster.diagnosis.fullest_osds.iter().enumerate();
+    let wanted = measured.filter(|(rank, usage)| *rank == 0 || full.contains(&usage.osd));
+    let steps = wanted.filter_map(|(_, usage)| {
+        let command = Command::reweight(usage.osd, usage.lower_weight?);
+        Some(Action::Reweight(usage.osd).quoting(command))
+    });
+    steps.collect()
 }
 
 /// Returns whether measured usage shows that the balancer can make room.

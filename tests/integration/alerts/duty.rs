@@ -62,6 +62,22 @@ fn handover_of_an_acknowledged_outage_rings_only_when_that_runs_out() {
 }
 
 #[test]
+fn author_of_an_acknowledgement_is_rung_at_its_end_even_off_duty() {
+    let bob = (
+        "bob",
+        "name = \"Bob\"\nduty = \"02:00-24:00\"\nrepeat = \"15m\"",
+    );
+    for (author, rings) in [("bob", &[34][..]), ("Bobby", &[])] {
+        let mut crew = Crew::of(&[ALICE, bob]);
+        crew.play(1..=3, take_file_system_offline);
+        crew.run(&format!("ack --for 30m --by {author}"));
+        crew.wait([4, 32, 34, 35, 50]);
+        assert_eq!(crew.rung(ALICE, 4..), [34, 50]);
+        assert_eq!(crew.rung(bob, ..), rings);
+    }
+}
+
+#[test]
 fn person_off_duty_hears_of_her_disk_but_not_of_the_next_failure() {
     let mut crew = Crew::of(&[ALICE, BOB]);
     crew.play([100, 101], stop_osds(&[4], Stop::Ended));

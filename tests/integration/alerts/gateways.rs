@@ -163,7 +163,11 @@ fn gateways_that_share_a_name_are_forgotten_with_their_host() {
         world.edit = |_, _| {};
         run_s3_on(&[])(world);
     });
-    assert_says(&alert, &["petanotify forget -- '-main on node2'"], &[]);
+    assert_says(
+        &alert,
+        &["petanotify --config ", " forget -- '-main on node2'"],
+        &[],
+    );
     let run = site.cluster.run(&["forget", "--", "-main"]);
     run.exits(1).logs(&["on several hosts"]);
     site.cluster

@@ -302,11 +302,20 @@ fn acknowledgement_holds_while_a_server_is_added() {
 }
 
 #[test]
+fn dead_server_beside_an_acknowledged_service_is_mailed_after_its_hold() {
+    let site = with_dead_homes();
+    site.cluster.run(&["ack"]).exits(0);
+    site.play(1, |_| {});
+    assert_eq!(site.play(10, port(BACKUP[0], Silent)), "");
+    assert_says(&site.play(10, |_| {}), &["nfs.backup"], &[]);
+}
+
+#[test]
 fn acknowledgement_holds_until_another_service_loses_its_last_server() {
     let site = with_dead_homes();
     site.cluster.run(&["ack"]).exits(0);
     site.play(1, |_| {});
-    assert_eq!(site.play(20, port(BACKUP[0], Silent)), "");
+    assert_eq!(site.play(10, port(BACKUP[0], Silent)), "");
     let rest = [(BACKUP[1], Silent), (INGRESS, Silent)];
     let mail = third_pass(&site, |it| it.call_faults.extend(rest));
     assert_says(&mail, &[URGENT, "nfs.backup"], &[]);

@@ -224,13 +224,30 @@ fn advised_command_works_as_it_stands_and_names_its_reader() {
     let mut crew = outage(&[REPEATING_OPS, bob]);
     let said = ["To take over: Run this on node1"];
     assert_says(&crew.text(bob, ..), &said, &["Nobody has taken over"]);
-    assert_eq!(advised(&crew, OPS).unwrap()[2..], ["--for", "2h"]);
+    assert_eq!(
+        advised(&crew, OPS).unwrap()[2..5],
+        ["--for", "2h", "--config"]
+    );
     let command = advised(&crew, bob).unwrap();
     let words: Vec<&str> = command.iter().map(String::as_str).collect();
     crew.site.cluster.run(&words).exits(0);
     crew.wait([4, 30, 122, 124]);
     assert_says(&crew.text(OPS, 3..=4), &["Bob O'Neill has taken over"], &[]);
     assert_eq!(crew.rung(OPS, 3..), [124]);
+}
+
+#[test]
+fn advised_command_works_although_one_of_its_incidents_has_ended() {
+    let mut crew = outage(&[REPEATING_OPS]);
+    let ended = advised(&crew, OPS).unwrap().swap_remove(1);
+    crew.play([4, 5, 8, 9], repair);
+    let alone = crew.site.cluster.run(&["ack", &ended]);
+    alone.exits(1).logs(&["matches no open incident"]);
+    crew.play([400, 401, 402], take_file_system_offline);
+    let both = crew.site.cluster.run(&["ack", &ended, "last"]);
+    both.exits(0).logs(&[&format!("{ended} is over")]);
+    crew.wait([403, 420]);
+    assert!(crew.rung(OPS, 403..).is_empty());
 }
 
 #[test]
@@ -243,7 +260,7 @@ fn advice_is_one_line_in_a_push_message_and_absent_for_programs() {
         .find(|it| it.contains("petanotify ack"))
         .unwrap();
     assert!(line.starts_with("To take over, run on "), "{line}");
-    assert!(line.ends_with(" --for 2h --by Alice"), "{line}");
+    assert!(line.contains(" --for 2h --by Alice --config /"), "{line}");
     assert!(!crew.told(PROGRAM, ..).is_empty());
     assert_eq!(advised(&crew, PROGRAM), None);
 }
@@ -259,7 +276,10 @@ fn advice_has_no_name_of_a_channel_and_none_that_ack_would_refuse() {
         ),
     ] {
         let crew = outage(&[OPS, who]);
-        assert_eq!(advised(&crew, who).unwrap()[2..], ["--for", "2h"]);
+        assert_eq!(
+            advised(&crew, who).unwrap()[2..5],
+            ["--for", "2h", "--config"]
+        );
     }
 }
 

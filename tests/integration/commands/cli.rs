@@ -248,7 +248,8 @@ fn queue_list_shows_the_whole_error_and_fits_the_terminal() {
         "{seen}"
     );
     let joined: Vec<&str> = seen.split_whitespace().collect();
-    assert_eq!(joined.join(" ").matches(&words).count(), 2, "{seen}");
+    assert_eq!(joined.join(" ").matches(&words).count(), 1, "{seen}");
+    assert!(seen.contains("  the same error as above"), "{seen}");
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use std::fs;
 use std::os::unix::fs::symlink;
 
-use petanotify::config::keys::example_file;
+use petanotify::config::keys::{example_file, short_example_file};
 
 use crate::support::cluster::{Cluster, mode, require_root};
 
@@ -14,7 +14,7 @@ fn init_writes_the_example_to_the_given_path_and_prints_next_steps() {
     let named = path.to_str().unwrap();
     let run = cluster.run_after("umask 077", &["config", "init", named]);
     assert_eq!(run.exits(0).stderr, "");
-    similar_asserts::assert_eq!(fs::read_to_string(&path).unwrap(), example_file());
+    similar_asserts::assert_eq!(fs::read_to_string(&path).unwrap(), short_example_file());
     assert_eq!(mode(&path), 0o644);
     assert_eq!(mode(path.parent().unwrap()), 0o755);
     let next = format!("\n  petanotify --config '{named}' config check\n");
@@ -28,14 +28,17 @@ fn init_writes_the_example_to_the_given_path_and_prints_next_steps() {
     cluster
         .run(&["--config", other.to_str().unwrap(), "config", "init"])
         .exits(0);
-    similar_asserts::assert_eq!(fs::read_to_string(&other).unwrap(), example_file());
+    similar_asserts::assert_eq!(fs::read_to_string(&other).unwrap(), short_example_file());
 }
 
 #[test]
 fn hyphen_is_standard_output() {
     let cluster = Cluster::new();
     let run = cluster.run(&["config", "init", "-"]);
-    run.prints(&example_file());
+    run.prints(&short_example_file());
+    assert!(short_example_file().lines().count() <= 30);
+    let all = cluster.run(&["config", "init", "--all", "-"]);
+    all.prints(&example_file());
     assert_eq!(run.stderr, "");
 }
 
@@ -56,7 +59,7 @@ fn init_writes_to_the_default_config_path() {
         run.stdout
             .contains("\n  systemctl enable --now petanotify.timer\n")
     );
-    similar_asserts::assert_eq!(fs::read_to_string(&path).unwrap(), example_file());
+    similar_asserts::assert_eq!(fs::read_to_string(&path).unwrap(), short_example_file());
 }
 
 #[test]
@@ -70,7 +73,7 @@ fn unprivileged_user_gets_a_file_in_their_home() {
     std::os::unix::fs::chown(&home, Some(65534), Some(65534)).unwrap();
     cluster.run(&["config", "init"]).exits(0);
     let path = home.join(".config/petanotify/petanotify.toml");
-    similar_asserts::assert_eq!(fs::read_to_string(path).unwrap(), example_file());
+    similar_asserts::assert_eq!(fs::read_to_string(path).unwrap(), short_example_file());
 }
 
 #[test]

@@ -144,7 +144,8 @@ const CLAIMS: &[Claim] = &[
         "03:05 node5 is switched on again, and clients reach all their data.",
         |it| {
             it.shows("03:08", &["03:05 UTC, after 25 min: node5 is up again"])
-                && it.shows("05:00", &["clients were affected for 25 min"])
+                && it.shows("03:23", &["blocked at 02:40 UTC, for at least 20 min"])
+                && it.shows("05:00", &["clients were affected for at least 20 min"])
         },
     ),
     ("03:05 The all-clear waits for osd.17.", |it| {

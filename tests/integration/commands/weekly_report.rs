@@ -74,7 +74,7 @@ fn report_sums_up_a_week_with_three_incidents() {
             "1 OSD down on node2: osd.1 (20 min",
             "clients could not reach data",
             "so far; silenced",
-            "Clients were affected for about 10 min",
+            "Clients were affected for about 9 min",
             "Silenced: until",
             "(memory)",
             "PG_NOT_DEEP_SCRUBBED: 3 pgs not deep-scrubbed in time",

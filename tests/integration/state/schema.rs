@@ -7,7 +7,7 @@ use std::fs;
 use std::path::Path;
 use std::rc::Rc;
 
-use heck::{ToKebabCase as _, ToSnakeCase as _};
+use heck::{ToKebabCase as _, ToShoutySnakeCase as _, ToSnakeCase as _};
 use serde_json::Value;
 use syn::punctuated::Punctuated;
 use syn::{
@@ -185,6 +185,7 @@ impl Options {
             (None, None) => name,
             (None, Some("lowercase")) => name.to_lowercase(),
             (None, Some("snake_case")) => name.to_snake_case(),
+            (None, Some("SCREAMING_SNAKE_CASE")) => name.to_shouty_snake_case(),
             (None, Some("kebab-case")) => name.to_kebab_case(),
             (None, Some(other)) => panic!("teach schema.rs rename_all = {other:?}"),
         };

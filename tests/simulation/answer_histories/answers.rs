@@ -36,10 +36,12 @@ impl Answers {
             Urgency::No if !clients.contains("already known: ") => Urgency::Today,
             _ => Urgency::Now,
         };
+        // An all-clear names the other alert even if nobody has acknowledged it.
+        let is_open = known.starts_with("is still open: ");
         Ok(Answers {
             urgency,
-            is_discounted,
-            is_of_other_alert: other_alert.is_some() && still_urgent.is_none(),
+            is_discounted: is_discounted && !is_open,
+            is_of_other_alert: other_alert.is_some() && still_urgent.is_none() && !is_open,
             has_reason: has_reason || is_discounted,
             claims: [read_clients(clients)?, read_data(data)?].concat(),
             text: format!("{urgent} | {clients} | {data}"),

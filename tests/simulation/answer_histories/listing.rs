@@ -75,7 +75,9 @@ impl Listing {
 
     fn read_row(&mut self, row: &str) {
         let list = match row.split(['(', ')']).nth(1) {
-            Some("silenced" | "under maintenance" | "not reported yet") => return,
+            Some("silenced" | "under maintenance" | "not reported yet" | "reported before") => {
+                return;
+            }
             Some("no longer critical") => &mut self.eased,
             Some("new") => &mut self.new,
             _ => &mut self.unmarked,

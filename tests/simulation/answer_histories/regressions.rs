@@ -34,6 +34,14 @@ fn acknowledged_monitors_that_fail_again_after_a_mail_about_a_quota_ring() {
 }
 
 #[test]
+fn harms_that_return_beside_an_acknowledgement_reach_each_reader() {
+    assert_true(
+        Story::draw_with_rota,
+        &[145_252_901, 145_253_474, 145_253_670],
+    );
+}
+
+#[test]
 fn acknowledged_quota_that_returns_after_a_calm_mail_about_an_osd_rings() {
     assert_true(Story::draw, &[7_000_823]);
 }

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::config::Hosts;
 use crate::facts::{Domain, DownOsd, Health, HealthCheck, HealthSeverity, OsdId, OsdMap, OsdTree};
 use crate::monitor::codes;
+use crate::monitor::effect::Effect;
 use crate::monitor::problems::silence::OsdRange;
 use crate::stored::is_default;
 use crate::text::MachineIndex;
@@ -23,7 +24,7 @@ pub struct Topology {
     pub hosts: BTreeMap<Name, KnownHost>,
     /// The names of the CRUSH hosts, even while `hosts` is empty.
     pub host_names: BTreeSet<Name>,
-    /// All monitors. The list is updated only while none is down, because Ceph's quorum lacks
+    /// All monitors. The list shrinks only while none is down, because Ceph's quorum lacks
     /// monitors that are down. By default, a monitor has the name of its machine.
     pub monitors: BTreeSet<Name>,
     /// Monitors that are missing in Ceph's quorum, and since when.
@@ -38,6 +39,8 @@ pub struct Topology {
     pub daemons: BTreeMap<Name, KnownDaemon>,
     /// The metadata servers that Ceph has last listed as active, without `mds.` in their names.
     pub active_metadata_servers: BTreeSet<Name>,
+    /// The number of file systems in the last pass in which none had failed.
+    pub file_systems: usize,
     /// The hosts of the OSDs that the details of health checks name.
     pub named_osds: Vec<(OsdId, Name)>,
 }
@@ -216,9 +219,15 @@ impl Topology {
         }
     }
 
-    pub(crate) fn update_active_metadata_servers(&mut self, names: &BTreeSet<String>) {
-        let names = names.iter().take(MAX_DAEMONS);
+    pub(crate) fn update_file_systems(&mut self, health: &Health) {
+        let names = health.active_metadata_servers.iter().take(MAX_DAEMONS);
         self.active_metadata_servers = names.map(|it| sanitize_name(it).into()).collect();
+        let has_failed = health.checks.iter().any(|(code, check)| {
+            codes::find(code, check).and_then(|row| row.effect(check)) == Some(Effect::FileSystem)
+        });
+        if !has_failed {
+            self.file_systems = health.served_file_systems;
+        }
     }
 
     /// Returns the daemons of a `kind` such as `mds`, each with the rest of its name.
@@ -259,6 +268,8 @@ impl Topology {
         let quorum: BTreeSet<Name> = quorum.iter().map(Name::from).collect();
         if !is_any_down {
             self.monitors.clone_from(&quorum);
+        } else if !self.monitors.is_empty() {
+            self.monitors.extend(quorum.iter().cloned());
         }
         let before = std::mem::take(&mut self.monitors_down);
         for monitor in self.monitors.difference(&quorum) {

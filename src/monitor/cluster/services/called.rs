@@ -178,6 +178,8 @@ pub(crate) struct Circumstances<'a> {
     pub is_host_patched: &'a dyn Fn(&str) -> bool,
     /// cephadm never calls these offline, even if they are switched off.
     pub hosts_in_maintenance: Vec<&'a Name>,
+    /// Set if all OSDs of a host have just fallen silent. cephadm needs minutes to notice that.
+    pub has_host_failed: bool,
 }
 
 impl CalledService {
@@ -194,7 +196,10 @@ impl CalledService {
             return;
         }
         let entrances = self.entrances();
-        let is_answering = entrances.iter().any(answers);
+        // Clients stay with their virtual address, so each of these must answer.
+        let is_dead_front =
+            |it: &&Endpoint| it.is_ingress() && self.answered.contains(&it.address) && !answers(it);
+        let is_answering = entrances.iter().any(answers) && !entrances.iter().any(is_dead_front);
         let is_dead = |server: &Endpoint| {
             calls.reply(server) == CallReply::Silent
                 && self
@@ -204,9 +209,9 @@ impl CalledService {
         };
         let has_no_server = pass.protocol == ServiceProtocol::Nfs && self.servers().all(is_dead);
         let is_out_of_reach = !has_no_server
-            && entrances
-                .iter()
-                .all(|it| calls.reply(it) == CallReply::Unreachable);
+            && !is_answering
+            && (entrances.iter())
+                .all(|it| answers(it) || calls.reply(it) == CallReply::Unreachable);
         self.lacks_keepalived = is_out_of_reach
             && (calls.lacks_keepalived(&self.spec)).unwrap_or(self.lacks_keepalived);
         let may_be_firewall =
@@ -247,7 +252,7 @@ impl CalledService {
         if self.status == CallStatus::Unreachable {
             !absent.any(|host| self.hosts().any(|it| it == host))
         } else {
-            !calls.are_hosts_unknown && absent.next().is_none()
+            !calls.are_hosts_unknown && !pass.has_host_failed && absent.next().is_none()
         }
     }
 
@@ -369,15 +374,28 @@ impl CalledService {
         self.endpoints.iter().filter_map(Endpoint::server_host)
     }
 
+    fn missing_fronts(&self) -> usize {
+        let is_front =
+            |daemon: &&MissingDaemon| matches!(daemon.part(), MissingPart::Ingress { .. });
+        self.missing.iter().filter(is_front).count()
+    }
+
+    /// Returns whether one virtual address is silent, and another answers.
+    pub(crate) fn is_partly_served(&self) -> bool {
+        (1..self.entrances().iter().filter(|it| it.is_ingress()).count())
+            .contains(&self.missing_fronts())
+    }
+
     pub(crate) fn last_failure(&self) -> Option<Timestamp> {
         self.missing.iter().map(|it| it.since).max()
     }
 
     /// A higher number is mailed at once, and ends an acknowledgement. So a daemon that may be
-    /// restarting does not count, and a lost service counts once, whatever is tried to repair it.
+    /// restarting does not count, and a lost service counts once for each dead virtual address,
+    /// whatever is tried to repair it.
     fn count_faults(&self, now: Timestamp) -> usize {
         if self.status == CallStatus::Lost {
-            return 1;
+            return self.missing_fronts().max(1);
         }
         let is_confirmed = |it: &&MissingDaemon| {
             (self.status == CallStatus::Unreachable && it.is_unreachable)
@@ -415,6 +433,13 @@ impl CalledServices {
             self.services.insert(name, service);
         }
         before.values().any(CalledService::is_problem)
+    }
+
+    /// Stops watching the ingresses that only lack their gateways, until they answer again.
+    pub(crate) fn stop_watching_without_backend(&mut self) {
+        self.services.retain(|_, service| {
+            !(service.is_explained && service.missing.iter().all(|daemon| daemon.lacks_backend))
+        });
     }
 
     /// Takes the NFS gateways of the service map, and returns those that are watched here. Only
@@ -594,7 +619,7 @@ impl CalledServices {
             _ if self.missing().any(is_stuck) => Urgency::Today,
             CallStatus::InDoubt | CallStatus::Answering | CallStatus::Unwatched => Urgency::No,
         };
-        let services = self.leading_problems();
+        let services = self.problems();
         let number: usize = services.map(|(_, it)| it.count_faults(now)).sum();
         let count = GatewayCount::Silent(protocol.gateway_kind(), number as u64);
         Some(Finding::of_gateways(count, urgency))

@@ -1,10 +1,12 @@
 //! Remembers which gateways the cluster had, because Ceph forgets one a minute after it stops.
 
+mod absences;
 pub(crate) mod names;
 mod zones;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -15,8 +17,9 @@ use crate::monitor::harm::Urgency;
 use crate::monitor::problems::finding::Finding;
 use crate::monitor::problems::gateway_count::GatewayCount;
 use crate::stored::is_default;
-use crate::timing::FLAP_WINDOW;
+use crate::timing::{FLAP_WINDOW, REBOOT};
 
+use self::absences::{Absences, Missed};
 pub(crate) use self::zones::Zone;
 
 /// Administrators write this name into `checks.health.ignore` if they want no alerts about
@@ -40,6 +43,7 @@ pub struct GatewayService {
     first_loss: Option<Timestamp>,
     /// The next pass stops expecting these, unless they run again.
     forgotten: BTreeSet<Gateway>,
+    absences: Absences,
 }
 
 impl GatewayService {
@@ -159,7 +163,9 @@ impl GatewayService {
     /// Returns all stored times, so that they can be shifted when the clock jumps.
     pub(crate) fn times_mut(&mut self) -> impl Iterator<Item = &mut Timestamp> {
         let missed = self.missed.iter_mut().map(|(_, since)| since);
-        missed.chain(&mut self.first_loss)
+        missed
+            .chain(&mut self.first_loss)
+            .chain(self.absences.times_mut())
     }
 
     /// Returns whether the last gateway has only just gone, and has not done so lately.
@@ -175,6 +181,41 @@ impl GatewayService {
                 (zone.missing.iter()).filter(|it| Some(self.missing_since(it)) == latest);
             last.all(|it| !zone.running.is_empty() && it.host.as_deref().is_some_and(&is_silenced))
         })
+    }
+
+    /// Returns whether a gateway has stayed away that no mail has announced.
+    /// `announcement` changes whenever the problem of these gateways is announced.
+    pub(crate) fn follow_absences(
+        &mut self,
+        is_host_attended: impl Fn(&str) -> bool,
+        announcement: u64,
+        now: Timestamp,
+    ) -> bool {
+        let mut missed = Vec::new();
+        for mut zone in self.zones() {
+            // A gateway that was deployed anew has another name, and most likely the same host.
+            let is_replaced = |old: &Gateway| {
+                let mut running = zone.running.iter();
+                running.any(|new| new.host == old.host && !self.expected.contains(*new))
+            };
+            let lacking = zone.lacking();
+            zone.missing
+                .sort_by_key(|old| (is_replaced(old), self.missing_since(old)));
+            missed.extend(zone.missing.iter().take(lacking).map(|gateway| Missed {
+                name: gateway.full_name(),
+                since: self.missing_since(gateway),
+                // The loss of a zone is mailed at once, and would be mailed again after a wait.
+                hold: if zone.running.is_empty() {
+                    Duration::ZERO
+                } else {
+                    REBOOT
+                },
+                is_expected_down: self.may_be_restarting(now)
+                    || (!zone.running.is_empty()
+                        && gateway.host.as_deref().is_some_and(&is_host_attended)),
+            }));
+        }
+        self.absences.observe(&missed, announcement, now)
     }
 
     /// Notes that a gateway was removed on purpose. That says nothing of a failure after `time`.

@@ -85,8 +85,6 @@ impl CrashCount {
         let (daemons, number) = &self.listed;
         self.reported_at.is_some()
             && (*number == 0 || *number == count.min(MAX_LISTED))
-            // OSDs that crash at each start may fill the list.
-            && (count <= MAX_LISTED || self.of_down_osds == 0)
             && daemons.is_subset(&self.reported_daemons)
             && count.saturating_sub(self.reported) < MANY_CRASHES
     }

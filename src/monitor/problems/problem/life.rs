@@ -12,6 +12,7 @@ use crate::monitor::problems::detail::ProblemDetail;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::problems::osd_cause::OsdCause;
 use crate::stored::is_default;
+use crate::timing::TIMER_JITTER;
 use crate::timing::{
     FAILURE_MEMORY, FALL_REST, FLAP_WINDOW, FOLLOW_UP_HOLD, REBOOT, REST, WOBBLE_REST,
 };
@@ -196,7 +197,7 @@ impl Problem {
         now: Timestamp,
     ) {
         if let ProblemState::Recovering(well) = self.state
-            && age(well, now) >= hold
+            && age(well, now) + TIMER_JITTER >= hold
         {
             self.resolve(well, revision);
         }

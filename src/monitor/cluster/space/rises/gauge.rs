@@ -9,6 +9,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use super::difference;
 use crate::monitor::age;
 use crate::monitor::harm::Urgency;
 use crate::monitor::problems::filling::{Filling, Limit};
@@ -322,14 +323,36 @@ impl Gauge {
             } else {
                 Urgency::No
             };
+        let (grown, per_hour) = self.present_figures(&rise, speed, level);
         Some(Filling {
             limit: self.limit,
             since: rise.since,
-            grown: rise.total.written.max(0).unsigned_abs(),
-            per_hour: speed.written.unsigned_abs(),
+            grown: grown.max(0).unsigned_abs(),
+            per_hour: per_hour.unsigned_abs(),
             stop: Some(level.at.checked_add(left).ok()?),
             urgency,
         })
+    }
+
+    /// Returns what mails say: how much was written up to this pass, and how much in an hour. The median
+    /// `speed` lags behind a writer that has become faster, so the average of the rise counts then.
+    fn present_figures(&self, rise: &Rise, speed: Change, level: Level) -> (i64, i64) {
+        let time = age(self.last.at, level.at);
+        // While data moves, the bytes of a pool can jump. Only writes also take room.
+        let unsampled = Change {
+            written: difference(self.last.used, level.used).max(0),
+            taken: difference(level.room, self.last.room),
+        };
+        let (total, latest) = if time.is_zero() || unsampled.taken <= 0 {
+            (rise.total, self.speeds[STEPS - 1])
+        } else {
+            (rise.total.plus(unsampled), unsampled.per_hour(time))
+        };
+        let average = total.per_hour(age(rise.since, level.at));
+        (
+            total.written,
+            speed.written.max(average.written.min(latest.written)),
+        )
     }
 
     /// An urgency lasts while one of the last steps justifies it. Otherwise noise, or the step in
