@@ -15,24 +15,12 @@ const OTHER_THREAD: &str = "promise 5: what is back begins another thread";
 const UNREADABLE: &str = "this test cannot read the line";
 
 /// Errors of the judge: their cure belongs in this test. The restless histories have none.
-pub(super) const JUDGE_ERRORS: KnownFaults = &[
-    // A quota overlaps with nearfull OSDs, so one line has the times of only one of them, and the
-    // judge takes both for one problem.
-    (205, "not its own begin (NearlyFull)", 3),
-    (205, "not its own duration (Full)", 2),
-    (512, "not its own begin (NearlyFull)", 1),
-    (512, "not its own end (Full)", 2),
-];
+pub(super) const JUDGE_ERRORS: KnownFaults = &[];
 
 /// Faults of petanotify.
 pub(super) const IN_HISTORIES: KnownFaults = &[
     // `status` dates a `PG_BACKFILL_FULL` of two hours from the manager's return.
     (452, UNREADABLE, 27),
-    // A file system fails in an acknowledged pause. Its silent mail says that it can wait.
-    (462, "a mail calls known what nobody has acknowledged", 3),
-    // An OSD fails beside an acknowledged harm, and the mail to a recipient of critical alerts
-    // leaves it out.
-    (535, NOTHING, 1),
 ];
 
 /// Faults of petanotify.
@@ -65,19 +53,11 @@ pub(super) const IN_HISTORIES_WITH_ROTA: KnownFaults = &[
     (295, NOTHING, 2),
     // The last mail names an acknowledged harm of the other topic, whose end this reader does not get.
     (404, "left with Alarm: urgency", 55),
-    // A file system fails in a paused cluster, and counts as part of that acknowledged harm.
-    (450, "a mail calls known what nobody has acknowledged", 2),
     // As in the histories without a rota.
     (452, UNREADABLE, 27),
-    (535, NOTHING, 1),
 ];
 
 pub(super) const JUDGE_ERRORS_WITH_ROTA: KnownFaults = &[
-    // As in the histories without a rota.
-    (205, "not its own begin (NearlyFull)", 5),
-    (205, "not its own duration (Full)", 3),
-    (512, "not its own begin (NearlyFull)", 1),
-    (512, "not its own end (Full)", 1),
     // The news is that somebody has taken over.
     (387, NOTHING, 2),
 ];
