@@ -70,7 +70,7 @@ class Life(OnMachine):
         self.assertEqual(self.timer(), ("inactive", "disabled"))
         self.assertIn(field("Version"), machine.run("petanotify", "--version").stdout)
         self.assertIn("default", machine.run("petanotify", "config", "show").stdout)
-        self.assertIn("#[[recipient]]", machine.path(CONFIG).read_text())
+        self.assertIn("# [[recipient]]", machine.path(CONFIG).read_text())
         self.assertEqual(machine.run("stat", "--format=%a", CONFIG).stdout.strip(), "644")
 
         self.configure(self.settings(**{"checks.nodes": {"enabled": False}}))
