@@ -23,6 +23,8 @@ pub struct Evidence {
     pub crashes: Vec<Crash>,
     /// What failed in the crashes of all daemons that nobody has archived, and how often.
     pub crash_errors: BTreeMap<String, usize>,
+    /// The daemons of those crashes.
+    pub crashed_daemons: BTreeSet<String>,
     /// How many milliseconds each OSD has lately taken to write. Leaves out those without writes.
     pub latencies: BTreeMap<OsdId, u64>,
     pub balancer: Option<Balancer>,

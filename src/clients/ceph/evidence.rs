@@ -134,6 +134,7 @@ fn ask_at_once(session: &Session, wanted: &Questions, limit: Duration, log: &Log
         Evidence {
             crashes: reports.of_osds,
             crash_errors: reports.errors,
+            crashed_daemons: reports.daemons,
             latencies: latencies.finish().unwrap_or_default(),
             balancer: balancer.finish(),
             places: places.finish(),

@@ -58,6 +58,7 @@ fuzz_target!(|printed: &[u8]| {
             places: petanotify::clients::ceph::answer::parse_places(printed).ok(),
             crashes: evidence::osds::parse_crashes(printed).unwrap_or_default().of_osds,
             crash_errors: evidence::osds::parse_crashes(printed).unwrap_or_default().errors,
+            crashed_daemons: evidence::osds::parse_crashes(printed).unwrap_or_default().daemons,
             latencies: evidence::osds::parse_latencies(printed).unwrap_or_default(),
             balancer: evidence::answer::parse_balancer(printed).ok(),
             metadata: evidence::osds::parse_metadata(printed)

@@ -498,6 +498,24 @@ fn crash_loop_is_held_back_beyond_what_ceph_lists() {
 }
 
 #[test]
+fn crash_of_another_daemon_is_reported_behind_a_full_list() {
+    let cluster = asked("error");
+    assert!(cluster.subjects().is_empty());
+    let lines = ["osd.1 crashed on host node2 at 2026-11-23T02:14:00Z"; 30];
+    let mut reports = vec![serde_json::json!({"entity_name": "osd.1"}); 30];
+    for (daemon, mails) in [("osd.1", 1), ("osd.1", 0), ("mon.a", 1), ("mon.a", 0)] {
+        reports.push(serde_json::json!({"entity_name": daemon}));
+        let summary = format!("{} daemons have recently crashed", reports.len());
+        show(&cluster, ("RECENT_CRASH", &summary, &lines));
+        cluster
+            .ceph
+            .further("crash ls-new", &reports.clone().into());
+        let sent = mails_after(&cluster, 180) + mails_after(&cluster, 1440);
+        assert_eq!(sent, mails, "{summary}");
+    }
+}
+
+#[test]
 fn open_warning_is_reported_again_once_when_it_spreads() {
     let code = "OSD_TOO_MANY_REPAIRS";
     let one = (code, "Too many repaired reads on 1 OSDs", &[][..]);

@@ -9,7 +9,7 @@ use serde_json::Value;
 use crate::clients::ceph::answer::{Device, SUMMARY_CHARS, parse_json, slot_name};
 use crate::clients::ceph::question::beginning;
 use crate::facts::{Crash, Disk, DiskRole, LoggedStop, OsdId, OsdMetadata, Space, Stop};
-use crate::monitor::codes::RECENT_CRASH;
+use crate::monitor::codes::{RECENT_CRASH, subjects};
 use crate::text::truncate;
 
 /// What a line of the log says about the OSD with which it begins. "marked itself dead" is no stop:
@@ -99,6 +99,7 @@ pub struct CrashReports {
     pub of_osds: Vec<Crash>,
     /// What failed in daemons of any kind, and how often.
     pub errors: BTreeMap<String, usize>,
+    pub daemons: BTreeSet<String>,
 }
 
 /// Whoever posts a report chooses its fields and their types. One odd report must not hide the
@@ -170,7 +171,9 @@ pub fn parse_crashes(printed: &[u8]) -> anyhow::Result<CrashReports> {
         if let Some(error) = &error {
             *found.errors.entry(error.clone()).or_default() += 1;
         }
-        let osd = OsdId::from_name(text(&report.entity_name));
+        let daemon = text(&report.entity_name);
+        found.daemons.extend(subjects::names(daemon));
+        let osd = OsdId::from_name(daemon);
         if let Some((osd, at)) = osd.zip(text(&report.timestamp).parse().ok()) {
             found.of_osds.push(Crash {
                 osd,

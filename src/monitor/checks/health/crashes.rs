@@ -63,6 +63,7 @@ impl Evaluation<'_> {
         {
             crashes.read_details(lines);
         }
+        crashes.add_unlisted(&evidence.crashed_daemons);
         if let Some(count) = count.filter(|_| !evidence.crashes.is_empty()) {
             let is_told = |osd| {
                 let problem = topic_state.and_then(|it| it.problems.get(&Entity::Osd(osd)));

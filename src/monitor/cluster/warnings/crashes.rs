@@ -63,6 +63,13 @@ impl CrashCount {
         self.listed = (daemons.into_iter().collect(), number);
     }
 
+    /// Adds the daemons of the crash reports. A dead OSD can fill Ceph's list, and hide all others.
+    pub(crate) fn add_unlisted(&mut self, daemons: &BTreeSet<String>) {
+        if self.listed.1 >= MAX_LISTED {
+            self.listed.0.extend(daemons.iter().cloned());
+        }
+    }
+
     /// Counts the crashes of an OSD during its problem and just before. A restart between two passes
     /// shows only in the list, and a report that is archived only in the problem.
     pub(crate) fn count_during(&self, osd: OsdId, problem: &Problem) -> usize {
