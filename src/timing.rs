@@ -88,6 +88,9 @@ const OUT_INTERVAL: Duration = minutes(10);
 /// One pass may see the failure late, and another the new map.
 pub(crate) const OUT_OVERDUE: Duration = OUT_INTERVAL.saturating_add(PASS.saturating_mul(2));
 
+/// After this long without a pass, a change that a pass finds has hardly happened in the last seconds.
+pub(crate) const LONG_PAUSE: Duration = minutes(30);
+
 /// Failures on one machine within this time count as one failure. Ceph may need 15 minutes to
 /// notice dead OSDs if too few others are left to report them (`mon_osd_report_timeout`).
 pub(crate) const SAME_FAILURE_WINDOW: Duration = minutes(15).saturating_add(PASS);

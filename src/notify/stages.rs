@@ -122,8 +122,11 @@ impl Case<'_> {
     /// was woken would take its mail for the end of "now" (promise 3).
     fn would_comfort_blindly(&self, kind: MailKind) -> bool {
         let Comparison { cluster, told, .. } = self.comparison;
-        (kind == MailKind::Cleared || told.was_urgent() || self.escalation.is_awake_elsewhere)
-            && cluster.assessment().awaits_monitors()
+        let knows_of_block = told.was_urgent()
+            || self.escalation.is_awake_elsewhere
+            || (told.said.alarm.attended.iter())
+                .any(|kind| kind.stops_clients() && told.said.harms.contains(kind));
+        (kind == MailKind::Cleared || knows_of_block) && cluster.assessment().awaits_monitors()
     }
 
     /// Returns whether a first mail could only say that checks run again for now, as after this node

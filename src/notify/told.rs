@@ -364,14 +364,14 @@ impl NotificationLog {
     }
 
     /// Records that somebody has acknowledged problems of this topic. Nobody watches for the harms that
-    /// have ended since the last mail any more, so their return rings unless it is acknowledged too.
+    /// have ended or cannot be seen any more, so their return rings unless it is acknowledged too.
     pub(crate) fn record_ack(&mut self, topic: Topic, cluster: &Cluster) {
         self.record_attended(cluster.assessment());
         for (_, _, told) in self.iter_mut().filter(|(_, of, _)| *of == topic) {
             let Report { harms, alarm, .. } = &mut told.said;
             let ended = harms
                 .iter()
-                .filter(|kind| kind.stops_clients() && !cluster.harm.table.is_lasting(**kind));
+                .filter(|kind| kind.stops_clients() && !cluster.harm.table.is_seen(**kind));
             alarm.attended.extend(ended);
         }
     }

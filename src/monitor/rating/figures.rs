@@ -24,7 +24,7 @@ use crate::monitor::effect::Restriction;
 use crate::monitor::harm::HarmLevel;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::{age, codes};
-use crate::timing::RECOVERY_GRACE;
+use crate::timing::{OUT_OVERDUE, RECOVERY_GRACE};
 
 impl Cluster {
     /// `ignores` returns whether administrators ignore a health check.
@@ -69,6 +69,24 @@ impl Cluster {
         }
     }
 
+    /// After a long pause, OSDs that are out or up again have not changed just now, so Ceph's figures
+    /// are current. Forgets that Ceph was waiting for them.
+    pub(in crate::monitor) fn forget_awaited_osds(&mut self, health: &Health) {
+        if let Some(impact) = &mut self.harm.impact {
+            impact.awaited_osds = impact.awaited_osds.min(health.awaited_osds);
+        }
+    }
+
+    /// Returns whether Ceph waits only for OSDs that have just failed, and nothing shows that the
+    /// copies which were missing before still are.
+    fn awaits_only_new_failures(&self, tree: &OsdTree, now: Timestamp) -> bool {
+        let problem = |id: &OsdId| self.problem(&Entity::Osd(*id)).filter(|it| it.is_active());
+        let is_new = |id| problem(id).is_none_or(|it| age(it.last_onset(), now) < OUT_OVERDUE);
+        let was_stuck = (self.harm.impact).is_some_and(|it| it.data != DataRedundancy::Awaited);
+        tree.down.iter().all(|(id, osd)| osd.out || is_new(id))
+            && (!was_stuck || tree.up.iter().any(|id| problem(id).is_some()))
+    }
+
     /// Returns whether, while Ceph could not tell, all OSDs that were down have returned. Copies
     /// that are missing afterwards have another cause.
     fn has_outage_ended_unseen(&self, tree: &OsdTree) -> bool {
@@ -102,6 +120,12 @@ impl Cluster {
             _ => it,
         });
         let shown = Impact::from_health(health, ignores, last);
+        if shown.data == DataRedundancy::Awaited
+            && self.copies.is_recovery_overdue(now)
+            && tree.is_some_and(|it| self.awaits_only_new_failures(it, now))
+        {
+            self.copies.lacks_copies_since = None;
+        }
         let known = (&self.diagnosis, &self.clues.stranded);
         let mut found = Consequences::new(health, ignores, shown, known, before, now);
         if found.stranded_groups > 0 {

@@ -12,7 +12,9 @@ use crate::timing::FOLLOW_UP_HOLD;
 impl<'a> Comparison<'a> {
     /// Returns each unacknowledged harm that the last mail lacks, or that has doubled or begun again since.
     pub(crate) fn harms(self) -> impl Iterator<Item = (News, &'a Reason)> {
-        let is_awake = self.told.has_had_mail() && !self.told.said.answers.wakefulness.is_calm();
+        // If the last mail lacks a harm, only an earlier one can have named it.
+        let is_watching =
+            self.told.mails.len() > 1 && !self.told.said.answers.wakefulness.is_calm();
         let harms = self.cluster.assessment().unattended().harms();
         harms
             .filter(move |(_, it)| it.topic == self.topic)
@@ -41,7 +43,7 @@ impl<'a> Comparison<'a> {
                 } else if kind == HarmKind::NotRestored {
                     SendReason::NotRestored
                         .since(self.cluster.copies.lacks_copies_since.unwrap_or(self.now))
-                } else if let Some(relapse) = harm.and_then(Harm::relapse).filter(|_| is_awake) {
+                } else if let Some(relapse) = harm.and_then(Harm::relapse).filter(|_| is_watching) {
                     // Otherwise two harms that take turns would each be news every time.
                     SendReason::StaysDown.since(relapse)
                 } else {

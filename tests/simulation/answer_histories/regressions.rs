@@ -81,3 +81,28 @@ fn block_is_no_fact_without_a_manager_beside_an_offline_file_system() {
 fn time_without_a_manager_does_not_count_as_blocked() {
     assert_true(Story::draw, &[6_100_025, 6_100_158]);
 }
+
+#[test]
+fn hang_rings_after_an_acknowledgement_without_a_manager() {
+    assert_true(Story::draw_with_rota, &[715_112_298]);
+}
+
+#[test]
+fn harm_that_keeps_returning_rings_a_reader_who_has_never_heard_of_it() {
+    assert_true(Story::draw, &[715_112_255]);
+}
+
+#[test]
+fn block_is_no_passing_state_after_a_long_pause() {
+    assert_true(Story::draw, &[715_111_550]);
+}
+
+#[test]
+fn new_failure_does_not_inherit_an_overdue_repair() {
+    assert_true(Story::draw, &[715_111_794, 715_112_201]);
+}
+
+#[test]
+fn reader_of_an_acknowledged_block_gets_no_calm_mail_without_monitors() {
+    assert_true(Story::draw_restless, &[715_111_553, 715_111_678]);
+}

@@ -261,6 +261,12 @@ impl HarmTable {
         self.lasting().any(|harm| harm.kind == kind)
     }
 
+    /// Returns whether this pass has found the harm, or a greater one that implies it.
+    pub(crate) fn is_seen(&self, kind: HarmKind) -> bool {
+        self.lasting()
+            .any(|harm| harm.kind == kind && harm.unknown_since.is_none())
+    }
+
     /// Returns whether the last pass that could see this harm found it.
     pub(crate) fn was_present(&self, kind: HarmKind) -> bool {
         self.episode(kind)
