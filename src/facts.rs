@@ -1,19 +1,15 @@
 //! Facts about the cluster, as Ceph and Consul report them. [`monitor`](crate::monitor) decides
 //! what is wrong.
 
-mod calls;
 mod check_error;
 mod damage;
 mod evidence;
 mod gateway;
 pub mod kv;
+mod probes;
 mod service;
 mod survey;
 
-pub use self::calls::{
-    CallReply, Calls, CephadmDaemon, DaemonKind, Endpoint, EndpointRole, ListedService, Listing,
-    ServiceProtocol, ServiceSpec,
-};
 pub use self::check_error::{CheckError, CheckErrorKind, NO_KEYS, NO_MANAGER, NO_MONITOR, NO_SIZE};
 pub(crate) use self::damage::total_damage;
 pub use self::damage::{Counter, Counts};
@@ -22,6 +18,10 @@ pub use self::evidence::{
     LoggedStop, MappedOsd, OsdMap, OsdMetadata, PlacementGroup, Pool, Selection, Stop,
 };
 pub use self::gateway::{Gateway, GatewayKind, GatewayZone};
+pub use self::probes::{
+    CallReply, Calls, CephadmDaemon, DaemonKind, Endpoint, EndpointRole, ListedService, Listing,
+    ServiceProtocol, ServiceSpec,
+};
 pub use self::service::{ServiceStart, StartFailure};
 pub use self::survey::{Closure, Part, Rank, Space, Survey, SurveyGap};
 

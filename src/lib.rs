@@ -16,7 +16,7 @@
 //!    nodes, the pass ends here.
 //! 3. [`pass::observe`] asks Ceph and Consul through [`clients::ceph`] and [`clients::consul`], and
 //!    returns [`facts`]. [`pass::errands`] has the questions that are asked only now and then.
-//!    [`pass::calls`] calls cephadm's NFS services and the virtual addresses of S3.
+//!    [`pass::service_probes`] probes cephadm's NFS services and the virtual addresses of S3.
 //!    Before the further questions, `pass/liveness.rs` corrects the answers for dead OSDs that Ceph
 //!    still shows as up.
 //! 4. [`pass::evaluate`] has these steps. The state is saved after them, before the first mail is sent.
@@ -61,8 +61,9 @@
 //! | spell | The time for which a statement has held, or the cluster has been urgent. |
 //! | witness | The last part of Ceph that has answered: none, the monitors or the manager. |
 //! | acknowledged | Covered by `petanotify ack`. |
-//! | attended | Acknowledged, silenced or muted, so that it wakes nobody. |
-//! | call | An urgent alert that nobody has acknowledged. Repeats and escalation count from its start. |
+//! | suppressed | Acknowledged, silenced or muted, so that it wakes nobody. |
+//! | escalation | The time in which an urgent alert is not acknowledged. Repeats and `after` count from its start. |
+//! | probe | A request to an NFS service, a virtual address or a mail server, to see whether it answers. |
 //! | send reason | Why a mail is due. It decides the deadline. |
 //! | update | The silent mail of the backstop. No other rule counts it as a mail. |
 //! | relief | The mail "no longer urgent". |
@@ -122,7 +123,7 @@
 //! # What may a check read?
 //! A check in [`monitor::checks`] gets the answers of this pass, and the whole `Cluster`. The rules
 //! that are kept in a part of the cluster see only that part, and what the check passes to them. For
-//! example, `checks/health/gateways.rs` gives those of NFS, in [`monitor::cluster::services::called`],
+//! example, `checks/health/gateways.rs` gives those of NFS, in [`monitor::cluster::services::probed`],
 //! the replies, Ceph's service map, the silences and some `Circumstances`.
 //!
 //! # How to add something

@@ -3,7 +3,6 @@
 
 pub mod answer;
 mod budget;
-pub(crate) mod calls;
 mod cli;
 pub(crate) mod disks;
 mod error;
@@ -15,6 +14,7 @@ pub(crate) mod librados;
 pub(crate) mod nfs;
 pub(crate) mod orchestrator;
 pub(crate) mod osd_reports;
+pub(crate) mod probes;
 mod question;
 pub(crate) mod quotas;
 mod session;

@@ -222,7 +222,7 @@ pub(super) fn find(survey: &Survey, cluster: &Cluster, machines: &mut Machines) 
     let of_gateways = running.flat_map(|(_, all)| all).flat_map(|it| &it.host);
     let endpoints = survey.calls.services().flat_map(|it| &it.endpoints);
     let of_cephadm = survey.calls.daemons.iter().flatten().map(|it| &*it.host);
-    let of_called = endpoints
+    let of_probed = endpoints
         .filter_map(Endpoint::server_host)
         .chain(of_cephadm);
     let of_daemons = survey.places.iter().flat_map(BTreeMap::values);
@@ -231,7 +231,7 @@ pub(super) fn find(survey: &Survey, cluster: &Cluster, machines: &mut Machines) 
             .chain(of_daemons)
             .chain(of_gateways)
             .map(String::as_str)
-            .chain(of_called),
+            .chain(of_probed),
     );
     let mut services = of_consul(survey, machines);
     services.extend(gateways(survey, cluster, machines));

@@ -96,7 +96,7 @@ pub(super) fn calm_answer(cluster: &Cluster, sender: &SenderSettings) -> String 
     let writer = AnswerWriter {
         unheard_topic: None,
         cluster,
-        counted: cluster.assessment().unattended(),
+        counted: cluster.assessment().unsuppressed(),
         catalog: &sender.catalog,
         zone: &sender.zone,
     };
@@ -106,7 +106,7 @@ pub(super) fn calm_answer(cluster: &Cluster, sender: &SenderSettings) -> String 
 /// Like [`calm_answer`], for a mail about something that should be mended soon.
 pub(super) fn answer_beside_task(cluster: &Cluster, sender: &SenderSettings) -> String {
     let urgent = calm_answer(cluster, sender);
-    let is_calm = cluster.assessment().unattended().urgency() == Urgency::No;
+    let is_calm = cluster.assessment().unsuppressed().urgency() == Urgency::No;
     tr!(
         &sender.catalog,
         "damage-urgent",

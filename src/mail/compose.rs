@@ -15,7 +15,7 @@ use super::{SenderSettings, render_content};
 use crate::i18n::Catalog;
 use crate::monitor::harm::Urgency;
 use crate::notify::compare::diff::ProblemRef;
-use crate::notify::news::calls;
+use crate::notify::news::escalation;
 use crate::notify::queue::MailKind;
 use crate::text::sanitize_name;
 use crate::triage::groups::pending_problems;
@@ -201,7 +201,7 @@ impl Notification<'_> {
                 self.updated_ends().count(),
             ),
             (
-                calls::is_call(self.cluster, self.queued),
+                escalation::is_escalation(self.cluster, self.queued),
                 self.takeover().is_some(),
                 self.queued.is_update(),
                 self.rings(),

@@ -18,7 +18,7 @@ use crate::monitor::problems::topic_state::TopicState;
 use crate::monitor::{Topic, age};
 use crate::notify::compare::Comparison;
 use crate::notify::compare::diff::{ProblemDiff, ProblemRef};
-use crate::notify::news::calls;
+use crate::notify::news::escalation;
 use crate::notify::queue::{MailKind, QueuedMail};
 use crate::notify::receivers::check_events::CheckEvent;
 use crate::notify::receivers::pages;
@@ -193,7 +193,7 @@ impl<'a> Notification<'a> {
         if self.queued.ack_advice.is_none() || !self.rings() {
             return Vec::new();
         }
-        let is_open = |topic| calls::is_open_for(cluster, topic, &self.queued.subscription);
+        let is_open = |topic| escalation::is_open_for(cluster, topic, &self.queued.subscription);
         let other = Topic::all()
             .filter(|topic| *topic != own)
             .filter(|topic| cluster.assessment().wakes_for(*topic) || !is_open(own));
@@ -236,7 +236,7 @@ impl<'a> Notification<'a> {
     /// A repeat rings even if its only news is a recovery.
     pub(crate) fn asks_for_attention(&self) -> bool {
         !self.queued.is_update()
-            && (!self.has_only_recoveries() || calls::is_call(self.cluster, self.queued))
+            && (!self.has_only_recoveries() || escalation::is_escalation(self.cluster, self.queued))
     }
 
     fn occasion(&self) -> Occasion<'a> {

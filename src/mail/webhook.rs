@@ -4,7 +4,7 @@ use super::alert::Alert;
 use super::render::webhook_message::{WebhookMessage, to_plain_texts};
 use super::{Notification, SenderSettings};
 use crate::monitor::Topic;
-use crate::notify::news::calls;
+use crate::notify::news::escalation;
 use crate::notify::queue::MailKind;
 use crate::text::sanitize_name;
 
@@ -37,7 +37,11 @@ impl WebhookMessage {
             ends_ringing: notification.was_woken
                 && !notification.cluster.assessment().wakes()
                 && !Topic::all().any(|it| {
-                    calls::is_open_for(notification.cluster, it, &notification.queued.subscription)
+                    escalation::is_open_for(
+                        notification.cluster,
+                        it,
+                        &notification.queued.subscription,
+                    )
                 }),
             pages: notification.pager_keys(),
             events: notification.document_events(),

@@ -191,8 +191,8 @@ impl Cluster {
             if let Some(incident) = &mut topic_state.incident {
                 incident
                     .called
-                    .take_if(|_| self.assessment.is_attended(*topic));
-                let urgency = self.assessment.unattended().urgency_from(*topic);
+                    .take_if(|_| self.assessment.is_suppressed(*topic));
+                let urgency = self.assessment.unsuppressed().urgency_from(*topic);
                 incident.called_today.take_if(|_| urgency == Urgency::No);
             }
         }
@@ -332,13 +332,13 @@ impl Cluster {
 
     /// Returns the record that covers this problem, or else the harm that the problem reports.
     pub(crate) fn ack_of_problem(&self, entity: &Entity, problem: &Problem) -> Option<&AckRecord> {
-        let of_harm = || {
-            let mut reasons = self.assessment.reasons.iter();
-            self.ack_of(
-                reasons
-                    .find(|reason| reason.is_attended && reason.sources.reports.contains(entity))?,
-            )
-        };
+        let of_harm =
+            || {
+                let mut reasons = self.assessment.reasons.iter();
+                self.ack_of(reasons.find(|reason| {
+                    reason.is_suppressed && reason.sources.reports.contains(entity)
+                })?)
+            };
         let is_covered = problem.is_acknowledged() || problem.is_acknowledged_by_name();
         is_covered.then(|| self.own_ack(problem).or_else(of_harm))?
     }

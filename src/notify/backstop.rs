@@ -88,7 +88,7 @@ impl Comparison<'_> {
     pub(super) fn update(self) -> Option<News> {
         let backstop = self.told.said.backstop.as_ref()?;
         let since = backstop.untold_since?;
-        let mut open = self.cluster.assessment().unattended().harms();
+        let mut open = self.cluster.assessment().unsuppressed().harms();
         let will_ring =
             open.any(|(kind, it)| it.topic == self.topic && self.blocked_anew(kind, it).is_some());
         (!will_ring).then(|| SendReason::Update.since(later(since, backoff(backstop.updates))))

@@ -4,7 +4,7 @@ use jiff::Timestamp;
 
 use super::compare::Comparison;
 use super::compare::diff::{ProblemRef, Subscription};
-use super::news::calls::Escalation;
+use super::news::escalation::Escalation;
 use super::round::Round;
 use super::wait::WaitReason;
 use crate::config::{Notify, Recipient, Severity};
@@ -67,7 +67,7 @@ impl<'a> Case<'a> {
     }
 
     /// Returns the lasting problems that no administrator has taken care of.
-    pub(super) fn unattended(&self) -> impl Iterator<Item = ProblemRef<'a>> {
+    pub(super) fn unsuppressed(&self) -> impl Iterator<Item = ProblemRef<'a>> {
         self.comparison
             .diff
             .active()

@@ -8,7 +8,7 @@ use super::case::Case;
 use super::compare::Comparison;
 use super::compare::diff::Subscription;
 use super::deadlines::{News, SendReason};
-use super::news::calls::{Call, Escalation, is_subscribed};
+use super::news::escalation::{Escalation, EscalationState, is_subscribed};
 use super::queue::QueuedMail;
 use super::round::Round;
 use super::told::{LastNotified, recipient_key};
@@ -111,7 +111,7 @@ pub(super) fn escalations<'a>(round: Round<'a>) -> impl Fn(&Recipient) -> Escala
         now,
         ..
     } = round;
-    let (call, primary) = (Call::of(cluster, topic), rules.primary);
+    let (call, primary) = (EscalationState::of(cluster, topic), rules.primary);
     let own = move |to: &Recipient| Escalation {
         call: call.for_reader(cluster, topic, &Subscription::for_recipient(to)),
         wake: to.wake,
@@ -123,7 +123,7 @@ pub(super) fn escalations<'a>(round: Round<'a>) -> impl Fn(&Recipient) -> Escala
     let (mut reached, mut subscribed) = (Cover::default(), Cover::default());
     for recipient in rules.recipients {
         let escalation = own(recipient);
-        if escalation.call == Call::Calm && escalation.shift.is_none() {
+        if escalation.call == EscalationState::Calm && escalation.shift.is_none() {
             continue;
         }
         let (told, mail) = (round.told(recipient), round.queued_for(recipient));
@@ -139,7 +139,7 @@ pub(super) fn escalations<'a>(round: Round<'a>) -> impl Fn(&Recipient) -> Escala
                 reached.add(recipient);
             }
         }
-        if escalation.call == Call::Calm {
+        if escalation.call == EscalationState::Calm {
             continue;
         }
         failed.extend(has_failed.then_some(recipient.turn()));
@@ -171,6 +171,6 @@ fn is_awake_elsewhere(round: Round<'_>, recipient: &Recipient) -> bool {
     let to = recipient_key(&recipient.address);
     Topic::all().filter(|it| *it != round.topic).any(|it| {
         round.log.get(&to, it).is_some_and(LastNotified::is_awake)
-            && !round.cluster.assessment().is_attended(it)
+            && !round.cluster.assessment().is_suppressed(it)
     })
 }

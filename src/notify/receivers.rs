@@ -69,6 +69,6 @@ impl<'a> Case<'a> {
     /// Somebody else may have acknowledged. All but a pager must still hear of the outage.
     pub(super) fn needs_acknowledged_outage(&self) -> bool {
         let Comparison { cluster, topic, .. } = self.comparison;
-        cluster.assessment().is_attended(topic) && !self.recipient.is_pager()
+        cluster.assessment().is_suppressed(topic) && !self.recipient.is_pager()
     }
 }

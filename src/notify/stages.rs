@@ -7,7 +7,7 @@ use super::compare::diff::Subscription;
 use super::compare::{Comparison, Knowledge};
 use super::deadlines::{SendReason, later};
 use super::decide::{Decision, Due};
-use super::news::calls::Escalation;
+use super::news::escalation::Escalation;
 use super::queue::{MailKind, QueuedMail};
 use super::round::Round;
 use super::told::LastNotified;

@@ -41,7 +41,7 @@ pub struct Claims {
     /// the end of that harm.
     pub has_silenced_harm: bool,
     pub promises_repair: bool,
-    /// Who the mail said has taken over, see [`Call::taker`](super::news::calls::Call::taker).
+    /// Who the mail said has taken over, see [`EscalationState::taker`](super::news::escalation::EscalationState::taker).
     pub taker: Option<u64>,
 }
 
@@ -52,7 +52,7 @@ pub struct Claims {
 pub struct Alarm {
     /// The harms to clients in the last mail.
     pub objects: Harms,
-    /// The harms that the last urgent mail did not count, because they were attended. "Now" is over
+    /// The harms that the last urgent mail did not count, because they were suppressed. "Now" is over
     /// when only these are left.
     pub beside: Harms,
     /// The kinds that have been acknowledged since the last mail. They are news once they are not.
@@ -174,11 +174,6 @@ impl LastNotified {
         self.said.severity.is_some()
     }
 
-    /// Returns `false` until a mail has been sent or dropped.
-    pub(crate) fn has_had_mail(&self) -> bool {
-        self.last_activity().is_some()
-    }
-
     /// Returns whether a silent update has reported the last change of this problem.
     pub(crate) fn has_update_about(&self, problem: &Problem) -> bool {
         problem.changed < self.updated
@@ -193,7 +188,7 @@ impl LastNotified {
             .harms()
             .filter(|(kind, it)| kind.stops_clients() && !is_default(&it.objects));
         let beside = if assessment.wakes() {
-            assessment.attended_harms.clone()
+            assessment.suppressed_harms.clone()
         } else if self.is_alarm_over(assessment) {
             // This thread has yet to report the end of its own acknowledged harms.
             let is_own = |kind| {
@@ -216,7 +211,7 @@ impl LastNotified {
         Alarm {
             objects: (of_clients.filter_map(|(_, it)| it.harm()).chain(unseen)).collect(),
             beside,
-            attended: assessment.attended_kinds(),
+            attended: assessment.suppressed_kinds(),
         }
     }
 
@@ -357,8 +352,8 @@ impl NotificationLog {
             .filter_map(move |(to, topics)| Some((to.as_str(), topics.get(&topic)?)))
     }
 
-    pub(crate) fn record_attended(&mut self, assessment: &Assessment) {
-        let kinds = assessment.attended_kinds();
+    pub(crate) fn record_suppressed(&mut self, assessment: &Assessment) {
+        let kinds = assessment.suppressed_kinds();
         self.values_mut()
             .for_each(|it| it.said.alarm.attended.extend(&kinds));
     }
@@ -366,7 +361,7 @@ impl NotificationLog {
     /// Records that somebody has acknowledged problems of this topic. Nobody watches for the harms that
     /// have ended or cannot be seen any more, so their return rings unless it is acknowledged too.
     pub(crate) fn record_ack(&mut self, topic: Topic, cluster: &Cluster) {
-        self.record_attended(cluster.assessment());
+        self.record_suppressed(cluster.assessment());
         for (_, _, told) in self.iter_mut().filter(|(_, of, _)| *of == topic) {
             let Report { harms, alarm, .. } = &mut told.said;
             let ended = harms

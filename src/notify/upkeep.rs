@@ -113,7 +113,7 @@ pub(super) fn update_clock(
     let assessment = cluster.assessment();
     let sends = primary != Some(Primary::Up);
     let starts = sends
-        && (assessment.unattended().reasons().iter())
+        && (assessment.unsuppressed().reasons().iter())
             .any(|it| it.topic == topic && it.is_urgent() && cluster.is_reported(it));
     let runs = is_waiting || (sends && assessment.wakes_for(topic));
     if let Some(incident) = cluster.incident_mut(topic) {

@@ -120,7 +120,7 @@ pub(super) fn survey_ceph(
 ) -> anyhow::Result<Survey> {
     let begin = Instant::now();
     let mut found = survey::ask(session, limit)?;
-    super::calls::add_to_survey(
+    super::service_probes::add_to_survey(
         context,
         session,
         &mut found,

@@ -78,7 +78,7 @@ pub(crate) fn due<'a>(
     routing: &'a Routing,
 ) -> Vec<&'a Recipient> {
     // The mail says that nobody has to get up.
-    let is_calm = state.cluster.assessment().unattended().urgency() == Urgency::No;
+    let is_calm = state.cluster.assessment().unsuppressed().urgency() == Urgency::No;
     let is_due = context.settings.reports_risks && state.history.risks.is_mail_due(context.now);
     if !is_due || !is_calm || may_be_sent_twice(state) {
         return Vec::new();

@@ -9,7 +9,7 @@
 //! | the counters of OSDs, their addresses, and their greetings | 32 s, if the pass has that left | [`second_round_budget`] |
 //! | further questions about what is wrong | 7 s, if the pass has that left | [`second_round_budget`] |
 //! | questions to cephadm | 20 s, if the pass has that left | [`second_round_budget`] |
-//! | calls to NFS services and virtual addresses | 5 s | `S3_CALL_TIME` in [`calls`](crate::clients::ceph::calls) |
+//! | calls to NFS services and virtual addresses | 5 s | `S3_CALL_TIME` in [`calls`](crate::clients::ceph::probes) |
 //! | waiting for a Ceph command that was killed | 2 s | [`REAP_TIMEOUT`] |
 //! | mail, through all servers and the fallback together | 10 s | [`MIN_MAIL_TIME`] |
 //! | testing servers, the heartbeat, and renewing their addresses | the rest | [`PASS_TIME`] |

@@ -358,9 +358,9 @@ fn concerns_reader(
         let mut alone = CauseGroup::group(&[(entity, problem)]).into_iter();
         problem.is_announced() && alone.any(|it| Purpose::of(&it, false, cluster) <= Purpose::Avert)
     };
-    let is_attended =
+    let is_suppressed =
         problem.is_acknowledged() || assessment.urgency_from(entity.topic()) < Urgency::Now;
-    (is_reason && is_open) || (!is_attended && is_elsewhere && (is_at_quota || cannot_wait()))
+    (is_reason && is_open) || (!is_suppressed && is_elsewhere && (is_at_quota || cannot_wait()))
 }
 
 /// What brings a node or an OSD back. This order holds unless [`Item::place`] decides.

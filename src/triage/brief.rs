@@ -53,7 +53,7 @@ impl<'a> Brief<'a> {
         topics.sort_by_key(|topic| {
             Reverse((
                 takeover(*topic).is_some(),
-                assessment.unattended().urgency_from(*topic),
+                assessment.unsuppressed().urgency_from(*topic),
                 *topic == Topic::Outage,
             ))
         });

@@ -253,12 +253,12 @@ impl<'a> CauseGroup<'a> {
         self.entities.iter().all(|(_, it)| it.is_background())
     }
 
-    /// Returns the reasons that count beside this fault. An attended harm counts only beside its
+    /// Returns the reasons that count beside this fault. A suppressed harm counts only beside its
     /// own sources.
     pub(crate) fn assessment<'c>(&self, cluster: &'c Cluster) -> &'c Assessment {
         let whole = cluster.assessment();
         let is_own = |it: &&Reason| {
-            it.is_attended
+            it.is_suppressed
                 && it.is_urgent()
                 && self
                     .entities
@@ -268,7 +268,7 @@ impl<'a> CauseGroup<'a> {
         if !whole.wakes() && whole.reasons().iter().any(is_own) {
             whole
         } else {
-            whole.unattended()
+            whole.unsuppressed()
         }
     }
 

@@ -2,13 +2,13 @@
 //! one that brings clients back. This file has the order; the rules for each kind of fault are in
 //! the modules below.
 
-mod called;
 mod consul;
 mod daemons;
 mod findings;
 mod list;
 mod machines;
 mod osds;
+mod probed;
 mod repair;
 mod space;
 mod suspects;
@@ -48,7 +48,7 @@ pub(super) fn plan(outline: &Outline<'_>, watcher: Watcher<'_>) -> Vec<Step> {
     // Bring back what has failed.
     add_pressing_faults(context, pressing, &mut steps);
     steps.extend(of_stranded_data(&cluster.clues).map(|it| suspects::step(context, &it)));
-    steps.extend(called::check_hosts_after_boot(cluster, &steps));
+    steps.extend(probed::check_hosts_after_boot(cluster, &steps));
     if !outline.is_all_clear() && cluster.situation().has_no_manager() {
         steps.insert_before_need_of(Needs::Manager, daemons::start_manager(context));
     }

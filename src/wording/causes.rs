@@ -166,7 +166,7 @@ pub(crate) fn describe_fault<'a>(writer: LineWriter<'_>, fault: &Fault<'a>) -> C
         }
         Cause::Gateways(kind) => {
             if let Some(protocol) = kind.protocol() {
-                return super::called::describe_cause(catalog, cluster, protocol).into();
+                return super::probed::describe_cause(catalog, cluster, protocol).into();
             }
             let missing = cluster.situation().missing_gateways(*kind);
             let (number, names) = (missing.len(), list_gateways(catalog, missing));

@@ -226,7 +226,7 @@ fn describe_full_monitors(catalog: &Catalog, cluster: &Cluster, finding: &Findin
 /// Returns, for example, `no S3 gateway is running`, or `1 of 2 S3 gateways of zone east down`.
 pub(super) fn describe_gateways(catalog: &Catalog, cluster: &Cluster, kind: GatewayKind) -> String {
     if let Some(protocol) = kind.protocol() {
-        return super::called::describe_services(catalog, cluster, protocol);
+        return super::probed::describe_services(catalog, cluster, protocol);
     }
     let service = cluster.services.gateways.get(&kind);
     let lost = service.map(GatewayService::lost_zones).unwrap_or_default();

@@ -203,7 +203,7 @@ fn abbreviate(catalog: &Catalog, consequence: Consequence<'_>) -> Option<String>
             state = state.selector()
         ),
         Consequence::NoGateway(kind) => match kind.protocol() {
-            Some(protocol) => super::called::describe_silence(catalog, protocol),
+            Some(protocol) => super::probed::describe_silence(catalog, protocol),
             None => tr!(catalog, "effect-no-gateway"),
         },
         Consequence::IscsiUnreachable(_) => tr!(catalog, "effect-no-iscsi"),

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use super::called::name_services;
 use super::commands::split_final_command;
 use super::osd_causes::describe_role;
 use super::phrases::{
     self, MAX_LISTED, count_and_list, format_osd_ids, format_threshold, list_alternatives,
     list_domains, list_first, list_gateways, list_osds_on_hosts, quote_word,
 };
+use super::probed::name_services;
 use super::risks::advise_more_osds;
 use super::selector::Selector as _;
 use crate::facts::{OsdId, ServiceProtocol};

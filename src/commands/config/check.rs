@@ -3,7 +3,6 @@
 //!
 //! All tests run in parallel. The results are printed in a fixed order.
 
-mod called;
 mod ceph;
 mod consul;
 mod diagnostic;
@@ -12,6 +11,7 @@ mod health_codes;
 mod hosts;
 mod mail;
 mod ports;
+mod probed;
 mod proxy;
 mod schedules;
 pub(crate) mod service;

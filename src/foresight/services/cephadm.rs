@@ -7,7 +7,7 @@ use crate::facts::{
     CallReply, Calls, DaemonKind, Endpoint, GatewayKind, ListedService, ServiceProtocol, Survey,
 };
 use crate::foresight::machines::Machines;
-use crate::monitor::cluster::services::called::{CallStatus, CalledService, CalledServices};
+use crate::monitor::cluster::services::probed::{ProbeStatus, ProbedService, ProbedServices};
 
 /// What shows that a server of a service is up.
 #[derive(Clone, Copy)]
@@ -20,10 +20,10 @@ enum SignOfLife {
 }
 
 impl SignOfLife {
-    fn choose(survey: &Survey, endpoints: &[Endpoint], known: Option<&CalledService>) -> Self {
+    fn choose(survey: &Survey, endpoints: &[Endpoint], known: Option<&ProbedService>) -> Self {
         let answers = |it: &Endpoint| survey.calls.reply(it) == CallReply::Answered;
         let can_judge =
-            |it: &CalledService| it.has_server_answered() || it.status == CallStatus::Lost;
+            |it: &ProbedService| it.has_server_answered() || it.status == ProbeStatus::Lost;
         if endpoints.iter().any(|it| it.is_server() && answers(it)) {
             SignOfLife::Answer
         } else if known.is_some_and(can_judge) {
@@ -46,7 +46,7 @@ impl SignOfLife {
 
 pub(super) fn find_nfs(
     survey: &Survey,
-    known: &CalledServices,
+    known: &ProbedServices,
     machines: &mut Machines,
 ) -> Vec<Service> {
     let mut services = Vec::new();

@@ -3,7 +3,7 @@
 use crate::config::Destination;
 use crate::mail::render::blocks::Block;
 use crate::mail::{Notification, SenderSettings};
-use crate::notify::news::calls::is_call;
+use crate::notify::news::escalation::is_escalation;
 use crate::text::{format_clock_time, one_line, sanitize_name};
 use crate::tr;
 use crate::triage::shell::{Command, TakeOver, Word};
@@ -71,7 +71,7 @@ pub(super) fn advice_step(
 ) -> Option<Block> {
     let catalog = &*sender.catalog;
     let command = command(notification, sender).filter(|_| !is_to_webhook(notification))?;
-    let heading = if is_call(notification.cluster, notification.queued) {
+    let heading = if is_escalation(notification.cluster, notification.queued) {
         tr!(catalog, "heading-unanswered")
     } else {
         tr!(catalog, "heading-take-over")

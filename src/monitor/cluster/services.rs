@@ -4,24 +4,24 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::services::called::CalledServices;
 use super::services::gateways::GatewayService;
+use super::services::probed::ProbedServices;
 use crate::config::CheckName;
 use crate::facts::{GatewayKind, ServiceProtocol};
 use crate::stored::is_default;
 use crate::timing::jump::ClockJump;
 
-pub(crate) mod called;
 pub(crate) mod gateways;
 pub(crate) mod iscsi;
+pub(crate) mod probed;
 
 #[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Services {
     pub gateways: BTreeMap<GatewayKind, GatewayService>,
-    pub nfs: CalledServices,
-    pub s3_ingresses: CalledServices,
+    pub nfs: ProbedServices,
+    pub s3_ingresses: ProbedServices,
     pub iscsi: iscsi::IscsiState,
     /// Identifies the last failure of each replication job
     /// ([`FailedReplication::modify_index`](crate::facts::FailedReplication::modify_index)), so
@@ -30,14 +30,14 @@ pub struct Services {
 }
 
 impl Services {
-    pub(crate) fn called(&self, protocol: ServiceProtocol) -> &CalledServices {
+    pub(crate) fn called(&self, protocol: ServiceProtocol) -> &ProbedServices {
         match protocol {
             ServiceProtocol::Nfs => &self.nfs,
             ServiceProtocol::S3 => &self.s3_ingresses,
         }
     }
 
-    pub(crate) fn all_called(&self) -> impl Iterator<Item = (ServiceProtocol, &CalledServices)> {
+    pub(crate) fn all_probed(&self) -> impl Iterator<Item = (ServiceProtocol, &ProbedServices)> {
         (ServiceProtocol::ALL.into_iter()).map(|it| (it, self.called(it)))
     }
 

@@ -8,7 +8,7 @@ use crate::monitor::Category;
 use crate::monitor::assessment::impact::{ClientAccess, DataRedundancy};
 use crate::monitor::assessment::statement::{Clients, LostZone};
 use crate::monitor::cluster::Cluster;
-use crate::monitor::cluster::services::called::CallStatus;
+use crate::monitor::cluster::services::probed::ProbeStatus;
 use crate::monitor::codes::{self, Source};
 use crate::monitor::effect::{Effect, Restriction};
 use crate::monitor::harm::{HarmKind, HarmLevel, Urgency, Witness};
@@ -201,14 +201,14 @@ fn of_working_pools(cluster: &Cluster) -> Clients {
         .find(|(kind, it)| kind.serves_clients() && it.missing().next().is_some())
         .map(|(kind, _)| *kind)
         .or_else(|| {
-            let mut called = cluster.services.all_called();
+            let mut called = cluster.services.all_probed();
             called.find_map(|(protocol, it)| it.worst_status().map(|_| protocol.gateway_kind()))
         });
     let in_doubt = cluster
         .services
-        .all_called()
+        .all_probed()
         .find_map(|(protocol, services)| {
-            let silent = services.with_status(CallStatus::InDoubt);
+            let silent = services.with_status(ProbeStatus::InDoubt);
             let names: Vec<Name> = silent.into_iter().cloned().collect();
             (!names.is_empty()).then_some(Clients::ServicesInDoubt(protocol, names))
         });
@@ -318,9 +318,9 @@ fn services_out_of_reach(cluster: &Cluster, access: ClientAccess) -> Vec<Clients
     });
     let called = cluster
         .services
-        .all_called()
+        .all_probed()
         .flat_map(|(protocol, services)| {
-            let silent = services.with_status(CallStatus::Lost).into_iter();
+            let silent = services.with_status(ProbeStatus::Lost).into_iter();
             silent.map(move |name| Clients::NoGateway {
                 kind: protocol.gateway_kind(),
                 zone: Some(LostZone {

@@ -15,11 +15,11 @@ impl Cluster {
     /// Returns whether clients suffer, or did minutes ago, unless that is acknowledged. Their
     /// warnings outlast the harm.
     pub(in crate::monitor) fn have_clients_suffered(&self) -> bool {
-        let is_attended = self.assessment.urgency() == Urgency::Now && !self.assessment.wakes();
+        let is_suppressed = self.assessment.urgency() == Urgency::Now && !self.assessment.wakes();
         let harm = self
             .harm
             .impact
-            .filter(|_| !is_attended)
+            .filter(|_| !is_suppressed)
             .map_or(HarmLevel::None, Impact::harm);
         harm.max(self.harm.hold.harm) >= HarmLevel::Waiting
     }

@@ -18,7 +18,7 @@ impl Cover {
         let is_of_topic = |check: &&CheckName| Category::from_check(**check).topic() == topic;
         let has_alert = |check: &CheckName| {
             let mut problems = cluster.active(Category::from_check(*check));
-            problems.any(|(_, it)| it.is_unattended())
+            problems.any(|(_, it)| it.is_unsuppressed())
         };
         let mut own = off_duty.checks.iter().filter(is_of_topic);
         self.0.iter().any(|it| is_of_topic(&it))

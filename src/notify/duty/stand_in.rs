@@ -54,7 +54,7 @@ impl<'a> Readers<'a> {
             .into_iter()
             .flat_map(TopicState::active);
         problems
-            .filter(|(_, it)| it.is_unattended() && !it.is_acknowledged())
+            .filter(|(_, it)| it.is_unsuppressed() && !it.is_acknowledged())
             .filter(|(entity, it)| subscription.wants(entity, it))
             .any(|it| self.reaches_none_of(&earlier, it))
     }

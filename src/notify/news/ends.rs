@@ -103,7 +103,7 @@ impl<'a> Comparison<'a> {
     fn has_silenced_harm_ended(self) -> bool {
         let assessment = self.cluster.assessment();
         self.told.awaits_end_of_silenced_harm()
-            && !assessment.is_attended(self.topic)
+            && !assessment.is_suppressed(self.topic)
             && !assessment.wakes()
             && assessment.has_seen_clients_work()
     }
@@ -116,15 +116,15 @@ impl<'a> Comparison<'a> {
         }
         kind == MailKind::Cleared
             && self.told.was_urgent()
-            && self.cluster.assessment().is_attended(self.topic)
+            && self.cluster.assessment().is_suppressed(self.topic)
             && self.is_harm_silenced()
     }
 
     /// Returns whether what woke the recipient lasts, although it is acknowledged.
-    pub(super) fn is_alarm_attended(self) -> bool {
+    pub(super) fn is_alarm_suppressed(self) -> bool {
         let assessment = self.cluster.assessment();
         self.told.was_urgent()
-            && assessment.is_attended(self.topic)
+            && assessment.is_suppressed(self.topic)
             && !self.is_harm_silenced()
             && !assessment.has_only(&self.told.said.alarm.beside)
     }
@@ -164,7 +164,7 @@ impl<'a> Comparison<'a> {
         let doubts = self
             .cluster
             .assessment()
-            .unattended()
+            .unsuppressed()
             .doubts()
             .filter(|it| it.topic == Topic::Outage);
         let in_doubt_since = doubts.map(|it| it.since.unwrap_or(well)).max();
@@ -259,7 +259,7 @@ impl Case<'_> {
         let well = well.or(cluster.harm.spells.urgent_ended).unwrap_or(now);
         let since = eased.or_else(|| self.comparison.settled(well))?;
         let must_wait =
-            self.comparison.is_alarm_attended() || pages::is_any_harm_left(self.comparison);
+            self.comparison.is_alarm_suppressed() || pages::is_any_harm_left(self.comparison);
         (self.has_ended() && self.wants_all_clear() && !must_wait)
             .then(|| SendReason::AllClear.since(since))
     }

@@ -15,7 +15,7 @@ impl<'a> Comparison<'a> {
         // If the last mail lacks a harm, only an earlier one can have named it.
         let is_watching =
             self.told.mails.len() > 1 && !self.told.said.answers.wakefulness.is_calm();
-        let harms = self.cluster.assessment().unattended().harms();
+        let harms = self.cluster.assessment().unsuppressed().harms();
         harms
             .filter(move |(_, it)| it.topic == self.topic)
             .filter_map(move |(kind, reason)| {

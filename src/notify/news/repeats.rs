@@ -1,6 +1,6 @@
 //! The news that nothing in the cluster causes: a queued mail, a takeover, a repeat or a reminder.
 
-use super::calls::on_schedule;
+use super::escalation::on_schedule;
 use crate::notify::case::Case;
 use crate::notify::compare::Comparison;
 use crate::notify::compare::diff::ProblemRef;
@@ -66,7 +66,7 @@ impl Case<'_> {
         let doubled = every.saturating_mul(2_u32.saturating_pow(told.reminders));
         let pause = doubled.min(MAX_REMINDER_PAUSE.max(every));
         let is_open = self
-            .unattended()
+            .unsuppressed()
             .any(|(it, _)| told.said.listed.contains(it) && !it.is_event());
         let last = told
             .mails

@@ -19,7 +19,7 @@ use crate::notify::deadlines::{News, SendReason};
 use crate::timing::REST;
 
 fn is_unacknowledged(problem: &Problem) -> bool {
-    problem.is_active() && problem.is_unattended() && !problem.is_acknowledged()
+    problem.is_active() && problem.is_unsuppressed() && !problem.is_acknowledged()
 }
 
 /// Returns whether the topic needs this recipient today, and nobody has acknowledged that.
@@ -36,7 +36,7 @@ pub(crate) fn is_needed(cluster: &Cluster, topic: Topic, subscription: &Subscrip
             })
         })
     };
-    let reasons = cluster.assessment().unattended().reasons();
+    let reasons = cluster.assessment().unsuppressed().reasons();
     subscription.wake == Wake::Today && reasons.into_iter().any(|it| it.topic == topic && calls(it))
 }
 
@@ -49,7 +49,7 @@ pub(crate) fn is_interrupted(cluster: &Cluster, topic: Topic, now: Timestamp) ->
         .flat_map(TopicState::announced);
     problems.any(|(_, problem)| {
         problem.pressing_since.is_some()
-            && problem.is_unattended()
+            && problem.is_unsuppressed()
             && problem
                 .recovered_at()
                 .is_some_and(|end| age(end, now) < REST)
@@ -77,7 +77,7 @@ impl Comparison<'_> {
         let is_over =
             self.ends_call_for_today(subscription.wake) && !self.is_called_today(subscription);
         let has_rest = || self.diff.active().next().is_some() && !self.diff.is_failure_over();
-        let mut doubts = self.cluster.assessment().unattended().doubts();
+        let mut doubts = self.cluster.assessment().unsuppressed().doubts();
         let do_clients_work =
             doubts.next().is_none() && self.cluster.harm.hold.harm < HarmLevel::Waiting;
         (is_over && has_rest() && do_clients_work).then(|| SendReason::FailureOver.since(self.now))

@@ -181,7 +181,7 @@ fn unacknowledged(found: Comparison<'_>) -> BTreeSet<u32> {
     let is_open = |key| {
         lasting
             .get(key)
-            .is_some_and(|(_, it)| it.is_unattended() && !it.is_acknowledged())
+            .is_some_and(|(_, it)| it.is_unsuppressed() && !it.is_acknowledged())
     };
     let pages = found.told.said.open_alerts.pages.iter();
     let open = pages.filter(|(_, keys)| {
@@ -209,10 +209,10 @@ fn is_backlog(found: Comparison<'_>, (_, problem): &ProblemRef<'_>) -> bool {
 pub(crate) fn after_message(found: Comparison<'_>, send_reason: Option<SendReason>) -> Pages {
     let mut pages = found.told.said.open_alerts.pages.clone();
     let number = found.told.number.saturating_add(1);
-    let harms = found.cluster.assessment().unattended().harms();
+    let harms = found.cluster.assessment().unsuppressed().harms();
     let harms = harms.filter(|(kind, it)| it.topic == found.topic && kind.stops_clients());
     // What is acknowledged of a harm does not keep the page about its growth open.
-    let acknowledged = &found.cluster.assessment().attended_harms;
+    let acknowledged = &found.cluster.assessment().suppressed_harms;
     let harms = harms
         .flat_map(|(_, it)| it.snapshot())
         .filter(|(kind, _)| acknowledged.get(*kind).is_none())
@@ -235,7 +235,7 @@ pub(crate) fn after_message(found: Comparison<'_>, send_reason: Option<SendReaso
                 about.extend(found.diff.active().filter(|(_, it)| !it.is_background()));
             }
             // The dead OSD behind a standstill may wait for weeks after the copies are restored.
-            let assessment = found.cluster.assessment().unattended();
+            let assessment = found.cluster.assessment().unsuppressed();
             let is_of_standstill = found.topic == Topic::Outage
                 && assessment.has_standstill()
                 && !assessment.wakes()
@@ -259,7 +259,7 @@ pub(crate) fn after_message(found: Comparison<'_>, send_reason: Option<SendReaso
 
 /// A [silent](is_silent) message tells nobody of a new problem, which so still gets its page.
 pub(crate) fn without_unpaged(found: Comparison<'_>, listed: &ProblemList) -> ProblemList {
-    let is_unpaged = |it: &&ProblemRef<'_>| it.1.is_unattended();
+    let is_unpaged = |it: &&ProblemRef<'_>| it.1.is_unsuppressed();
     let unpaged: BTreeSet<_> = found
         .diff
         .new

@@ -12,7 +12,7 @@ use crate::monitor::problems::topic_state::TopicState;
 use crate::notify::compare::extent::OutageExtent;
 use crate::notify::compare::{Comparison, Knowledge};
 use crate::notify::deadlines::SendReason;
-use crate::notify::news::calls::Call;
+use crate::notify::news::escalation::EscalationState;
 use crate::notify::queue::{MailKind, QueuedMail};
 use crate::notify::receivers::pages;
 
@@ -144,14 +144,14 @@ fn answers_of(found: Comparison<'_>, log: &NotificationLog, mail: &QueuedMail) -
     // Whoever was woken for an acknowledged harm hears of its end, too (promise 4).
     let is_unrelieved = before.was_urgent()
         && !assessment.wakes()
-        && (!before.is_alarm_over(assessment) || assessment.is_attended(mail.topic()));
+        && (!before.is_alarm_over(assessment) || assessment.is_suppressed(mail.topic()));
     let is_calm = !(assessment.wakes() || (is_takeover && is_unrelieved));
     Claims {
         wakefulness: Wakefulness::new(wakes || is_unrelieved, is_calm),
         has_silenced_harm: found.leaves_silenced_harm(mail.kind),
         promises_repair: assessment.promises_repair(),
         // A page does not acknowledge the earlier ones, although its text names who has.
-        taker: Call::of(cluster, mail.topic())
+        taker: EscalationState::of(cluster, mail.topic())
             .for_reader(cluster, mail.topic(), &mail.subscription)
             .taker()
             .filter(|_| is_takeover || !mail.is_to_pager()),

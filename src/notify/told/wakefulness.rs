@@ -66,7 +66,7 @@ impl LastNotified {
     /// Returns whether the recipient was woken, and this pass has seen the reason end. An
     /// acknowledgement ends nothing (promise 3).
     pub(crate) fn is_relieved_by(&self, assessment: &Assessment) -> bool {
-        self.is_alarm_over(assessment) && assessment.unattended().has_seen_clients_work()
+        self.is_alarm_over(assessment) && assessment.unsuppressed().has_seen_clients_work()
     }
 
     /// Returns whether an all-clear would end a critical thread.

@@ -12,9 +12,9 @@ use crate::facts::FirstAnswers;
 use crate::facts::{Evidence, Quota};
 use crate::monitor::diagnosis::questions::Inquiry;
 use crate::monitor::evaluation::{Observations, answered};
-use crate::pass::calls::call_services;
 use crate::pass::errands::{self, Errand, Found};
 use crate::pass::liveness::find_dead_osds;
+use crate::pass::service_probes::probe_services;
 use crate::pass::settle::settle;
 use crate::pass::time_budget::second_round_budget;
 use crate::runtime::context::Context;
@@ -114,7 +114,7 @@ impl SecondRound<'_> {
         let (context, before) = (self.context, &self.state.cluster);
         let budget = self.time_left();
         if let Some((calls, errors)) =
-            call_services(context, self.session, answers, &before.services, budget)
+            probe_services(context, self.session, answers, &before.services, budget)
         {
             for (_, error) in errors {
                 context.log.info(format_args!("{error:#}"));

@@ -146,7 +146,7 @@ fn acknowledge_harms(cluster: &mut Cluster) {
                 revision: u64::try_from(ack.at.as_millisecond()).unwrap_or(0),
             });
         }
-        let open = cluster.assessment().unattended().reasons().into_iter();
+        let open = cluster.assessment().unsuppressed().reasons().into_iter();
         let urgent = open.filter(|it| it.topic == topic && it.is_urgent());
         let since = urgent.filter_map(|it| it.since).min();
         if let Some(incident) = cluster.incident_mut(topic) {

@@ -61,7 +61,7 @@ pub(super) fn add_steps(
             steps.push(Action::StartFailedDaemons(failed.len()).running(starts));
         }
         (Entity::Gateways(kind), _) => match kind.protocol() {
-            Some(protocol) => super::called::add_steps(context, protocol, steps),
+            Some(protocol) => super::probed::add_steps(context, protocol, steps),
             None => daemons::add_steps_for_gateways(context, *kind, steps),
         },
         (Entity::Disk(_), _) => {

@@ -28,7 +28,7 @@ const NEVER_WRITTEN: &[(&str, &str)] = &[
         "ClientError.is_forbidden",
         "only Consul's errors set it, and only those of transports are stored",
     ),
-    ("CallStatus::unwatched", "the default is left out"),
+    ("ProbeStatus::unwatched", "the default is left out"),
     ("ClientEffect::none", "the default is left out"),
     ("DataEffect::none", "the default is left out"),
     ("Obstacle::other", "only screens have it"),

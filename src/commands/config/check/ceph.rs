@@ -47,7 +47,7 @@ pub(super) fn diagnose(context: &Context, log: &Log) -> Vec<Diagnostic> {
     let pools = check_pool_names(&checks.pools, &answers);
     let tree = answered(&answers.osd_tree).filter(|_| answered(&answers.health).is_some());
     let ports = tree.and_then(|it| ports::diagnose(&session, it, settings.timeout, log));
-    let called = super::called::diagnose(context, &session, &answers);
+    let called = super::probed::diagnose(context, &session, &answers);
     let mut cluster = summarize_answers(answers, checks.capacity.is_some());
     if cluster.outcome == Grade::Failed {
         let is_cephadm = settings.command[0].ends_with("cephadm") && !context.environment.is_root;

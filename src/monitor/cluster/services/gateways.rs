@@ -187,7 +187,7 @@ impl GatewayService {
     /// `announcement` changes whenever the problem of these gateways is announced.
     pub(crate) fn follow_absences(
         &mut self,
-        is_host_attended: impl Fn(&str) -> bool,
+        is_host_suppressed: impl Fn(&str) -> bool,
         announcement: u64,
         now: Timestamp,
     ) -> bool {
@@ -212,7 +212,7 @@ impl GatewayService {
                 },
                 is_expected_down: self.may_be_restarting(now)
                     || (!zone.running.is_empty()
-                        && gateway.host.as_deref().is_some_and(&is_host_attended)),
+                        && gateway.host.as_deref().is_some_and(&is_host_suppressed)),
             }));
         }
         self.absences.observe(&missed, announcement, now)

@@ -42,7 +42,7 @@ enum Call {
 }
 
 /// Calls all endpoints of both listings side by side.
-pub(crate) fn call_all(session: &Session, listed: &Calls) -> BTreeMap<SocketAddr, CallReply> {
+pub(crate) fn probe_all(session: &Session, listed: &Calls) -> BTreeMap<SocketAddr, CallReply> {
     let mut wanted = BTreeMap::new();
     for protocol in ServiceProtocol::ALL {
         for service in listed.listing(protocol).values() {

@@ -1,5 +1,5 @@
 //! Finds out which of cephadm's NFS services and virtual addresses answer, see
-//! [`crate::monitor::cluster::services::called`].
+//! [`crate::monitor::cluster::services::probed`].
 
 use std::time::{Duration, Instant};
 
@@ -7,7 +7,7 @@ use anyhow::{anyhow, bail};
 
 use crate::clients::ceph;
 use crate::clients::ceph::orchestrator::Specs;
-use crate::clients::ceph::{Answers, Session, Wanted, calls, nfs, orchestrator};
+use crate::clients::ceph::{Answers, Session, Wanted, nfs, orchestrator, probes};
 use crate::facts::{
     CallReply, Calls, DaemonKind, ListedService, Listing, Part, ServiceProtocol, SpaceUsage,
     Survey, SurveyGap,
@@ -34,7 +34,7 @@ fn pool_of(protocol: ServiceProtocol) -> &'static str {
 
 /// Returns `None` if gateways are not watched, or Ceph has not answered. The questions take at most
 /// `budget`.
-pub(crate) fn call_services(
+pub(crate) fn probe_services(
     context: &Context,
     session: &Session,
     answers: &Answers,
@@ -186,7 +186,7 @@ fn call_listed(
     calls: &mut Calls,
     limit: impl FnOnce() -> Option<Duration>,
 ) {
-    calls.replies = calls::call_all(session, calls);
+    calls.replies = probes::probe_all(session, calls);
     if calls.is_any_missing() {
         let ask = |time| or_log(context, orchestrator::ask_offline_hosts(session, time));
         let offline = limit().and_then(ask);

@@ -33,8 +33,8 @@ const RESTART: Duration = Duration::from_secs(90);
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct CalledServices {
-    services: BTreeMap<Name, CalledService>,
+pub struct ProbedServices {
+    services: BTreeMap<Name, ProbedService>,
     /// The entries of the service map that are servers of these services.
     also_in_service_map: BTreeSet<Gateway>,
 }
@@ -42,12 +42,12 @@ pub struct CalledServices {
 #[serde_with::apply(_ => #[serde(skip_serializing_if = "is_default")])]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct CalledService {
+pub(crate) struct ProbedService {
     pub endpoints: Vec<Endpoint>,
     /// The addresses that have ever answered, or replace one that has. Empty if the service is not watched.
     answered: BTreeSet<SocketAddr>,
     pub missing: Vec<MissingDaemon>,
-    pub status: CallStatus,
+    pub status: ProbeStatus,
     silent_passes: u32,
     /// Set while another outage explains the silence, which then is no problem of its own.
     is_explained: bool,
@@ -62,7 +62,7 @@ pub(crate) struct CalledService {
 /// Whether the addresses answer that clients use. The worst sorts last.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum CallStatus {
+pub(crate) enum ProbeStatus {
     /// It has never answered.
     #[default]
     Unwatched,
@@ -182,7 +182,7 @@ pub(crate) struct Circumstances<'a> {
     pub has_host_failed: bool,
 }
 
-impl CalledService {
+impl ProbedService {
     fn observe(&mut self, name: &Name, calls: &Calls, pass: &Circumstances<'_>) {
         let answers = |it: &&Endpoint| calls.reply(it) == CallReply::Answered;
         let answering: Vec<_> = self.endpoints.iter().filter(answers).collect();
@@ -216,7 +216,7 @@ impl CalledService {
             && (calls.lacks_keepalived(&self.spec)).unwrap_or(self.lacks_keepalived);
         let may_be_firewall =
             is_out_of_reach && !self.lacks_keepalived && self.do_hosts_run(calls, pass);
-        let has_lasted = self.status == CallStatus::Unreachable
+        let has_lasted = self.status == ProbeStatus::Unreachable
             && (self.last_failure()).is_some_and(|it| age(it, pass.now) >= REBOOT);
         self.is_behind_firewall = is_out_of_reach && (self.is_behind_firewall || has_lasted);
         // What mails report stays a problem, or they would call it solved.
@@ -226,21 +226,21 @@ impl CalledService {
             (self.last_failure()).is_some_and(|it| (pass.is_explained)(&self.spec, it));
         self.is_explained = is_blocked && !was_reported;
         // A lost service keeps its count through its first answers, so a relapse is lost at once.
-        let may_relapse = self.status == CallStatus::Lost || pass.is_resting;
+        let may_relapse = self.status == ProbeStatus::Lost || pass.is_resting;
         if self.is_explained || (is_answering && !may_relapse) {
             self.silent_passes = 0;
         } else if !is_answering && !is_blocked {
             self.silent_passes = self.silent_passes.saturating_add(1);
         }
         self.status = match self.status {
-            _ if is_answering => CallStatus::Answering,
-            _ if self.silent_passes < CONFIRMING_PASSES => CallStatus::InDoubt,
+            _ if is_answering => ProbeStatus::Answering,
+            _ if self.silent_passes < CONFIRMING_PASSES => ProbeStatus::InDoubt,
             // The host is back, and no answer could come through.
-            _ if may_be_firewall && self.is_behind_firewall => CallStatus::Unreachable,
+            _ if may_be_firewall && self.is_behind_firewall => ProbeStatus::Unreachable,
             // Only answers that last end the urgency. `Answering` has this count only in a relapse.
-            CallStatus::Lost | CallStatus::Answering => CallStatus::Lost,
-            _ if may_be_firewall => CallStatus::Unreachable,
-            _ => CallStatus::Lost,
+            ProbeStatus::Lost | ProbeStatus::Answering => ProbeStatus::Lost,
+            _ if may_be_firewall => ProbeStatus::Unreachable,
+            _ => ProbeStatus::Lost,
         };
     }
 
@@ -249,7 +249,7 @@ impl CalledService {
     fn do_hosts_run(&self, calls: &Calls, pass: &Circumstances<'_>) -> bool {
         let at_rest = pass.hosts_in_maintenance.iter().map(|it| &it.0);
         let mut absent = calls.offline_hosts.iter().chain(at_rest);
-        if self.status == CallStatus::Unreachable {
+        if self.status == ProbeStatus::Unreachable {
             !absent.any(|host| self.hosts().any(|it| it == host))
         } else {
             !calls.are_hosts_unknown && !pass.has_host_failed && absent.next().is_none()
@@ -260,7 +260,7 @@ impl CalledService {
     fn relist(&mut self, service: &ListedService, is_announced: bool) {
         let listed = &service.endpoints;
         let is_gone = |old: &MissingDaemon| !listed.iter().any(|it| old.is_at(it));
-        if is_announced && self.status == CallStatus::Answering && self.missing.iter().any(is_gone)
+        if is_announced && self.status == ProbeStatus::Answering && self.missing.iter().any(is_gone)
         {
             let is_new_server = |it: &&Endpoint| it.is_server() && !self.endpoints.contains(it);
             self.answered
@@ -394,11 +394,11 @@ impl CalledService {
     /// restarting does not count, and a lost service counts once for each dead virtual address,
     /// whatever is tried to repair it.
     fn count_faults(&self, now: Timestamp) -> usize {
-        if self.status == CallStatus::Lost {
+        if self.status == ProbeStatus::Lost {
             return self.missing_fronts().max(1);
         }
         let is_confirmed = |it: &&MissingDaemon| {
-            (self.status == CallStatus::Unreachable && it.is_unreachable)
+            (self.status == ProbeStatus::Unreachable && it.is_unreachable)
                 || age(it.since, now) >= REBOOT
         };
         self.missing.iter().filter(is_confirmed).count()
@@ -409,7 +409,7 @@ impl CalledService {
     }
 }
 
-impl CalledServices {
+impl ProbedServices {
     /// Returns whether a service with a problem is no longer listed.
     pub(crate) fn observe(&mut self, calls: &Calls, pass: &Circumstances<'_>) -> bool {
         let mut before = std::mem::take(&mut self.services);
@@ -419,20 +419,20 @@ impl CalledServices {
             // a change that fails must not end an alert, and another port needs no other route.
             let is_listed =
                 |old: &SocketAddr| (listed.endpoints.iter()).any(|it| it.address.ip() == old.ip());
-            let is_same = |known: &CalledService| {
+            let is_same = |known: &ProbedService| {
                 pass.protocol == ServiceProtocol::Nfs
                     || known.is_problem()
                     || known.answered.iter().any(is_listed)
             };
             let mut service = match before.entry(name.clone()) {
                 Entry::Occupied(known) if is_same(known.get()) => known.remove(),
-                _ => CalledService::default(),
+                _ => ProbedService::default(),
             };
             service.relist(listed, pass.is_announced);
             service.observe(&name, calls, pass);
             self.services.insert(name, service);
         }
-        before.values().any(CalledService::is_problem)
+        before.values().any(ProbedService::is_problem)
     }
 
     /// Stops watching the ingresses that only lack their gateways, until they answer again.
@@ -458,7 +458,7 @@ impl CalledServices {
     }
 
     pub(crate) fn listing(&self) -> Listing {
-        let listed = |service: &CalledService| ListedService {
+        let listed = |service: &ProbedService| ListedService {
             endpoints: service.endpoints.clone(),
             spec: service.spec.clone(),
             ..ListedService::default()
@@ -468,11 +468,11 @@ impl CalledServices {
             .collect()
     }
 
-    pub(crate) fn all(&self) -> impl Iterator<Item = (&Name, &CalledService)> {
+    pub(crate) fn all(&self) -> impl Iterator<Item = (&Name, &ProbedService)> {
         self.services.iter()
     }
 
-    pub(crate) fn get(&self, name: &Name) -> Option<&CalledService> {
+    pub(crate) fn get(&self, name: &Name) -> Option<&ProbedService> {
         self.services.get(name)
     }
 
@@ -481,13 +481,13 @@ impl CalledServices {
     pub(crate) fn with_confirmed_problem(&self) -> impl Iterator<Item = &Name> {
         let confirmed = self
             .problems()
-            .filter(|(_, it)| it.status != CallStatus::InDoubt);
+            .filter(|(_, it)| it.status != ProbeStatus::InDoubt);
         confirmed.map(|(name, _)| name)
     }
 
     /// Returns whether `homes`, `nfs.homes` or its ingress names the problem. While that only
     /// awaits its all-clear, the name of any service does.
-    pub(crate) fn is_problem_called(&self, protocol: ServiceProtocol, word: &str) -> bool {
+    pub(crate) fn problem_matches_name(&self, protocol: ServiceProtocol, word: &str) -> bool {
         let mut names: Vec<&Name> = self.with_confirmed_problem().collect();
         if names.is_empty() {
             names.extend(self.services.keys());
@@ -506,31 +506,31 @@ impl CalledServices {
         let watched = self
             .services
             .values()
-            .filter(|it| it.status != CallStatus::Unwatched);
-        watched.flat_map(CalledService::hosts)
+            .filter(|it| it.status != ProbeStatus::Unwatched);
+        watched.flat_map(ProbedService::hosts)
     }
 
     /// Returns the services with this status, the latest failure first.
-    pub(crate) fn with_status(&self, status: CallStatus) -> Vec<&Name> {
+    pub(crate) fn with_status(&self, status: ProbeStatus) -> Vec<&Name> {
         let mut found: Vec<_> = self.all().filter(|(_, it)| it.status == status).collect();
         found.sort_by_key(|(_, it)| std::cmp::Reverse(it.last_failure()));
         found.into_iter().map(|(name, _)| name).collect()
     }
 
-    pub(crate) fn problems(&self) -> impl Iterator<Item = (&Name, &CalledService)> {
+    pub(crate) fn problems(&self) -> impl Iterator<Item = (&Name, &ProbedService)> {
         self.all().filter(|(_, it)| it.is_problem())
     }
 
-    pub(crate) fn worst_status(&self) -> Option<CallStatus> {
+    pub(crate) fn worst_status(&self) -> Option<ProbeStatus> {
         self.problems().map(|(_, it)| it.status).max()
     }
 
     /// Returns the problems that lead a mail: while a service is lost, only confirmed failures of
     /// whole services.
-    pub(crate) fn leading_problems(&self) -> impl Iterator<Item = (&Name, &CalledService)> {
-        let is_any_lost = self.worst_status() == Some(CallStatus::Lost);
+    pub(crate) fn leading_problems(&self) -> impl Iterator<Item = (&Name, &ProbedService)> {
+        let is_any_lost = self.worst_status() == Some(ProbeStatus::Lost);
         self.problems()
-            .filter(move |(_, it)| !is_any_lost || it.status > CallStatus::InDoubt)
+            .filter(move |(_, it)| !is_any_lost || it.status > ProbeStatus::InDoubt)
     }
 
     pub(crate) fn missing(&self) -> impl Iterator<Item = &MissingDaemon> {
@@ -539,7 +539,7 @@ impl CalledServices {
 
     /// Returns whether all services answer, and the hosts of all missing servers have just returned.
     pub(crate) fn is_only_starting(&self, now: Timestamp) -> bool {
-        self.worst_status() == Some(CallStatus::Answering)
+        self.worst_status() == Some(ProbeStatus::Answering)
             && self.missing().all(|it| {
                 !it.is_unreachable && it.first_missed.is_some() && age(it.since, now) < REBOOT
             })
@@ -585,7 +585,7 @@ impl CalledServices {
                         .servers()
                         .all(|other| other == it || other.address != it.address)
             };
-            service.status == CallStatus::Answering
+            service.status == ProbeStatus::Answering
                 && service.hosts().any(|it| it == daemon.host)
                 && (service.servers())
                     .filter(|it| it.server_host() == Some(daemon.host))
@@ -613,11 +613,11 @@ impl CalledServices {
             is_overdue && !daemon.is_unreachable && !is_silenced
         };
         let urgency = match self.worst_status()? {
-            CallStatus::Lost => Urgency::Now,
-            CallStatus::Unreachable => Urgency::Today,
+            ProbeStatus::Lost => Urgency::Now,
+            ProbeStatus::Unreachable => Urgency::Today,
             // The clients of a silent server stay with it, even behind an ingress.
             _ if self.missing().any(is_stuck) => Urgency::Today,
-            CallStatus::InDoubt | CallStatus::Answering | CallStatus::Unwatched => Urgency::No,
+            ProbeStatus::InDoubt | ProbeStatus::Answering | ProbeStatus::Unwatched => Urgency::No,
         };
         let services = self.problems();
         let number: usize = services.map(|(_, it)| it.count_faults(now)).sum();

@@ -4,10 +4,10 @@ use super::diagnostic::{Diagnostic, Subject};
 use crate::clients::ceph::{Answers, Session};
 use crate::error::from_anyhow;
 use crate::facts::{Part, ServiceProtocol};
-use crate::monitor::cluster::services::called::{
-    CallStatus, CalledService, Circumstances, MissingPart,
+use crate::monitor::cluster::services::probed::{
+    Circumstances, MissingPart, ProbeStatus, ProbedService,
 };
-use crate::pass::calls::call_services;
+use crate::pass::service_probes::probe_services;
 use crate::runtime::context::Context;
 use crate::text::list_first;
 use crate::text::name::Name;
@@ -24,7 +24,7 @@ pub(super) fn diagnose(context: &Context, session: &Session, answers: &Answers) 
     let loaded = context.store.read(context.clock);
     let known = loaded.map(|it| it.state.cluster).unwrap_or_default();
     let limit = context.settings.ceph.timeout;
-    let Some((calls, errors)) = call_services(context, session, answers, &known.services, limit)
+    let Some((calls, errors)) = probe_services(context, session, answers, &known.services, limit)
     else {
         return Vec::new();
     };
@@ -64,7 +64,7 @@ pub(super) fn diagnose(context: &Context, session: &Session, answers: &Answers) 
     found
 }
 
-fn describe(protocol: ServiceProtocol, name: &Name, service: &CalledService) -> Diagnostic {
+fn describe(protocol: ServiceProtocol, name: &Name, service: &ProbedService) -> Diagnostic {
     let (subject, what, needed) = match protocol {
         ServiceProtocol::Nfs => (NFS, "service", "server"),
         ServiceProtocol::S3 => (INGRESS, "ingress", "address"),
@@ -77,13 +77,13 @@ fn describe(protocol: ServiceProtocol, name: &Name, service: &CalledService) -> 
         MissingPart::NoServerListed => None,
     });
     let found = match service.status {
-        CallStatus::Answering if service.missing.is_empty() => {
+        ProbeStatus::Answering if service.missing.is_empty() => {
             return subject.ok(format!("{what} {name} answers, and is watched"));
         }
-        CallStatus::Unwatched if service.endpoints.is_empty() => {
+        ProbeStatus::Unwatched if service.endpoints.is_empty() => {
             format!("is not watched, because it has no {needed}")
         }
-        CallStatus::Unwatched => format!(
+        ProbeStatus::Unwatched => format!(
             "is not watched, because it has never answered at {}",
             list_first(listed, MAX_ADDRESSES)
         ),

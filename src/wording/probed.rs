@@ -7,7 +7,7 @@ use crate::facts::{GatewayKind, ServiceProtocol};
 use crate::i18n::Catalog;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::cluster::services::Services;
-use crate::monitor::cluster::services::called::{CallStatus, CalledService, MissingPart};
+use crate::monitor::cluster::services::probed::{MissingPart, ProbeStatus, ProbedService};
 use crate::text::name::Name;
 use crate::tr;
 
@@ -44,7 +44,7 @@ pub(super) fn describe_services(
     };
     let problems = called.problems().filter(|(_, it)| it.status == status);
     let mut services = called.with_status(status);
-    if status == CallStatus::Answering {
+    if status == ProbeStatus::Answering {
         services = problems.map(|(name, _)| name).collect();
     }
     let (what, number) = (name_services(catalog, protocol, &services), services.len());
@@ -54,18 +54,18 @@ pub(super) fn describe_services(
     let is_partial = |name: &&Name| {
         called
             .get(name)
-            .is_some_and(CalledService::is_partly_served)
+            .is_some_and(ProbedService::is_partly_served)
     };
     match (status, servers.count()) {
         (_, 0) if services.iter().all(is_partial) => tr!(catalog, "address-silent-title", what),
-        (CallStatus::Lost | CallStatus::InDoubt, _) => {
+        (ProbeStatus::Lost | ProbeStatus::InDoubt, _) => {
             tr!(catalog, "nfs-silent-title", what, number)
         }
-        (CallStatus::Unreachable, _) => tr!(catalog, "nfs-unreachable-title", what),
-        (CallStatus::Answering | CallStatus::Unwatched, 0) => {
+        (ProbeStatus::Unreachable, _) => tr!(catalog, "nfs-unreachable-title", what),
+        (ProbeStatus::Answering | ProbeStatus::Unwatched, 0) => {
             tr!(catalog, "address-silent-title", what)
         }
-        (CallStatus::Answering | CallStatus::Unwatched, down) => {
+        (ProbeStatus::Answering | ProbeStatus::Unwatched, down) => {
             let expected = called.problems().flat_map(|(_, it)| it.hosts()).count();
             let kind = GatewayKind::Nfs.as_str();
             let all = tr!(catalog, "gateways", kind, number = expected);
@@ -87,7 +87,7 @@ pub(super) fn describe_cause(
     let names = list_gateways(catalog, missing);
     let leading = || called.leading_problems().map(|(_, it)| it);
     Some(match called.worst_status()? {
-        CallStatus::Unreachable => tr!(catalog, "cause-nfs-unreachable", names),
+        ProbeStatus::Unreachable => tr!(catalog, "cause-nfs-unreachable", names),
         _ if leading().all(|it| it.lacks_keepalived) => tr!(catalog, "cause-no-keepalived", names),
         _ if leading()
             .flat_map(|it| &it.missing)
@@ -116,7 +116,7 @@ pub(crate) fn describe_explained_silences(
     catalog: &Catalog,
     services: &Services,
 ) -> Vec<(&'static str, String)> {
-    let lines = services.all_called().filter_map(|(protocol, called)| {
+    let lines = services.all_probed().filter_map(|(protocol, called)| {
         let silent: Vec<_> = called.silent_behind_block().collect();
         let names = (!silent.is_empty()).then(|| list_gateways(catalog, silent))?;
         Some(match protocol {

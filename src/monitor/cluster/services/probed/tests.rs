@@ -6,8 +6,8 @@ use super::*;
 ///
 /// A pass lists its endpoints: the servers `a` and `b` and the ingress `i`, each followed by `+` if
 /// it answers, `-` if it is silent, or `?` if it is unreachable. Other words are circumstances.
-fn play(passes: &str) -> Vec<CalledService> {
-    let mut known = CalledServices::default();
+fn play(passes: &str) -> Vec<ProbedService> {
+    let mut known = ProbedServices::default();
     let observe = |(minute, pass): (i64, &str)| {
         let circumstances = Circumstances {
             protocol: ServiceProtocol::Nfs,
@@ -52,10 +52,10 @@ fn calls(pass: &str) -> Calls {
 
 #[test]
 fn status_follows_the_replies() {
-    use CallStatus::{Answering, InDoubt, Lost, Unreachable, Unwatched};
+    use ProbeStatus::{Answering, InDoubt, Lost, Unreachable, Unwatched};
     // The statuses are those after the last passes.
     #[rustfmt::skip]
-    let changes: [(&str, &str, &[CallStatus]); 19] = [
+    let changes: [(&str, &str, &[ProbeStatus]); 19] = [
         ("never answered",            "a-, a?, a-, a+",                       &[Unwatched, Unwatched, Unwatched, Answering]),
         ("silence",                   "a+, a-, a-, a-",                       &[Answering, InDoubt, InDoubt, Lost]),
         ("two restarts",              "a+, a-, a-, a+, a-, a-",               &[Answering, InDoubt, InDoubt]),
@@ -77,15 +77,15 @@ fn status_follows_the_replies() {
         ("reported before a block",   "a+, a-, a-, a-, a- blocked announced", &[Lost, Lost]),
     ];
     for (name, passes, expected) in changes {
-        let statuses: Vec<CallStatus> = play(passes).iter().map(|it| it.status).collect();
+        let statuses: Vec<ProbeStatus> = play(passes).iter().map(|it| it.status).collect();
         assert!(statuses.ends_with(expected), "{name}: {statuses:?}");
     }
 }
 
-fn services_after(passes: &str) -> CalledServices {
-    CalledServices {
+fn services_after(passes: &str) -> ProbedServices {
+    ProbedServices {
         services: [("homes".into(), play(passes).pop().unwrap())].into(),
-        ..CalledServices::default()
+        ..ProbedServices::default()
     }
 }
 

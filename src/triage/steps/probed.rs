@@ -7,8 +7,8 @@ use std::net::SocketAddr;
 use super::list::{Context, StepList};
 use crate::facts::{Gateway, ServiceProtocol, ServiceSpec};
 use crate::monitor::cluster::Cluster;
-use crate::monitor::cluster::services::called::{
-    CallStatus, CalledService, CalledServices, MissingPart,
+use crate::monitor::cluster::services::probed::{
+    MissingPart, ProbeStatus, ProbedService, ProbedServices,
 };
 use crate::text::is_same_machine;
 use crate::text::name::Name;
@@ -50,7 +50,7 @@ impl<'a> Faults<'a> {
         faults
     }
 
-    fn add(&mut self, name: &'a Name, service: &CalledService, startable: &[&Gateway]) {
+    fn add(&mut self, name: &'a Name, service: &ProbedService, startable: &[&Gateway]) {
         if service.lacks_keepalived {
             self.ingresses.push(name);
             self.is_ingress_in_doubt = true;
@@ -135,7 +135,7 @@ pub(super) fn add_steps(context: Context<'_>, protocol: ServiceProtocol, steps: 
 
     // A service on a host that is or was off is silent for a known reason.
     if off.is_empty() && faults.returned_hosts.is_empty() {
-        let lost = services.with_status(CallStatus::Lost);
+        let lost = services.with_status(ProbeStatus::Lost);
         let mut silent = faults
             .servers
             .iter()
@@ -148,7 +148,7 @@ pub(super) fn add_steps(context: Context<'_>, protocol: ServiceProtocol, steps: 
     }
 }
 
-fn restart_servers(nfs: &CalledServices, servers: &[(&Name, Name)], steps: &mut StepList) {
+fn restart_servers(nfs: &ProbedServices, servers: &[(&Name, Name)], steps: &mut StepList) {
     if servers.is_empty() {
         return;
     }
@@ -194,7 +194,7 @@ pub(super) fn check_hosts_after_boot(cluster: &Cluster, steps: &StepList) -> Opt
 }
 
 /// Returns the hosts of missing servers that must boot first.
-fn hosts_off(cluster: &Cluster, services: &CalledServices) -> BTreeSet<Name> {
+fn hosts_off(cluster: &Cluster, services: &ProbedServices) -> BTreeSet<Name> {
     let missing = services.all().flat_map(|(_, it)| &it.missing);
     let hosts = missing.filter_map(|daemon| {
         let host = Name::from(daemon.gateway.host.as_ref()?);
@@ -216,7 +216,7 @@ fn service_word(protocol: ServiceProtocol, name: &Name) -> Word {
 
 /// Returns whether the pattern for the units of a service also matches a server that is not missing.
 /// The pattern for `homes` matches the units of `homes.old`, too.
-fn hits_others(nfs: &CalledServices, service: &Name, host: &Name) -> bool {
+fn hits_others(nfs: &ProbedServices, service: &Name, host: &Name) -> bool {
     let prefix = format!("{}.", service.0);
     let mut matching = nfs
         .all()

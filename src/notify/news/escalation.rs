@@ -21,39 +21,43 @@ use crate::timing::PASS_JITTER;
 
 /// Whether a topic needs somebody now, and whether it has them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum Call<'a> {
+pub(crate) enum EscalationState<'a> {
     #[default]
     Calm,
     /// Since this time, it has been urgent in a way that nobody has acknowledged.
     Open(Timestamp),
     Acknowledged(&'a Ack),
     /// Nothing is urgent, and each cause of the latest failure is acknowledged or silenced.
-    Attended(&'a Ack),
+    Suppressed(&'a Ack),
 }
 
-impl<'a> Call<'a> {
+impl<'a> EscalationState<'a> {
     pub(crate) fn of(cluster: &'a Cluster, topic: Topic) -> Self {
         let Some((state, incident)) = cluster
             .topic(topic)
             .and_then(|it| Some((it, it.incident.as_ref()?)))
         else {
-            return Call::Calm;
+            return EscalationState::Calm;
         };
         if cluster.assessment().wakes_for(topic) {
-            return incident.called.map_or(Call::Calm, Call::Open);
+            return incident
+                .called
+                .map_or(EscalationState::Calm, EscalationState::Open);
         }
 
         let acknowledged = state.announced().filter(|(_, it)| it.is_acknowledged());
         let newest = acknowledged.map(|(_, it)| it.since).max();
-        let is_attended = |began| {
-            state
-                .active()
-                .all(|(_, it)| !it.is_unattended() || it.detail.is_symptom() || it.predates(began))
+        let is_suppressed = |began| {
+            state.active().all(|(_, it)| {
+                !it.is_unsuppressed() || it.detail.is_symptom() || it.predates(began)
+            })
         };
         match cluster.last_ack(topic).map(|record| &record.ack) {
-            Some(ack) if cluster.assessment().is_attended(topic) => Call::Acknowledged(ack),
-            Some(ack) if newest.is_some_and(is_attended) => Call::Attended(ack),
-            _ => Call::Calm,
+            Some(ack) if cluster.assessment().is_suppressed(topic) => {
+                EscalationState::Acknowledged(ack)
+            }
+            Some(ack) if newest.is_some_and(is_suppressed) => EscalationState::Suppressed(ack),
+            _ => EscalationState::Calm,
         }
     }
 
@@ -72,7 +76,7 @@ impl<'a> Call<'a> {
                 .into_iter()
                 .flatten()
                 .min()
-                .map_or(Call::Calm, Call::Open);
+                .map_or(EscalationState::Calm, EscalationState::Open);
         }
         let state = cluster.topic(topic).filter(|it| {
             subscription.wake == Wake::Today
@@ -81,20 +85,24 @@ impl<'a> Call<'a> {
                     problem.pressing_since.is_some() && problem.is_acknowledged()
                 })
         });
-        state.and(last_ack).map_or(self, Call::Acknowledged)
+        state
+            .and(last_ack)
+            .map_or(self, EscalationState::Acknowledged)
     }
 
     pub(crate) fn open_since(self) -> Option<Timestamp> {
         match self {
-            Call::Open(since) => Some(since),
-            Call::Calm | Call::Acknowledged(_) | Call::Attended(_) => None,
+            EscalationState::Open(since) => Some(since),
+            EscalationState::Calm
+            | EscalationState::Acknowledged(_)
+            | EscalationState::Suppressed(_) => None,
         }
     }
 
     fn ack(self) -> Option<&'a Ack> {
         match self {
-            Call::Acknowledged(ack) | Call::Attended(ack) => Some(ack),
-            Call::Calm | Call::Open(_) => None,
+            EscalationState::Acknowledged(ack) | EscalationState::Suppressed(ack) => Some(ack),
+            EscalationState::Calm | EscalationState::Open(_) => None,
         }
     }
 
@@ -108,7 +116,7 @@ impl<'a> Call<'a> {
 /// What a recipient's news depends on beside their own last mail.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Escalation<'a> {
-    pub call: Call<'a>,
+    pub call: EscalationState<'a>,
     pub wake: Wake,
     pub shift: Option<Shift>,
     /// Set on a standby.
@@ -211,12 +219,12 @@ impl Escalation<'_> {
         // It covers no later alert. One of the pass that was running may have left just after it.
         let covers_last_alert =
             told.alerted.or(told.mails.last().copied()) <= Some(later(ack.at, PASS_JITTER));
-        let was_woken = matches!(self.call, Call::Acknowledged(_))
+        let was_woken = matches!(self.call, EscalationState::Acknowledged(_))
             && (self.are_several_awake || recipient.rings_until_cancelled())
             && told.was_woken(found.cluster, self.wake);
         // A further cause of an acknowledged harm has paged, and is mended.
         let is_acknowledged_again =
-            recipient.is_pager() && told.is_awake() && found.is_alarm_attended();
+            recipient.is_pager() && told.is_awake() && found.is_alarm_suppressed();
         let is_wanted =
             is_acknowledged_again || (covers_last_alert && (recipient.is_pager() || was_woken));
         let is_told = told.said.answers.taker == self.call.taker();
@@ -226,12 +234,12 @@ impl Escalation<'_> {
 
 /// Returns whether the topic needs this recipient, and nobody has acknowledged that.
 pub(crate) fn is_open_for(cluster: &Cluster, topic: Topic, subscription: &Subscription) -> bool {
-    let call = Call::of(cluster, topic).for_reader(cluster, topic, subscription);
-    matches!(call, Call::Open(_))
+    let call = EscalationState::of(cluster, topic).for_reader(cluster, topic, subscription);
+    matches!(call, EscalationState::Open(_))
 }
 
 /// Returns whether the mail is sent because nobody has acknowledged what is urgent.
-pub(crate) fn is_call(cluster: &Cluster, mail: &QueuedMail) -> bool {
+pub(crate) fn is_escalation(cluster: &Cluster, mail: &QueuedMail) -> bool {
     matches!(
         mail.send_reason,
         Some(SendReason::Repeat | SendReason::SecondPerson | SendReason::CalledAgain)

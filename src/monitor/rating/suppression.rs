@@ -1,4 +1,4 @@
-//! Decides which reasons are attended: acknowledged, silenced or muted. These wake nobody.
+//! Decides which reasons are suppressed: acknowledged, silenced or muted. These wake nobody.
 //!
 //! An [acknowledgement](crate::monitor::cluster::harm::acks) holds for a harm of the same kind that
 //! has no further object, and is not and has not just been larger. A silence or a mute covers only
@@ -27,32 +27,32 @@ impl Cluster {
         entities.iter().filter_map(|it| self.problem(it))
     }
 
-    /// Completes an assessment with what administrators have attended to.
-    pub(super) fn mark_attended(&self, assessment: &mut Assessment) {
+    /// Completes an assessment with what administrators have acknowledged, silenced or muted.
+    pub(super) fn mark_suppressed(&self, assessment: &mut Assessment) {
         let acknowledged = self.harm.acks.harms();
         for reason in &mut assessment.reasons {
-            reason.is_attended = self.is_attended(reason);
+            reason.is_suppressed = self.is_suppressed(reason);
         }
 
         let urgent = || assessment.reasons.iter().filter(|it| it.is_urgent());
         let is_reopened = |kind| {
             urgent().any(|it| {
-                !it.is_attended && it.statement.kind() == Some(kind) && it.is_among(&acknowledged)
+                !it.is_suppressed && it.statement.kind() == Some(kind) && it.is_among(&acknowledged)
             })
         };
-        assessment.attended_harms = (acknowledged.iter().filter(|(kind, _)| !is_reopened(*kind)))
+        assessment.suppressed_harms = (acknowledged.iter().filter(|(kind, _)| !is_reopened(*kind)))
             .chain(
                 urgent()
-                    .filter(|it| it.is_attended)
+                    .filter(|it| it.is_suppressed)
                     .filter_map(Reason::harm),
             )
             .collect();
         assessment.urgent_harms = urgent().filter_map(Reason::harm).collect();
         assessment.acknowledged_break = self.acknowledged_break(assessment);
-        if assessment.reasons.iter().any(|it| it.is_attended) {
+        if assessment.reasons.iter().any(|it| it.is_suppressed) {
             let mut rest = assessment.clone();
-            rest.reasons.retain(|it| !it.is_attended);
-            assessment.unattended = Some(rest.into());
+            rest.reasons.retain(|it| !it.is_suppressed);
+            assessment.unsuppressed = Some(rest.into());
         }
     }
 
@@ -60,7 +60,7 @@ impl Cluster {
         let goes_on = |topic| {
             let mut harms = assessment.harms();
             harms.any(|(kind, reason)| {
-                reason.topic == topic && kind.stops_clients() && reason.is_attended
+                reason.topic == topic && kind.stops_clients() && reason.is_suppressed
             })
         };
         let records = self.harm.acks.records().iter();
@@ -85,13 +85,13 @@ impl Cluster {
             || node.is_some_and(Problem::is_acknowledged_by_name)
     }
 
-    fn is_attended(&self, reason: &Reason) -> bool {
+    fn is_suppressed(&self, reason: &Reason) -> bool {
         let failures = || self.problems_of(&reason.sources.failures);
         let reports = || self.problems_of(&reason.sources.reports);
         let is_each_report =
             |is_so: fn(&Problem) -> bool| reports().next().is_some() && reports().all(is_so);
         if is_each_report(|it| it.is_silenced() || it.is_muted)
-            && !failures().any(|it| it.is_active() || it.is_unattended())
+            && !failures().any(|it| it.is_active() || it.is_unsuppressed())
         {
             return true;
         }
@@ -102,7 +102,7 @@ impl Cluster {
         // Without an extent to compare, a harm stays as it was until something else fails.
         let is_as_it_was = |kind| {
             let further = failures()
-                .filter(|it| it.is_unattended() || has_failed_again(it))
+                .filter(|it| it.is_unsuppressed() || has_failed_again(it))
                 .map(Problem::last_onset)
                 .max();
             (further.is_none() || reason.is_urgent())
@@ -110,7 +110,7 @@ impl Cluster {
         };
         // Requests for blocked data hang at once. A hang that begins much later has another cause.
         let is_late_hang = |it: &Problem| {
-            it.is_unattended()
+            it.is_unsuppressed()
                 && it.detail.effect() == Some(Effect::Waiting)
                 && reason
                     .since
@@ -119,7 +119,9 @@ impl Cluster {
         match reason.statement.kind() {
             _ if reports().any(is_late_hang) => false,
             // Such a harm is one problem, which may have got worse since.
-            Some(HarmKind::Problem | HarmKind::Space) if reports().any(Problem::is_unattended) => {
+            Some(HarmKind::Problem | HarmKind::Space)
+                if reports().any(Problem::is_unsuppressed) =>
+            {
                 false
             }
             Some(kind) if reason.is_urgent() && self.witness() == Witness::Manager => {
@@ -152,14 +154,14 @@ impl Cluster {
     fn has_later_quota(&self, record: &AckRecord) -> bool {
         self.reached_quotas().any(|(_, quota)| {
             let is_later = |since| age(record.ack.at, since) >= REST;
-            quota.is_unattended()
+            quota.is_unsuppressed()
                 && quota
                     .refusal()
                     .is_some_and(|refusal| is_later(refusal.since))
         })
     }
 
-    /// Returns the acknowledgement of an attended reason, or `None` if it is only silenced.
+    /// Returns the acknowledgement of a suppressed reason, or `None` if it is only silenced.
     pub(crate) fn ack_of(&self, reason: &Reason) -> Option<&AckRecord> {
         if self
             .problems_of(&reason.sources.reports)
@@ -191,7 +193,7 @@ impl Cluster {
             let reports = || self.problems_of(&sources.reports);
             // All called services of a protocol share one problem.
             let is_called = sources.reports.iter().any(|it| it.protocol().is_some());
-            let of_reports = match reason.is_attended {
+            let of_reports = match reason.is_suppressed {
                 false if is_called => Bearing::NewHarm,
                 false if reports().all(Problem::is_acknowledged_by_name) => Bearing::NewHarm,
                 true if reports().all(Problem::is_silenced) => Bearing::Background,
@@ -206,7 +208,7 @@ impl Cluster {
             let failures = sources
                 .failures
                 .iter()
-                .filter(|_| is_urgent || !reason.is_attended);
+                .filter(|_| is_urgent || !reason.is_suppressed);
             for (entity, bearing) in of_reports.chain(failures.map(|it| (it, Bearing::Current))) {
                 let highest = bearings.entry(entity).or_insert(bearing);
                 *highest = bearing.max(*highest);
