@@ -278,6 +278,14 @@ pub fn refuse_usage(error: &clap::Error) -> ExitCode {
         let _ = writeln!(std::io::stderr(), "{}", lines.join("\n"));
         return ExitCode::from(WRONG_USAGE);
     }
+    let words: Vec<OsString> = std::env::args_os().collect();
+    if error.kind() == clap::error::ErrorKind::UnknownArgument
+        && words.array_windows().any(|[one, next]| one == "silence" && next == "add")
+    {
+        let hint = "To name what is silenced, write --node node3, --osd 4 or --pool backup.";
+        let _ = writeln!(std::io::stderr(), "{error}{hint}");
+        return ExitCode::from(WRONG_USAGE);
+    }
     error.exit()
 }
 
@@ -287,13 +295,13 @@ fn run_command(
     privileges: &Privileges,
 ) -> Result<Completion, CommandError> {
     let Some(command) = &cli.command else {
-        let completion = commands::status::status(context, OutputFormat::default())?;
+        let completion = commands::status::status(context, &Default::default())?;
         context.log.hint("petanotify --help lists the commands");
         return Ok(completion);
     };
     match command {
         Command::Check(options) => commands::check::check(context, *options),
-        Command::Status(options) => commands::status::status(context, options.format),
+        Command::Status(options) => commands::status::status(context, options),
         Command::History(options) => commands::history::history(context, options),
         Command::Report(options) => commands::report::report(context, *options),
         Command::Queue { action: None } => commands::queue::list(context, OutputFormat::default()),

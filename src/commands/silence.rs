@@ -16,7 +16,7 @@ use crate::cli;
 use crate::history::plans::Origin;
 use crate::monitor::cluster::Cluster;
 use crate::monitor::cluster::work::Work;
-use crate::monitor::problems::silence::times::{parse_from, parse_until};
+use crate::monitor::problems::silence::times::parse_period;
 use crate::monitor::problems::silence::{MAX_SILENCES, OsdRange, Silence, SilenceScope};
 use crate::monitor::standby::is_on_node;
 use crate::monitor::{Category, age};
@@ -44,19 +44,8 @@ pub(crate) fn add(
     };
     scope.validate().map_err(usage)?;
     let now = context.now;
-    let from = options
-        .from
-        .as_ref()
-        .map(|it| parse_from(it, now, &context.zone));
-    let from = from.transpose().map_err(usage)?;
-    let since = from.unwrap_or(now);
-    let until = match (&options.until, options.length) {
-        (Some(text), _) => parse_until(text, since, &context.zone),
-        (None, length) => since
-            .checked_add(length.unwrap_or_default())
-            .map_err(|error| error.to_string()),
-    };
-    let until = until.map_err(usage)?;
+    let (from, until) = (options.from.as_deref(), options.until.as_deref());
+    let period = parse_period(from, until, options.length, now, &context.zone).map_err(usage)?;
     let mut locked = LockedState::for_change(context)?;
     let unknown = unknown_nodes(context, &options.nodes, &locked.state.cluster);
     if let Some(typos) = describe_typos(&unknown).filter(|_| !options.force) {
@@ -83,7 +72,7 @@ pub(crate) fn add(
         why: options.why.clone(),
         by: context.environment.user_name(),
         is_planned: from.is_some(),
-        ..Silence::new(&silences, scope, since, until)
+        ..Silence::new(&silences, scope, period.start, period.end)
     };
     if silence.is_planned {
         // A plan that was cancelled keeps its key, and the next one may have its id and its beginning.
@@ -108,7 +97,7 @@ pub(crate) fn add(
             context.print(&context.style.wrap_beside("", note))?;
         }
     }
-    if !options.nodes.is_empty() && since == now {
+    if !options.nodes.is_empty() && period.start == now {
         warn_before_stop(context, &cluster, &options.nodes);
     }
     Ok(Completion::Complete)

@@ -1,6 +1,8 @@
 //! Draws the answer of `petanotify ok-to-stop`.
 
 use super::risks::name_part;
+use std::collections::HashSet;
+
 use crate::facts::Part;
 use crate::foresight::services::ServiceKind;
 use crate::foresight::stopping::health::Complaint;
@@ -60,10 +62,13 @@ pub(crate) fn render(
         return text;
     }
     let mut text = style.bold(&format!("not ok to stop {nodes}:")) + "\n";
-    for obstacle in verdict.obstacles().take(MAX_REASONS) {
-        text += &style.wrap_beside("  ", &describe(obstacle, catalog));
+    let mut seen = HashSet::new();
+    let mut reasons: Vec<String> = verdict.obstacles().map(|it| describe(it, catalog)).collect();
+    reasons.retain(|it| seen.insert(it.clone()));
+    for reason in reasons.iter().take(MAX_REASONS) {
+        text += &style.wrap_beside("  ", reason);
     }
-    if let more @ 1.. = verdict.obstacles().count().saturating_sub(MAX_REASONS) {
+    if let more @ 1.. = reasons.len().saturating_sub(MAX_REASONS) {
         text += &format!("  and {more} more, which --json lists\n");
     }
     if !verdict.lasting.is_empty() {

@@ -93,14 +93,18 @@ impl Timeline<'_> {
 
     pub(crate) fn render_entry(&self, entry: &Entry) -> String {
         let mut text = self.render_head(entry);
-        let mut day = None;
+        let (mut day, mut last_subject) = (None, None);
         for event in &entry.events {
             let at = event.at.to_zoned_datetime(self.zone.clone());
             if day.replace(at.date()) != Some(at.date()) {
                 text += &format!("\n{}\n", at.strftime("%Y-%m-%d %Z"));
             }
             let time = at.strftime("  %H:%M  ").to_string();
-            text += &self.style.wrap_beside(&time, &self.describe(event));
+            text += &self.style.wrap_beside(&time, &self.describe(event, last_subject));
+            last_subject = match &event.what {
+                EventKind::Mail { subject, .. } => subject.as_deref(),
+                _ => None,
+            };
         }
         if entry.is_shortened {
             text += "\nSome events were left out for lack of room.\n";
@@ -108,7 +112,8 @@ impl Timeline<'_> {
         text
     }
 
-    fn describe(&self, event: &Event) -> String {
+    /// `last_subject` is that of the line above, which is not repeated.
+    fn describe(&self, event: &Event, last_subject: Option<&str>) -> String {
         match &event.what {
             EventKind::Found { text, effect } => {
                 let found = text.as_deref().unwrap_or("no problem is left");
@@ -125,8 +130,11 @@ impl Timeline<'_> {
                 let more = (*more > 0).then(|| format!(" and {more} more"));
                 let labels: Vec<String> = to.iter().map(|it| self.settings.label(it)).collect();
                 let recipients = labels.join(", ") + &more.unwrap_or_default();
-                let subject = subject.as_ref().map(|it| format!(" \"{it}\""));
-                let subject = subject.unwrap_or_default();
+                let subject = match subject.as_deref() {
+                    None => String::new(),
+                    same if same == last_subject => " with the same subject".to_owned(),
+                    Some(subject) => format!(" \"{subject}\""),
+                };
                 let reason = reason
                     .as_ref()
                     .map(|it| format!("; reason: {}", one_line(it)));

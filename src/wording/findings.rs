@@ -75,7 +75,7 @@ pub(crate) fn meaning(
             let number = if missing.len() == down { down } else { 0 };
             let names = list_first(
                 catalog,
-                missing.iter().map(|it| quote_word(catalog, it)),
+                super::phrases::quote_words(catalog, missing.iter()),
                 MAX_NAMES,
             );
             Some(tr!(

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::phrases::{describe_osd_usage, format_threshold, list, quote_word};
+use super::phrases::{describe_osd_usage, format_threshold, list, quote_word, quote_words};
 use crate::i18n::Catalog;
 use crate::monitor::codes::{details, leading_number};
 use crate::monitor::problems::entity::Entity;
@@ -84,7 +84,7 @@ pub(super) fn name_full_parts(catalog: &Catalog, fullness: &Fullness) -> String 
                 && (number > 1 || names.iter().all(|name| name.0 == it.osd.to_string()))
         });
         let is_named = names.len() as u64 == number && names.len() <= MAX_NAMES;
-        let names = list(catalog, names.iter().map(|it| quote_word(catalog, it)));
+        let names = list(catalog, quote_words(catalog, &names));
         let what = match (part, is_named) {
             (Part::Osds, true) => names,
             (Part::Osds, false) => tr!(catalog, "counted-osds", number),

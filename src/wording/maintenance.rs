@@ -65,11 +65,7 @@ pub(crate) fn describe_silenced_failure(
     zone: &TimeZone,
 ) -> String {
     let silence = failure.silence;
-    let nodes = silence
-        .scope
-        .nodes
-        .iter()
-        .map(|it| phrases::quote_word(catalog, it));
+    let nodes = phrases::quote_words(catalog, &silence.scope.nodes).into_iter();
     let names = nodes.chain(silence.scope.osds.iter().map(OsdRange::to_string));
     let what = phrases::list_first(catalog, names, MAX_LISTED);
     let time = format_clock_time(silence.until, now, zone);

@@ -351,12 +351,29 @@ fn osd_ranges(ids: &[OsdId]) -> Vec<(String, usize)> {
 /// Puts a name in quotation marks if it would read as a word of the sentence, as in "usually on a".
 pub(crate) fn quote_word(catalog: &Catalog, name: impl ToString) -> String {
     let name = name.to_string();
-    let is_short = name.len() <= 2 && name.bytes().all(|it| it.is_ascii_alphabetic());
-    if is_short || WORDS.split(' ').any(|it| it.eq_ignore_ascii_case(&name)) {
+    if reads_as_word(&name) {
         tr!(catalog, "quoted", name)
     } else {
         name
     }
+}
+
+/// Quotes all names of a list, if [`quote_word`] would quote one of them.
+pub(crate) fn quote_words(
+    catalog: &Catalog,
+    names: impl IntoIterator<Item = impl ToString>,
+) -> Vec<String> {
+    let names: Vec<String> = names.into_iter().map(|it| it.to_string()).collect();
+    if !names.iter().any(|it| reads_as_word(it)) {
+        return names;
+    }
+    let quoted = names.into_iter().map(|name| tr!(catalog, "quoted", name));
+    quoted.collect()
+}
+
+fn reads_as_word(name: &str) -> bool {
+    let is_short = name.len() <= 2 && name.bytes().all(|it| it.is_ascii_alphabetic());
+    is_short || WORDS.split(' ').any(|it| it.eq_ignore_ascii_case(name))
 }
 
 /// Lists zones of gateways, or NFS services.
@@ -364,7 +381,7 @@ pub(super) fn list_zones(catalog: &Catalog, zones: &[&Name]) -> String {
     const MAX_ZONES: usize = 3;
     list_first(
         catalog,
-        zones.iter().map(|it| quote_word(catalog, it)),
+        quote_words(catalog, zones),
         MAX_ZONES,
     )
 }
@@ -398,10 +415,7 @@ pub(crate) fn count_and_list(
     names: impl IntoIterator<Item: ToString>,
     most: usize,
 ) -> (usize, String) {
-    let names: Vec<String> = names
-        .into_iter()
-        .map(|it| quote_word(catalog, it))
-        .collect();
+    let names = quote_words(catalog, names);
     (names.len(), list_first(catalog, &names, most))
 }
 

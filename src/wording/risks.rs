@@ -349,10 +349,7 @@ impl<'a> RiskGroup<'a> {
 }
 
 fn name_pools(catalog: &Catalog, pools: &[&Name]) -> String {
-    let names = pools
-        .iter()
-        .take(MAX_SUBJECTS)
-        .map(|it| quote_word(catalog, it));
+    let names = phrases::quote_words(catalog, pools.iter().take(MAX_SUBJECTS)).into_iter();
     let more = (pools.len() > MAX_SUBJECTS).then(|| "…".to_owned());
     let names = phrases::list(catalog, names.chain(more));
     tr!(catalog, "risk-pools", number = pools.len(), names)
@@ -380,11 +377,7 @@ fn name_down(catalog: &Catalog, trigger: &Trigger) -> String {
 }
 
 fn name_trigger(catalog: &Catalog, trigger: &Trigger) -> String {
-    let names: Vec<String> = trigger
-        .names
-        .iter()
-        .map(|it| quote_word(catalog, it))
-        .collect();
+    let names = phrases::quote_words(catalog, &trigger.names);
     let one_of = phrases::list_alternatives(catalog, &names);
     let (list, number) = (phrases::list(catalog, &names), trigger.count);
     match trigger.site.as_ref().map(ToString::to_string) {

@@ -205,7 +205,7 @@ pub(crate) fn sentence(catalog: &Catalog, step: &Step) -> String {
             tr!(catalog, "step-stop-writer", pool = quote_word(catalog, pool), kind)
         }
         RaiseQuota { pool, kind, example, is_reached: true } =>
-            tr!(catalog, "step-quota-reached", pool = word(pool), kind = kind.to_string(), example, command),
+            tr!(catalog, "step-quota-reached", pool = quote_word(catalog, pool), kind = kind.to_string(), example, command),
         RaiseQuota { pool, kind, example, is_reached: false } =>
             tr!(catalog, "step-raise-quota", pool = word(pool), kind = kind.to_string(), example, command),
         RaiseFullRatio(None) => tr!(catalog, "step-full-ratio", command),
@@ -329,7 +329,7 @@ fn keep_monitors_up(catalog: &Catalog, remaining: &[Name], missing: &[Name]) -> 
         return tr!(catalog, "step-restart-none", number, names);
     }
     let (gone, down) = (missing.len(), name_monitors(catalog, missing));
-    let hosts: Vec<String> = remaining.iter().map(|it| quote_word(catalog, it)).collect();
+    let hosts = super::phrases::quote_words(catalog, remaining);
     tr!(
         catalog,
         "step-restart-no-other",

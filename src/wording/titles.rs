@@ -108,10 +108,7 @@ pub(super) fn outage_titles(
         let names = groups.iter().map(|group| match group.entity.node() {
             Some(_) if has_node_names => phrases::list(
                 catalog,
-                group
-                    .names()
-                    .iter()
-                    .map(|it| phrases::quote_word(catalog, it)),
+                phrases::quote_words(catalog, group.names()),
             ),
             Some(_) => tr!(catalog, "many-nodes", number = group.entities.len()),
             None if has_osd_names => phrases::format_osd_ranges(catalog, &group.entities),
@@ -136,7 +133,15 @@ pub(super) fn outage_titles(
             titles.dedup();
             if !may_be_isolated(cluster) {
                 titles.retain(|it| *it != count);
-                titles.extend([title(true, true), count]);
+                // "osd.1, osd.2 down" would read like another fault than "2 OSDs down".
+                let named = match only.kind() {
+                    Kind::Osds if number > 1 => {
+                        let names = phrases::format_osd_ranges(catalog, &only.entities);
+                        tr!(catalog, "title-names", what = count.as_str(), names)
+                    }
+                    _ => title(true, true),
+                };
+                titles.extend([named, count]);
             }
             titles
         }

@@ -219,9 +219,15 @@ fn check_settings(
     };
     let show = "What counts now:\n  petanotify config show";
     let errors = settings.errors.iter();
-    found.extend(errors.map(|error| FILE.failed(split_advice(error), show)));
+    // The advice is the same for all, so only the last one has it.
+    let mut left = errors.len() + settings.warnings.len();
+    let mut advice = || {
+        left -= 1;
+        if left == 0 { show } else { "" }
+    };
+    found.extend(errors.map(|error| FILE.failed(split_advice(error), advice())));
     let warnings = settings.warnings.iter();
-    found.extend(warnings.map(|warning| FILE.warning(split_advice(warning), show)));
+    found.extend(warnings.map(|warning| FILE.warning(split_advice(warning), advice())));
     let folder = settings.mail.template_dir.iter();
     let files = folder.flat_map(|folder| {
         let with_file = |language| (language, wording::catalog_path(folder, language));

@@ -27,7 +27,10 @@ pub(crate) fn audit(settings: &Settings) -> Vec<String> {
         warnings.extend(warn_of_malformed_secret(key, secret.reveal().trim()));
     }
     for (server, _) in raw.servers() {
-        let has_login = raw.is_set(&key!("smtp.username").of(&server))
+        let username = key!("smtp.username").of(&server);
+        // An invalid name has its own error.
+        let has_login = raw.is_set(&username)
+            || raw.is_faulty(&username)
             || (server == "smtp" && settings.needs_petasan_login());
         if !has_login
             && raw

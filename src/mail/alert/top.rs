@@ -122,6 +122,16 @@ pub(super) fn arrange<'a>(
     (causes, blocks)
 }
 
+/// Like [`arrange`], for a reader who has had the causes.
+pub(super) fn without_causes<'a>(
+    writer: LineWriter<'_>,
+    brief: &Brief<'a>,
+) -> (Causes<'a>, [Block; 2]) {
+    let causes = Causes::default();
+    let rows = to_rows(writer, brief, &causes);
+    (causes, [to_block(&rows), to_block([])])
+}
+
 fn answers<'a>(writer: LineWriter<'a>, brief: &Brief<'a>) -> AnswerWriter<'a> {
     AnswerWriter {
         counted: brief.outline.assessment(),

@@ -119,10 +119,11 @@ fn check_smart(session: &Session, limit: Duration, log: &Log) -> Diagnostic {
 /// shown, because the others usually have the same cause.
 fn summarize_answers(answers: Answers, wants_usage: bool) -> Diagnostic {
     let mut notified = Vec::new();
-    let mut unknown = None;
+    let (mut unknown, mut is_any_down) = (None, false);
     let read = || -> anyhow::Result<()> {
         if let Some(tree) = answers.osd_tree {
             let tree = tree?;
+            is_any_down = !tree.down.is_empty();
             let all = count(tree.up.len() + tree.down.len(), "OSD");
             notified.push(format!("{all}, {} up", tree.up.len()));
         }
@@ -140,6 +141,9 @@ fn summarize_answers(answers: Answers, wants_usage: bool) -> Diagnostic {
         (Err(error), _) => CLUSTER.failed(from_anyhow(&error), BY_HAND),
         (Ok(()), Some(why)) => CLUSTER.warning(split_advice(why.message()), BY_HAND),
         (Ok(()), None) if notified.is_empty() => CLUSTER.ok("not asked, because no check needs it"),
+        (Ok(()), None) if is_any_down => {
+            CLUSTER.note(notified.join(", "), "See what is down:\n  petanotify status")
+        }
         (Ok(()), None) => CLUSTER.ok(notified.join(", ")),
     }
 }

@@ -1,5 +1,6 @@
 //! Reads the times at which a silence begins and ends.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use jiff::tz::{AmbiguousOffset, TimeZone};
@@ -12,9 +13,42 @@ use crate::timing::{MAX_PLANNING, MAX_SILENCE};
 /// A script names the present minute or second, which is over when petanotify reads it.
 const PRESENT: SignedDuration = SignedDuration::from_mins(1);
 
+/// Reads the options `--from`, `--until` and `--for`.
+pub(crate) fn parse_period(
+    from: Option<&str>,
+    until: Option<&str>,
+    length: Option<Duration>,
+    now: Timestamp,
+    zone: &TimeZone,
+) -> Result<Range<Timestamp>, String> {
+    let today = zone.to_datetime(now).date();
+    let start = match from {
+        Some(text) => parse_from(&with_date(text, today), now, zone)?,
+        None => now,
+    };
+    let end = match until {
+        Some(text) => parse_until(&with_date(text, today), start, zone)?,
+        None => (start.checked_add(length.unwrap_or_default())).map_err(|it| it.to_string())?,
+    };
+    Ok(start..end)
+}
+
+/// Replaces the word `today` or `tomorrow` before a time with its date.
+fn with_date(text: &str, today: civil::Date) -> String {
+    let dated = text.trim().split_once(' ').and_then(|(day, time)| {
+        let date = match day.to_lowercase().as_str() {
+            "today" => today,
+            "tomorrow" => today.tomorrow().ok()?,
+            _ => return None,
+        };
+        Some(format!("{date} {}", time.trim()))
+    });
+    dated.unwrap_or_else(|| text.to_owned())
+}
+
 /// Parses the beginning of a planned silence. It is an error if that is over, or more than a year
 /// ahead.
-pub(crate) fn parse_from(text: &str, now: Timestamp, zone: &TimeZone) -> Result<Timestamp, String> {
+fn parse_from(text: &str, now: Timestamp, zone: &TimeZone) -> Result<Timestamp, String> {
     let text = text.trim();
     if text.eq_ignore_ascii_case("now") {
         return Ok(now);
@@ -32,7 +66,7 @@ pub(crate) fn parse_from(text: &str, now: Timestamp, zone: &TimeZone) -> Result<
 
 /// Parses the end of a silence that begins at `since`. It is an error if that is not within the 30
 /// days after it.
-pub(crate) fn parse_until(
+fn parse_until(
     text: &str,
     since: Timestamp,
     zone: &TimeZone,
@@ -87,7 +121,7 @@ fn parse_time_after(text: &str, after: Timestamp, zone: &TimeZone) -> Result<Tim
         .or_else(by_clock);
     found.ok_or_else(|| {
         format!(
-            "\"{text}\" is no time; write e.g. 14:00, \"2026-11-24 14:00\" or 2026-11-24T14:00:00Z"
+            "\"{text}\" is no time; write e.g. 14:00, \"sat 02:00\", \"2026-11-24 14:00\" or 2026-11-24T14:00:00Z"
         )
     })
 }
