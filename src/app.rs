@@ -280,7 +280,9 @@ pub fn refuse_usage(error: &clap::Error) -> ExitCode {
     }
     let words: Vec<OsString> = std::env::args_os().collect();
     if error.kind() == clap::error::ErrorKind::UnknownArgument
-        && words.array_windows().any(|[one, next]| one == "silence" && next == "add")
+        && words
+            .array_windows()
+            .any(|[one, next]| one == "silence" && next == "add")
     {
         let hint = "To name what is silenced, write --node node3, --osd 4 or --pool backup.";
         let _ = writeln!(std::io::stderr(), "{error}{hint}");
@@ -330,6 +332,7 @@ fn run_command(
             action: Some(Silence::End(options)),
         } => commands::silence::end(context, options),
         Command::Ack(options) => commands::ack::ack(context, options),
+        Command::Duty(options) => commands::duty::duty(context, options),
         Command::Forget(options) => commands::forget::forget(context, options),
         Command::Trust(options) => commands::trust::trust(context, options),
         Command::Risks(options) => commands::risks::risks(context, options),

@@ -6,6 +6,7 @@ pub(crate) mod check;
 pub(crate) mod completions;
 pub(crate) mod config;
 pub(crate) mod demo;
+pub(crate) mod duty;
 pub(crate) mod forget;
 pub(crate) mod history;
 pub(crate) mod nagios;

@@ -88,6 +88,12 @@ const OUT_INTERVAL: Duration = minutes(10);
 /// One pass may see the failure late, and another the new map.
 pub(crate) const OUT_OVERDUE: Duration = OUT_INTERVAL.saturating_add(PASS.saturating_mul(2));
 
+/// How long a tap acknowledges, like the command in a message.
+pub(crate) const TAKEOVER_TIME: Duration = minutes(120);
+
+/// The author of a timed acknowledgement is reminded this long before its end.
+pub(crate) const ACK_REMINDER_LEAD: Duration = minutes(10);
+
 /// After this long without a pass, a change that a pass finds has hardly happened in the last seconds.
 pub(crate) const LONG_PAUSE: Duration = minutes(30);
 

@@ -60,6 +60,11 @@ pub(crate) trait Transport {
         false
     }
 
+    /// Returns Pushover's receipt for the last message, if that was an emergency.
+    fn take_receipt(&mut self) -> Option<String> {
+        None
+    }
+
     /// If a chat has moved, returns the name that its webhook has with the corrected settings.
     fn corrected_address(&self) -> Option<&Address> {
         None

@@ -13,6 +13,7 @@ mod programs;
 mod push;
 mod remedy;
 mod robots;
+pub(crate) mod taps;
 #[cfg(test)]
 mod tests;
 mod url;
@@ -26,6 +27,7 @@ use ureq::http::Method;
 use self::custom::Template;
 use self::escaping::{ENCODED_HEADER, encode_header};
 use self::markup::Limit;
+use self::taps::{ButtonText, TapSource};
 
 pub(crate) use self::answer::{Acceptance, Answer};
 pub(crate) use self::remedy::Remedy;
@@ -80,6 +82,8 @@ pub(crate) struct Service {
     requests: fn(&Alert<'_>, &Target<'_>) -> Vec<Request>,
     /// Returns the request that stops a cluster's urgent messages from ringing, if they ring on.
     pub cancellation: fn(&str, &Target<'_>) -> Option<Request>,
+    /// Returns where a tap on a message shows, if the service has that.
+    taps: fn(&Target<'_>) -> Option<TapSource>,
     read: fn(&Answer<'_>) -> Acceptance,
     /// Whether an answer has a code that shows that it comes from this service.
     has_own_code: fn(&Answer<'_>) -> bool,
@@ -110,6 +114,7 @@ const BASIC: Service = Service {
     lacks: |_| None,
     requests: |_, _| Vec::new(),
     cancellation: |_, _| None,
+    taps: |_| None,
     read: answer::by_status,
     has_own_code: |_| false,
     remedy: |_| None,
@@ -161,6 +166,10 @@ impl Service {
 
     pub(crate) fn rings_until_cancelled(&self, target: &Target<'_>) -> bool {
         (self.cancellation)("", target).is_some()
+    }
+
+    pub(crate) fn tap_source(&self, target: &Target<'_>) -> Option<TapSource> {
+        (self.taps)(target)
     }
 
     /// A service answers an administrator's own body as it answers any other.
@@ -237,6 +246,7 @@ pub(crate) struct Alert<'a> {
     /// Set if the priority is `Now` only because the recipient has `wake = "today"`.
     pub rings_for_today: bool,
     pub link: Option<&'a str>,
+    pub button: Option<&'a ButtonText>,
     /// The keys of the alerts that the message opens or closes in a pager.
     pub pages: &'a [String],
     /// The message in petanotify's own JSON format.
@@ -336,6 +346,12 @@ impl Request {
     pub(crate) fn encoded_headers(&self) -> impl Iterator<Item = &str> {
         let values = self.headers.iter().map(|(_, value)| value.as_str());
         values.filter(|it| it.starts_with(ENCODED_HEADER))
+    }
+
+    /// ntfy repeats the button of a message in its answer.
+    pub(crate) fn button_token(&self) -> Option<&str> {
+        let (_, action) = self.headers.iter().find(|(name, _)| name == "X-Actions")?;
+        action.split(", ").find_map(|it| it.strip_prefix("body="))
     }
 
     fn with_bearer(self, token: Option<&str>) -> Self {

@@ -1,8 +1,10 @@
 //! The certificates that this machine trusts, and explanations of TLS errors for administrators.
 
+use rustls_native_certs::CertificateResult;
 use std::fmt;
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
@@ -37,7 +39,10 @@ pub(crate) const TRUST_ADVICE: &str = "to trust your company's own authority, co
 /// Reads the certificate authorities that the system trusts. This takes some milliseconds. An empty
 /// list is an error, because no server could then be trusted.
 pub(crate) fn system_roots() -> anyhow::Result<RootCerts> {
-    let found = rustls_native_certs::load_native_certs();
+    // A pass may send hundreds of requests, and to load these takes milliseconds.
+    static FOUND: LazyLock<CertificateResult> =
+        LazyLock::new(rustls_native_certs::load_native_certs);
+    let found = &*FOUND;
     if found.certs.is_empty() {
         let cause = found
             .errors

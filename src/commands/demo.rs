@@ -20,7 +20,7 @@ use jiff::tz::TimeZone;
 use self::mailbox::ReceivedMail;
 use self::night::{Action, Narration, SCENES, Scene, World};
 use super::{history, status};
-use crate::cli::{self, OutputFormat};
+use crate::cli::{self};
 use crate::config::environment::Environment;
 use crate::i18n::Catalog;
 use crate::logging::Log;
@@ -153,7 +153,7 @@ impl<'a> Demo<'a> {
         match scene.map(|it| it.action) {
             Some(Action::Status) => {
                 self.show_command("petanotify status")?;
-                status::status(&self.context, OutputFormat::default())?;
+                status::status(&self.context, &Default::default())?;
             }
             Some(Action::History) => {
                 self.show_command(&format!("petanotify history --since {HISTORY_HOURS}h"))?;

@@ -41,6 +41,7 @@ pub(crate) fn add(
         checks: options.checks.iter().copied().collect(),
         nodes: options.nodes.iter().map(Name::from).collect(),
         osds: options.osds.iter().copied().collect(),
+        pools: options.pools.iter().map(Name::from).collect(),
     };
     scope.validate().map_err(usage)?;
     let now = context.now;
@@ -85,6 +86,7 @@ pub(crate) fn add(
         context.log.warning(message);
     }
     warn_of_unknown_osds(context, &silence.scope, &cluster);
+    warn_of_unknown_pools(context, &silence.scope, &cluster);
     super::remind_of_primary(context);
     remind_of_standby(context, &options.nodes);
     if options.format.json {
@@ -219,6 +221,22 @@ fn warn_of_unknown_osds(context: &Context, scope: &SilenceScope, cluster: &Clust
     if !missing.is_empty() {
         let missing = list_first(missing.iter().map(OsdRange::to_string), 5);
         context.log.warning(format!("the cluster has no {missing}"));
+    }
+}
+
+/// The silence is accepted, because a job may create its pool.
+fn warn_of_unknown_pools(context: &Context, scope: &SilenceScope, cluster: &Cluster) {
+    let known = cluster.space.rises.pool_names();
+    for pool in scope
+        .pools
+        .iter()
+        .filter(|it| !known.is_empty() && !known.contains(it))
+    {
+        let nearest = most_similar(&pool.0, known.iter().map(|it| &*it.0), str::to_owned);
+        let hint = nearest.map_or_default(|it| format!("; the nearest is {}", sanitize_name(it)));
+        context
+            .log
+            .warning(format!("the last run has seen no pool {pool}{hint}"));
     }
 }
 
@@ -381,6 +399,7 @@ fn silence_to_json(silence: &Silence) -> Value {
         "checks": scope.checks,
         "nodes": scope.nodes,
         "osds": scope.osds,
+        "pools": scope.pools,
         "since": silence.since,
         "until": silence.until,
         "why": silence.why,

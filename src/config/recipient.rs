@@ -1,5 +1,6 @@
 //! One recipient: which alerts they get, and when.
 
+use std::fmt;
 use std::time::Duration;
 
 use jiff::Timestamp;
@@ -11,6 +12,7 @@ use super::checks::{CheckName, Severity};
 use super::destination::Destination;
 use super::hours::Hours;
 use super::language::Language;
+use super::turns::Turns;
 use super::webhook::Webhook;
 
 /// The longest name that `ack --by` takes.
@@ -33,9 +35,9 @@ pub struct Recipient {
     pub repeat: Option<Duration>,
     /// Set for a second person, who gets only what has been urgent and unacknowledged this long.
     pub after: Option<Duration>,
-    /// During these hours, the recipient is the first to be told, whatever `after` says.
-    pub duty: Option<Hours>,
-    /// What `duty` means at the time of this pass. `None` until
+    /// At these times, the recipient is the first to be told, whatever `after` says.
+    pub duty: Option<Duty>,
+    /// What `duty` and the covers mean at the time of this pass. `None` until
     /// [`rota::assign_shifts`](super::rota::assign_shifts) sets it.
     pub shift: Option<Shift>,
     pub wake: Wake,
@@ -45,6 +47,35 @@ pub struct Recipient {
     pub name: Option<String>,
     /// Set if the name is that of a chat channel, or of several addresses.
     pub is_group: bool,
+    /// Set if a tap on the phone acknowledges.
+    pub has_ack_button: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Duty {
+    /// The setting `duty`.
+    Hours(Hours),
+    /// From `[rota]`.
+    Turns(Turns),
+}
+
+impl Duty {
+    /// Only hours can be listed twice, because the rota is read after all recipients.
+    fn join(self, other: Duty) -> Duty {
+        match (self, other) {
+            (Duty::Hours(one), Duty::Hours(two)) => Duty::Hours(one.join(two)),
+            (one, _) => one,
+        }
+    }
+}
+
+impl fmt::Display for Duty {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Duty::Hours(hours) => hours.fmt(f),
+            Duty::Turns(_) => f.write_str("by the rota"),
+        }
+    }
 }
 
 /// A time for which a recipient is on duty, or off duty. It has no ends if they are always on duty.
@@ -92,6 +123,7 @@ impl Recipient {
             recovery: None,
             name: None,
             is_group: false,
+            has_ack_button: false,
         }
     }
 
@@ -116,11 +148,27 @@ impl Recipient {
 
     pub(crate) fn turn(&self) -> Turn {
         match self.after {
-            _ if self.duty.is_some() && !self.is_off_duty() => Turn::First,
+            _ if self.shift.map_or(self.duty.is_some(), |it| it.is_on) => Turn::First,
             Some(after) => Turn::After(after),
             None if self.is_off_duty() => Turn::LastResort,
             None => Turn::First,
         }
+    }
+
+    pub(crate) fn is_named(&self, name: &str) -> bool {
+        let plain = |text: &str| text.trim().to_lowercase();
+        self.name
+            .as_deref()
+            .is_some_and(|own| plain(own) == plain(name))
+    }
+
+    /// Returns the author of an acknowledgement by this recipient's button.
+    pub(crate) fn author_name(&self) -> &str {
+        self.personal_name().unwrap_or(self.address.as_ref())
+    }
+
+    pub(crate) fn is_author(&self, by: &str) -> bool {
+        self.is_named(by) || by == self.author_name()
     }
 
     /// Returns the name if it is that of one person, and `ack --by` takes it.
@@ -173,7 +221,7 @@ impl Recipient {
         self.language = self.language.or(other.language);
         self.repeat = self.repeat.into_iter().chain(other.repeat).min();
         let is_always_first =
-            |after: Option<Duration>, duty: &Option<Hours>| after.is_none() && duty.is_none();
+            |after: Option<Duration>, duty: &Option<Duty>| after.is_none() && duty.is_none();
         if is_always_first(self.after, &self.duty) || is_always_first(other.after, &other.duty) {
             (self.after, self.duty) = (None, None);
         } else {
@@ -183,9 +231,10 @@ impl Recipient {
                 .take()
                 .into_iter()
                 .chain(other.duty)
-                .reduce(Hours::join);
+                .reduce(Duty::join);
         }
         self.wake = self.wake.min(other.wake);
+        self.has_ack_button |= other.has_ack_button;
         if self.recovery == Some(false) || other.recovery == Some(true) {
             self.recovery = other.recovery;
         }

@@ -154,6 +154,33 @@ pub(super) fn read_webhook(raw: &mut RawSettings, recipient: &str) -> Option<Web
     Some(webhook)
 }
 
+/// Returns whether the recipient has asked for a button, and its webhook can have one.
+pub(super) fn read_ack_button(
+    raw: &mut RawSettings,
+    recipient: &str,
+    webhook: Option<&Webhook>,
+) -> bool {
+    let key = key!("recipient.ack_button").of(recipient);
+    if !raw.value::<bool>(&key) {
+        return false;
+    }
+    // An offline check does not know the URL, and an unreadable one has its own error.
+    let is_url_known = !raw
+        .unread
+        .contains(&*key!("recipient.webhook").of(recipient));
+    let has_webhook = [key!("recipient.webhook"), key!("recipient.webhook_file")]
+        .iter()
+        .any(|it| raw.is_configured(&it.of(recipient)));
+    let has_button = webhook.is_some_and(|it| it.service.tap_source(&it.target()).is_some());
+    if !has_button && is_url_known && (webhook.is_some() || !has_webhook) {
+        raw.warn(
+            &key,
+            "has an effect only with ntfy, and with Pushover if its URL has priority=2",
+        );
+    }
+    has_button
+}
+
 /// Returns `None` if there is no such format.
 fn choose_service(format: Option<&str>, target: &Target<'_>) -> Option<(Service, Certainty)> {
     let Target { url, key, template } = target;

@@ -17,7 +17,7 @@ pub(crate) fn adopt(own: &mut State, shared: State) {
     own.name = shared.name.or(own.name.take());
     own.last_pass = shared.last_pass.or(own.last_pass.take());
     (own.queue, own.notified, own.cluster) = (shared.queue, shared.notified, shared.cluster);
-    own.dropped_mails = shared.dropped_mails;
+    (own.dropped_mails, own.on_call) = (shared.dropped_mails, shared.on_call);
     (own.changes, own.leader, own.members) = (shared.changes, shared.leader, shared.members);
     own.certificates.adopt(shared.certificates);
     own.identity.adopt(shared.identity);
@@ -127,6 +127,7 @@ fn merge_diverged(own: &mut State, ours: State, theirs: State, same: u64) {
         merge_topic(joined, topic_state, same, last);
     }
     later.cluster.reassess();
+    later.on_call.join(earlier.on_call);
     for mail in earlier.queue.0 {
         later.queue.merge(mail);
     }

@@ -80,6 +80,7 @@ impl Bulletin<'_> {
             urgency: Urgency::No,
             rings: false,
             link: self.sender.link.clone(),
+            button: None,
             is_alarm: false,
             is_report: true,
             is_takeover: false,

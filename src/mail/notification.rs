@@ -188,7 +188,7 @@ impl<'a> Notification<'a> {
 
     /// Returns the incidents that the reader is advised to acknowledge: all that the mail calls urgent,
     /// its own first. A mail of one topic also rings for the other.
-    pub(super) fn incidents_to_take_over(&self) -> Vec<&'a str> {
+    pub(crate) fn incidents_to_take_over(&self) -> Vec<&'a str> {
         let (own, cluster) = (self.queued.topic(), self.cluster);
         if self.queued.ack_advice.is_none() || !self.rings() {
             return Vec::new();

@@ -79,6 +79,7 @@ impl TestMail<'_> {
             urgency,
             rings: self.is_urgent,
             link: self.sender.link.clone(),
+            button: None,
             is_alarm: true,
             is_report: false,
             is_takeover: false,

@@ -27,6 +27,7 @@ impl WebhookMessage {
             urgency: notification.urgency(),
             rings: notification.rings(),
             link: sender.link.clone(),
+            button: None,
             is_alarm: matches!(
                 notification.queued.kind,
                 MailKind::Raised | MailKind::Updated

@@ -384,6 +384,14 @@ impl Cluster {
             .min()
     }
 
+    /// Returns the names by which `petanotify ack` knows the incidents of these topics.
+    pub(crate) fn incident_ids(&self, topics: &[Topic]) -> Vec<String> {
+        let incidents = topics
+            .iter()
+            .filter_map(|topic| self.topic(*topic)?.incident.as_ref());
+        incidents.map(|incident| incident.id.clone()).collect()
+    }
+
     pub(crate) fn last_ack(&self, topic: Topic) -> Option<&AckRecord> {
         self.harm.acks.last(topic)
     }

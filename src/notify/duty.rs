@@ -67,7 +67,7 @@ impl Case<'_> {
             .ack
             .by
             .as_ref()?;
-        let is_own = author.to_lowercase() == self.recipient.name.as_ref()?.to_lowercase();
+        let is_own = self.recipient.is_author(author);
         (is_own && told.mails.last() < Some(&since)).then(|| SendReason::CalledAgain.since(since))
     }
 

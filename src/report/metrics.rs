@@ -4,6 +4,7 @@
 //! So they stay correct even if a pass cannot save its state. If the metrics file is lost, the
 //! counters start again at 0, which Prometheus can handle.
 
+mod problem;
 mod table;
 #[cfg(test)]
 mod tests;
@@ -19,7 +20,6 @@ use crate::monitor::Category;
 use crate::monitor::assessment::impact::{DataRedundancy, Impact};
 use crate::monitor::cluster::CheckState;
 use crate::monitor::harm::Urgency;
-use crate::monitor::problems::problem::{Problem, Suppression};
 use crate::state::{LastPass, State};
 
 /// Numbers that continue from one pass to the next.
@@ -101,6 +101,7 @@ pub fn render(state: &State, pass: &LastPass, carried: &Counters, labels: &Label
     }
     write_urgency(&mut page, state);
     write_problems(&mut page, state);
+    write_each_problem(&mut page, state);
     write_impact(&mut page, state);
     write_down_counts(&mut page, state);
     write_storage(&mut page, state, pass);
@@ -131,11 +132,6 @@ fn write_urgency(page: &mut Exposition<'_>, state: &State) {
 
 /// Writes how many problems each check has, by whether an administrator has taken care of them.
 fn write_problems(page: &mut Exposition<'_>, state: &State) {
-    let status_of = |problem: &Problem| match problem.suppressed {
-        Some(Suppression::Silenced) => "silenced",
-        _ if problem.is_acknowledged() => "acknowledged",
-        _ => "open",
-    };
     let checks = state
         .cluster
         .checks
@@ -145,7 +141,7 @@ fn write_problems(page: &mut Exposition<'_>, state: &State) {
         for status in ["open", "silenced", "acknowledged"] {
             let problems = state.cluster.unresolved(check);
             let number = problems
-                .filter(|(_, it)| it.is_active() && status_of(it) == status)
+                .filter(|(_, it)| it.is_active() && problem::status(it) == status)
                 .count();
             page.add_labelled(
                 table::PROBLEMS,
@@ -155,6 +151,16 @@ fn write_problems(page: &mut Exposition<'_>, state: &State) {
         }
     }
     page.add(table::SILENCES, state.cluster.work.silences.len());
+}
+
+fn write_each_problem(page: &mut Exposition<'_>, state: &State) {
+    for series in problem::series(&state.cluster, page.labels) {
+        let labels: Vec<_> = series
+            .iter()
+            .map(|(name, text)| (&**name, &**text))
+            .collect();
+        page.add_labelled(table::PROBLEM, &labels, 1);
+    }
 }
 
 /// Writes how clients and data are affected. Leaves out what is unknown, because 0 or 1 would be a

@@ -63,7 +63,10 @@ pub(crate) fn render(
     }
     let mut text = style.bold(&format!("not ok to stop {nodes}:")) + "\n";
     let mut seen = HashSet::new();
-    let mut reasons: Vec<String> = verdict.obstacles().map(|it| describe(it, catalog)).collect();
+    let mut reasons: Vec<String> = verdict
+        .obstacles()
+        .map(|it| describe(it, catalog))
+        .collect();
     reasons.retain(|it| seen.insert(it.clone()));
     for reason in reasons.iter().take(MAX_REASONS) {
         text += &style.wrap_beside("  ", reason);

@@ -100,7 +100,9 @@ impl Timeline<'_> {
                 text += &format!("\n{}\n", at.strftime("%Y-%m-%d %Z"));
             }
             let time = at.strftime("  %H:%M  ").to_string();
-            text += &self.style.wrap_beside(&time, &self.describe(event, last_subject));
+            text += &self
+                .style
+                .wrap_beside(&time, &self.describe(event, last_subject));
             last_subject = match &event.what {
                 EventKind::Mail { subject, .. } => subject.as_deref(),
                 _ => None,

@@ -94,6 +94,7 @@ impl ServiceNeed {
                 Check(_)
                 | Ack(_)
                 | Report(_)
+                | cli::Command::Duty(_)
                 | cli::Command::Forget(_)
                 | cli::Command::Trust(_)
                 | cli::Command::Risks(_)

@@ -20,8 +20,8 @@ pub const VERSION: u64 = 8;
 /// else, such as a problem, a queued mail, a silence or an acknowledgement, makes the state broken,
 /// so that its backup is used.
 const DISPENSABLE: &str = "
-    alarm backstop cause clock_gap clues consequences counts crashes damage diagnosis earlier entries
-    gateways hold holders impact last_seen maintenance maintenance_mode missing_pools mistakes nfs
+    alarm backstop buttons cause clock_gap clues consequences counts crashes damage diagnosis earlier entries
+    gateways hold holders impact last_seen maintenance maintenance_mode missing_pools mistakes nfs notices
     osd_reports recovery repair report rises risks s3_ingresses scope send_reason smart spells
     suppressed table tally unplaced urgency worn_disks";
 

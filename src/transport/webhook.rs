@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
 use lettre::Address;
+use ureq::http::request::Builder;
 use ureq::http::{Request, Response, StatusCode};
 
 use crate::clients::http::{self, HttpError, HttpErrorKind, MAX_RETRY_AFTER, retry_after};
@@ -26,6 +27,9 @@ const FIRST_ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
 /// A longer answer to a message that was taken is not logged.
 const MAX_CONFIRMATION_BYTES: usize = 120;
 
+/// A receipt of Pushover has 30 characters.
+const MAX_RECEIPT_BYTES: usize = 100;
+
 /// After this many passes, a message no longer waits for a cancellation that fails.
 const CANCELLATION_RETRIES: u32 = 2;
 
@@ -33,6 +37,7 @@ pub(crate) struct WebhookTransport<'a> {
     webhook: &'a Webhook,
     resolver: Resolver,
     corrected_id: Option<WebhookId>,
+    receipt: Option<String>,
 }
 
 fn exchange(
@@ -40,12 +45,33 @@ fn exchange(
     request: &webhook::Request,
     until: Instant,
 ) -> Result<Response<String>, HttpError> {
-    let mut head = Request::builder().method(&request.method).uri(&request.url);
-    for (name, value) in &request.headers {
-        head = head.header(name, value);
-    }
     let time = until.saturating_duration_since(Instant::now());
-    http::send_request(resolver, head, &request.body, time)
+    http::send_request(resolver, head_of(request), &request.body, time)
+}
+
+fn head_of(request: &webhook::Request) -> Builder {
+    let head = Request::builder().method(&request.method).uri(&request.url);
+    (request.headers.iter()).fold(head, |head, (name, value)| head.header(name, value))
+}
+
+/// Sends a request that carries no alert to the service of a webhook. Returns the status and at most
+/// `limit` bytes of the answer.
+pub(crate) fn ask(
+    resolver: &Resolver,
+    webhook: &Webhook,
+    request: &webhook::Request,
+    limit: u64,
+    time: Duration,
+) -> Result<(StatusCode, String), ClientError> {
+    let head = head_of(request).extension(http::AnswerLimit(limit));
+    let response = http::send_request(resolver, head, &request.body, time);
+    let response = response.map_err(|failure| with_redacted_url(webhook, failure.error))?;
+    Ok((response.status(), response.into_body()))
+}
+
+fn with_redacted_url(webhook: &Webhook, error: ClientError) -> ClientError {
+    let message = format!("{}: {}", webhook.url.redacted_url(), error.message);
+    ClientError { message, ..error }
 }
 
 fn to_answer(response: &Response<String>) -> Answer<'_> {
@@ -58,6 +84,7 @@ impl<'a> WebhookTransport<'a> {
             webhook,
             resolver,
             corrected_id: None,
+            receipt: None,
         }
     }
 
@@ -73,6 +100,9 @@ impl<'a> WebhookTransport<'a> {
             Err(error) => return self.classify_error(error),
         };
         let outcome = self.classify_response(request, &response);
+        self.receipt = (to_answer(&response).json["receipt"].as_str())
+            .filter(|it| it.len() <= MAX_RECEIPT_BYTES)
+            .map(str::to_owned);
         self.post_with_remedy(&response, request, alert, until)
             .unwrap_or(outcome)
     }
@@ -111,7 +141,7 @@ impl<'a> WebhookTransport<'a> {
     }
 
     fn classify_error(&self, HttpError { fault, error }: HttpError) -> DeliveryOutcome {
-        let cause = self.with_redacted_url(error);
+        let cause = with_redacted_url(self.webhook, error);
         match fault {
             HttpErrorKind::Redirected => DeliveryOutcome::Refused(cause),
             // The message may have arrived, so a second one could be a duplicate.
@@ -141,14 +171,17 @@ impl<'a> WebhookTransport<'a> {
             acceptance == Acceptance::Accepted && answer.text.len() > MAX_CONFIRMATION_BYTES;
         if !answer.text.is_empty() && !is_echo {
             let secrets = self.webhook.secrets();
-            let secrets = secrets.iter().map(String::as_str);
+            let secrets = secrets
+                .iter()
+                .map(String::as_str)
+                .chain(request.button_token());
             let secrets: Vec<&str> = secrets.chain(request.encoded_headers()).collect();
             let words = http::quote_without_secrets(answer.text, &secrets);
             message += &format!(": {words}");
         }
         let error = |advice: Option<&str>| ClientError {
             advice: advice.map(str::to_owned),
-            ..self.with_redacted_url(message.as_str().into())
+            ..with_redacted_url(self.webhook, message.as_str().into())
         };
         let of_settings = "are URL, format and key still those that the service names?";
         match acceptance {
@@ -175,11 +208,6 @@ impl<'a> WebhookTransport<'a> {
             }
         }
     }
-
-    fn with_redacted_url(&self, error: ClientError) -> ClientError {
-        let message = format!("{}: {}", self.webhook.url.redacted_url(), error.message);
-        ClientError { message, ..error }
-    }
 }
 
 impl Transport for WebhookTransport<'_> {
@@ -194,7 +222,7 @@ impl Transport for WebhookTransport<'_> {
             .saturating_duration_since(Instant::now())
             .min(FIRST_ATTEMPT_TIMEOUT);
         let reached = http::check_reachable(&self.resolver, &self.webhook.url, time);
-        reached.map_err(|error| self.with_redacted_url(error))?;
+        reached.map_err(|error| with_redacted_url(self.webhook, error))?;
         Ok(Vec::new())
     }
 
@@ -243,6 +271,10 @@ impl Transport for WebhookTransport<'_> {
             *answer += &format!("; the emergency was not cancelled: {}", failure.message());
         }
         outcome
+    }
+
+    fn take_receipt(&mut self) -> Option<String> {
+        self.receipt.take()
     }
 
     fn corrected_address(&self) -> Option<&Address> {

@@ -176,6 +176,17 @@ impl Template {
         })
     }
 
+    /// Adds the administrator's own `Authorization` to a request that carries no alert.
+    pub(super) fn add_login(&self, request: Request, key: Option<&str>) -> Request {
+        let mut headers = self.headers.iter();
+        match headers.find(|(name, _)| name.eq_ignore_ascii_case("authorization")) {
+            Some((name, value)) => {
+                request.with_header(name, fill(value, Escaping::Header, &Alert::example(), key))
+            }
+            None => request,
+        }
+    }
+
     /// Returns what is wrong if the body is meant as JSON, and would be none.
     pub(crate) fn json_error(&self) -> Option<String> {
         let body = fill(self.body(), Escaping::Json, &Alert::example(), Some("key"));
@@ -199,6 +210,7 @@ impl Alert<'_> {
             is_critical: false,
             priority: Priority::CanWait,
             rings_for_today: false,
+            button: None,
             link: None,
             pages: &[],
             documents: Vec::new(),

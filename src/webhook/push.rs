@@ -5,6 +5,7 @@ use serde_json::json;
 use super::answer::{if_confirmed, unless_web_page};
 use super::chats::slack_text;
 use super::markup::Limit;
+use super::taps::{TapSource, ntfy_action};
 use super::{Acceptance, Alert, BASIC, Mood, Priority, Request, Service, Target};
 use crate::text::{short_hash, truncate};
 
@@ -16,6 +17,7 @@ pub(super) const NTFY: Service = Service {
     takes_key: true,
     is_key_the_secret: true,
     requests: ntfy_message,
+    taps: |_| Some(TapSource::Topic),
     read: unless_web_page,
     ..BASIC
 };
@@ -37,7 +39,7 @@ fn ntfy_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
         Mood::Warning => "warning",
     };
     // ntfy turns a longer text into an attachment.
-    let request = Request::post(
+    let mut request = Request::post(
         target.url,
         alert.fit_with_link(alert.flowing_text, Limit::Bytes(4095)),
     )
@@ -45,6 +47,9 @@ fn ntfy_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
     // ntfy also reads `Priority`, but some proxies set that with another meaning (RFC 9218).
     .with_header("X-Priority", priority)
     .with_header("Tags", tag);
+    if let Some(button) = alert.button {
+        request = request.with_header("X-Actions", ntfy_action(button, target.url));
+    }
     vec![request.with_bearer(target.key)]
 }
 
@@ -103,6 +108,7 @@ pub(super) const PUSHOVER: Service = Service {
     },
     requests: pushover_message,
     cancellation: pushover_cancellation,
+    taps: |target| rings_until_cancelled(target).then_some(TapSource::Receipt),
     read: |answer| match if_confirmed(answer, answer.json["status"] == 1) {
         Acceptance::Unconfirmed if answer.json["status"] == 0 => Acceptance::Refused,
         acceptance => acceptance,
@@ -153,7 +159,12 @@ fn pushover_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
     vec![Request::json(url.without_query(), &message)]
 }
 
-fn pushover_token(target: &Target<'_>) -> Option<String> {
+pub(super) fn pushover_api<'a>(target: &Target<'a>) -> Option<&'a str> {
+    let path = target.url.without_query().trim_end_matches('/');
+    path.strip_suffix("/messages.json")
+}
+
+pub(super) fn pushover_token(target: &Target<'_>) -> Option<String> {
     target
         .key
         .map(str::to_owned)
@@ -174,11 +185,7 @@ fn emergency_tag(cluster: &str) -> String {
 
 /// See "Canceling Emergency-Priority Retries" in Pushover's Receipts API.
 fn pushover_cancellation(cluster: &str, target: &Target<'_>) -> Option<Request> {
-    let api = target
-        .url
-        .without_query()
-        .trim_end_matches('/')
-        .strip_suffix("/messages.json")?;
+    let api = pushover_api(target)?;
     let url = format!(
         "{api}/receipts/cancel_by_tag/{}.json",
         emergency_tag(cluster)

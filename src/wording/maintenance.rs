@@ -123,6 +123,8 @@ fn describe_scope(catalog: &Catalog, scope: &SilenceScope, is_planned: bool) -> 
     };
     let mut about: Vec<String> = scope.nodes.iter().map(node).collect();
     about.extend(scope.osds.iter().map(OsdRange::to_string));
+    let pools = phrases::quote_words(catalog, &scope.pools).into_iter();
+    about.extend(pools.map(|pool| tr!(catalog, "silenced-pool", pool)));
     if about.is_empty() {
         let checks = scope.checks.iter();
         about.extend(checks.map(|check| phrases::check_name(catalog, *check)));

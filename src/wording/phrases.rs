@@ -379,11 +379,7 @@ fn reads_as_word(name: &str) -> bool {
 /// Lists zones of gateways, or NFS services.
 pub(super) fn list_zones(catalog: &Catalog, zones: &[&Name]) -> String {
     const MAX_ZONES: usize = 3;
-    list_first(
-        catalog,
-        quote_words(catalog, zones),
-        MAX_ZONES,
-    )
+    list_first(catalog, quote_words(catalog, zones), MAX_ZONES)
 }
 
 pub(crate) fn check_name(catalog: &Catalog, check: CheckName) -> String {

@@ -106,10 +106,9 @@ pub(super) fn outage_titles(
 ) -> Vec<String> {
     let title = |has_node_names: bool, has_osd_names: bool| {
         let names = groups.iter().map(|group| match group.entity.node() {
-            Some(_) if has_node_names => phrases::list(
-                catalog,
-                phrases::quote_words(catalog, group.names()),
-            ),
+            Some(_) if has_node_names => {
+                phrases::list(catalog, phrases::quote_words(catalog, group.names()))
+            }
             Some(_) => tr!(catalog, "many-nodes", number = group.entities.len()),
             None if has_osd_names => phrases::format_osd_ranges(catalog, &group.entities),
             None => tr!(catalog, "counted-osds", number = group.entities.len()),

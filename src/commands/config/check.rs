@@ -3,6 +3,7 @@
 //!
 //! All tests run in parallel. The results are printed in a fixed order.
 
+mod buttons;
 mod ceph;
 mod consul;
 mod diagnostic;
@@ -85,7 +86,8 @@ pub(crate) fn check(
         |it, _| schedules::diagnose(it, || may_have_petasan_users(it)),
         ceph::diagnose,
     ];
-    let after: [Edge; 4] = [
+    let after: [Edge; 5] = [
+        |it, _| buttons::diagnose(it),
         |it, _| proxy::diagnose(it),
         |it, _| check_metrics(it),
         |it, _| check_heartbeat(it),

@@ -1,5 +1,6 @@
 //! Writes the documents of the webhook format `json`, which petanotify.toml(5) describes.
 
+use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -13,6 +14,7 @@ use crate::triage::affected::Affected;
 #[derive(Serialize)]
 struct Document<'a> {
     version: u32,
+    time: Timestamp,
     #[serde(flatten)]
     message: &'a WebhookMessage,
     urgency: Urgency,
@@ -32,13 +34,13 @@ impl Notification<'_> {
 }
 
 impl WebhookMessage {
-    pub(super) fn documents(&self) -> Vec<Value> {
+    pub(super) fn documents(&self, now: Timestamp) -> Vec<Value> {
         // A test or a report belongs to no incident, so it has no id that `ack` would accept.
         if self.events.is_empty() {
-            return vec![self.document("", &Affected::default())];
+            return vec![self.document("", &Affected::default(), now)];
         }
         let documents = self.events.iter().map(|(event, affected)| {
-            let mut document = self.document(&self.incident, affected);
+            let mut document = self.document(&self.incident, affected, now);
             document["check"] = json!(event.check);
             document["incident"] = json!(sanitize_name(&event.incident));
             document["kind"] = json!(event.kind);
@@ -47,9 +49,10 @@ impl WebhookMessage {
         documents.collect()
     }
 
-    fn document(&self, thread: &str, affected: &Affected) -> Value {
+    fn document(&self, thread: &str, affected: &Affected, now: Timestamp) -> Value {
         json!(Document {
             version: 1,
+            time: Timestamp::from_second(now.as_second()).unwrap_or(now),
             message: self,
             urgency: self.urgency,
             thread,

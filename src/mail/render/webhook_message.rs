@@ -12,6 +12,7 @@ use crate::monitor::harm::Urgency;
 use crate::notify::queue::MailKind;
 use crate::notify::receivers::check_events::CheckEvent;
 use crate::triage::affected::Affected;
+use crate::webhook::taps::ButtonText;
 use crate::webhook::{Alert, Priority};
 
 #[derive(Debug, Clone, Serialize)]
@@ -36,6 +37,8 @@ pub struct WebhookMessage {
     /// `mail.link`. It is not in the texts, because services cut those at their end.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub link: Option<String>,
+    #[serde(skip)]
+    pub(crate) button: Option<ButtonText>,
     /// The same in each attempt to send this message.
     #[serde(skip)]
     pub id: String,
@@ -97,8 +100,9 @@ impl WebhookMessage {
             priority,
             rings_for_today: self.rings && self.urgency < Urgency::Now,
             link: self.link.as_deref(),
+            button: self.button.as_ref(),
             pages: &self.pages,
-            documents: self.documents(),
+            documents: self.documents(now),
             now,
         }
     }

@@ -76,10 +76,12 @@ pub struct SilenceScope {
     /// Checks whose problems are silenced. If this is empty, the problems of all checks are
     /// silenced.
     pub checks: BTreeSet<CheckName>,
-    /// Nodes or CRUSH hosts that are silenced together with all that runs on them. If `nodes` and
-    /// `osds` are both empty, everything that `checks` report is silenced.
+    /// Nodes or CRUSH hosts that are silenced together with all that runs on them. If `nodes`,
+    /// `osds` and `pools` are all empty, everything that `checks` report is silenced.
     pub nodes: BTreeSet<Name>,
     pub osds: BTreeSet<OsdRange>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub pools: BTreeSet<Name>,
 }
 
 /// OSDs with consecutive numbers. Administrators write them as `4`, `osd.4` or `4-9`.
@@ -162,6 +164,9 @@ impl SilenceScope {
         if !self.osds.is_empty() && !osds {
             return Err("an OSD is found by the check osds alone".to_owned());
         }
+        if !self.pools.is_empty() && !self.includes_check(CheckName::Capacity) {
+            return Err("a pool is found by the check capacity alone".to_owned());
+        }
         if !self.nodes.is_empty() && !nodes && !osds && !self.includes_check(CheckName::Health) {
             return Err(
                 "a node and what runs on it are found by the checks nodes, osds and health"
@@ -207,7 +212,7 @@ impl SilenceScope {
     }
 
     pub(crate) fn is_of_whole_checks(&self) -> bool {
-        self.nodes.is_empty() && self.osds.is_empty()
+        self.nodes.is_empty() && self.osds.is_empty() && self.pools.is_empty()
     }
 
     pub(crate) fn names_host(&self, host: &str) -> bool {
@@ -233,6 +238,7 @@ impl fmt::Display for SilenceScope {
         };
         let mut about: Vec<String> = self.nodes.iter().map(node).collect();
         about.extend(self.osds.iter().map(OsdRange::to_string));
+        about.extend(self.pools.iter().map(|pool| format!("pool {pool}")));
         if about.is_empty() {
             about.extend(self.checks.iter().map(CheckName::to_string));
         }

@@ -250,8 +250,9 @@ pub(crate) fn is_escalation(cluster: &Cluster, mail: &QueuedMail) -> bool {
 /// phone, or tell somebody else.
 pub(crate) fn is_ack_of_use(recipients: &[Recipient], topic: Topic) -> bool {
     let subscribers = || recipients.iter().filter(|it| is_subscribed(it, topic));
-    let is_called_again =
-        |it: &Recipient| it.repeat.is_some() || it.after.is_some() || it.rings_until_cancelled();
+    let is_called_again = |it: &Recipient| {
+        it.repeat.is_some() || it.after.is_some() || it.has_ack_button || it.rings_until_cancelled()
+    };
     subscribers().filter(|it| !it.is_program()).count() > 1 || subscribers().any(is_called_again)
 }
 

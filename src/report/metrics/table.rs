@@ -53,6 +53,10 @@ pub(super) const PROBLEMS: Metric = gauge(
     "petanotify_problems",
     "Problems of the check that are open, silenced or acknowledged, as last seen.",
 );
+pub(super) const PROBLEM: Metric = gauge(
+    "petanotify_problem",
+    "1 for each problem, as last seen; at most 200 series, with the open ones first.",
+);
 pub(super) const SILENCES: Metric = gauge("petanotify_silences", "Silences in force.");
 pub(super) const CLIENTS_FINE: Metric = gauge(
     "petanotify_clients_fine",

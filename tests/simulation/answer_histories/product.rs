@@ -13,7 +13,7 @@ use petanotify::playback::{Attempt, PlayedPass};
 use petanotify::state::{self, Clock, LastPass, State};
 
 use super::observer::{Observer, node_name};
-use super::recipients::recipients;
+use super::recipients::{Sharing, covers, recipients};
 use super::story::{Event, Kill, Minute, Scope, Story, at};
 use super::texts::{Mail, Text, render_mail, render_screen, render_verdict};
 use super::world::World;
@@ -31,6 +31,9 @@ pub(super) struct Product {
     checks: Checks,
     notify: Notify,
     recipients: [Recipient; 4],
+    has_covers: bool,
+    /// Set if acknowledgements are taps on a message that shows the present state.
+    taps: bool,
     state: State,
     observer: Observer,
     threads: HashMap<(String, String), String>,
@@ -58,6 +61,8 @@ impl Product {
                 ..Notify::default()
             },
             recipients: recipients(story),
+            has_covers: story.has_rota && Sharing::of(story) == Sharing::Covers,
+            taps: story.has_rota && story.seed / 18 % 2 == 1,
             state: State {
                 name: Some("prod".to_owned()),
                 ..State::default()
@@ -97,7 +102,12 @@ impl Product {
             why: Some("disks ordered".to_owned()),
             by: None,
         };
-        self.state.acknowledge_until(&[], &ack, until.map(at));
+        if self.taps {
+            let scope = self.state.ack_scope(&[], ack.at);
+            self.state.acknowledge_scope(&scope, &ack, until.map(at));
+        } else {
+            self.state.acknowledge_until(&[], &ack, until.map(at));
+        }
     }
 
     fn silence(&mut self, scope: Scope, now: Minute, until: Minute) {
@@ -121,7 +131,12 @@ impl Product {
         present.retain(|it| !world.absent.contains(it.address.user()));
         let ahead = SignedDuration::from_mins(world.clock_ahead);
         // The shifts and the night stay where the story has them, even if the clock jumps.
-        assign_shifts(&mut present, now - ahead, &TimeZone::UTC);
+        let covers = if self.has_covers {
+            covers(now - ahead)
+        } else {
+            Vec::new()
+        };
+        assign_shifts(&mut present, &covers, now - ahead, &TimeZone::UTC);
         for shift in present.iter_mut().filter_map(|it| it.shift.as_mut()) {
             shift.since = shift.since.map(|it| it + ahead);
         }

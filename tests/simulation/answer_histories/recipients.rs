@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
-use petanotify::config::{Recipient, Severity};
+use jiff::civil::date;
+use jiff::{SignedDuration, Timestamp};
+use petanotify::config::rota::Cover;
+use petanotify::config::{Duty, Recipient, Severity, Turns};
 
 use super::exceptions::HOUR;
 use super::story::{DAY, Minute, Story};
@@ -26,13 +29,61 @@ pub(super) fn recipients(story: &Story) -> [Recipient; 4] {
     second.after = Some(Duration::from_secs(60 * BACKUP_AFTER.unsigned_abs()));
     if story.has_rota {
         for (member, first_hour) in [(&mut ops, 0), (&mut sleeper, 1)] {
-            let hours = (first_hour..24).step_by(2);
-            let shifts: Vec<String> = hours.map(|it| format!("{it}:00-{}:00", it + 1)).collect();
-            member.duty = Some(shifts.join("; ").parse().unwrap());
+            member.name = Some(member.address.user().to_owned());
+            member.duty = Some(duty(Sharing::of(story), first_hour));
         }
         ops.after = second.after.filter(|_| story.seed.is_multiple_of(3));
     }
     [ops, boss, sleeper, second]
+}
+
+/// The ways to say who has which hours. The judge does not know which one a story has.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Sharing {
+    Hours,
+    Rota,
+    /// The rota has only the sleeper's turns, and ops covers each even hour.
+    Covers,
+}
+
+impl Sharing {
+    pub(super) fn of(story: &Story) -> Self {
+        [Sharing::Hours, Sharing::Rota, Sharing::Covers]
+            [usize::try_from(story.seed / 6 % 3).unwrap()]
+    }
+}
+
+fn duty(sharing: Sharing, first_hour: usize) -> Duty {
+    let hours = (first_hour..24).step_by(2);
+    let shifts: Vec<String> = hours.map(|it| format!("{it}:00-{}:00", it + 1)).collect();
+    let turns = |hours, is_own| {
+        let (start, every) = (date(2026, 1, 1).into(), SignedDuration::from_hours(hours));
+        Duty::Turns(Turns {
+            start,
+            every,
+            is_own,
+        })
+    };
+    match sharing {
+        Sharing::Hours => Duty::Hours(shifts.join("; ").parse().unwrap()),
+        Sharing::Rota => turns(1, vec![first_hour == 0, first_hour == 1]),
+        Sharing::Covers => turns(24, vec![first_hour == 1]),
+    }
+}
+
+/// Returns the covers by ops in the hours around `now`.
+pub(super) fn covers(now: Timestamp) -> Vec<Cover> {
+    let hour = now.as_second() / 3600;
+    let begin = |number| Timestamp::from_second(number * 3600).unwrap();
+    let even = (hour - 2..=hour + 2).filter(|it| it % 2 == 0);
+    let cover = |it| Cover {
+        key: 0,
+        person: "ops".to_owned(),
+        from: begin(it),
+        until: begin(it + 1),
+        cancelled: None,
+    };
+    even.map(cover).collect()
 }
 
 pub(super) fn last_handover(now: Minute) -> Minute {

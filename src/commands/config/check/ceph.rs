@@ -141,9 +141,10 @@ fn summarize_answers(answers: Answers, wants_usage: bool) -> Diagnostic {
         (Err(error), _) => CLUSTER.failed(from_anyhow(&error), BY_HAND),
         (Ok(()), Some(why)) => CLUSTER.warning(split_advice(why.message()), BY_HAND),
         (Ok(()), None) if notified.is_empty() => CLUSTER.ok("not asked, because no check needs it"),
-        (Ok(()), None) if is_any_down => {
-            CLUSTER.note(notified.join(", "), "See what is down:\n  petanotify status")
-        }
+        (Ok(()), None) if is_any_down => CLUSTER.note(
+            notified.join(", "),
+            "See what is down:\n  petanotify status",
+        ),
         (Ok(()), None) => CLUSTER.ok(notified.join(", ")),
     }
 }

@@ -48,7 +48,7 @@ impl Subject {
         let advice = advice.map_or_else(|| otherwise.to_owned(), set_command_apart);
         Diagnostic {
             outcome: Grade::Warning,
-            advice: Some(to_sentence(&advice)),
+            advice: (!advice.is_empty()).then(|| to_sentence(&advice)),
             ..self.ok(error)
         }
     }

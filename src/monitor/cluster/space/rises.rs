@@ -153,6 +153,12 @@ impl Rises {
         gauges.any(Gauge::is_new)
     }
 
+    /// Returns the names of all pools, or none if there may be more than are followed.
+    pub(crate) fn pool_names(&self) -> Vec<&Name> {
+        let names = self.pools.keys();
+        names.filter(|_| self.pools.len() < MAX_GAUGES).collect()
+    }
+
     /// Returns the pools that a mail may soon name as growing.
     pub(crate) fn suspects(&self) -> BTreeSet<Name> {
         let gauges = self.pools.iter().chain(&self.quotas);

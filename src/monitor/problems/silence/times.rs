@@ -66,11 +66,7 @@ fn parse_from(text: &str, now: Timestamp, zone: &TimeZone) -> Result<Timestamp, 
 
 /// Parses the end of a silence that begins at `since`. It is an error if that is not within the 30
 /// days after it.
-fn parse_until(
-    text: &str,
-    since: Timestamp,
-    zone: &TimeZone,
-) -> Result<Timestamp, String> {
+fn parse_until(text: &str, since: Timestamp, zone: &TimeZone) -> Result<Timestamp, String> {
     let text = text.trim();
     let until = parse_time_after(text, since, zone)?;
     if is_overtaken_by_summer_time(text, since, zone) {
