@@ -16,6 +16,7 @@ pub(crate) mod librados;
 pub(crate) mod odd_names;
 pub(crate) mod pauses;
 pub(crate) mod petasan;
+pub(crate) mod push;
 pub(crate) mod random;
 pub(crate) mod relay;
 #[path = "../../src/clients/short_timeout.rs"]
