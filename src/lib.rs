@@ -19,7 +19,7 @@
 //!    [`pass::service_probes`] probes cephadm's NFS services and the virtual addresses of S3.
 //!    Before the further questions, `pass/liveness.rs` corrects the answers for dead OSDs that Ceph
 //!    still shows as up.
-//! 4. [`pass::evaluate`] has these steps. The state is saved after them, before the first mail is sent.
+//! 4. [`pass::buttons`] turns the taps on phones into acknowledgements. [`pass::evaluate`] then has these steps. The state is saved after them, before the first mail is sent.
 //!    1. `begin_planned_silences` silences maintenance windows, and hosts in maintenance mode.
 //!    2. [`monitor::evaluation`] turns the facts into problems and one [assessment](monitor::assessment).
 //!       It keeps them in the parts of the [`Cluster`](monitor::cluster::Cluster).
@@ -27,7 +27,8 @@
 //! 5. [`pass::deliver`] sends the queued mails through a [`transport`]. [`mail`] writes each mail
 //!    only at this point, so that it shows the current state: [`triage`] decides on its faults,
 //!    causes and steps, [`wording`] turns these into text, and `mail` lays the text out.
-//! 6. If no mail was sent, [`pass::damage`], [`pass::risks`] and [`pass::weekly_report`] send what
+//! 6. `pass/notices.rs` answers the taps, and announces covers and the ends of acknowledgements.
+//!    If no mail was sent, [`pass::damage`], [`pass::risks`] and [`pass::weekly_report`] send what
 //!    is due. They write from the [`history`], which steps 4 and 5 keep. [`foresight`] finds the
 //!    risks, and answers `ok-to-stop`.
 //! 7. The state is saved again. [`report::metrics`] are written, and [`clients::heartbeat`] reports

@@ -342,3 +342,25 @@ tests:
             exp_annotations:
               summary: The cluster of node1 needs somebody today
               description: "The first step: petanotify status"
+
+  - name: each open problem has its labels
+    interval: 1m
+    input_series:
+      - series: petanotify_problem{instance="node1",kind="osd",osd="osd.4",host="node2",status="open"}
+        values: 1x5
+      - series: petanotify_problem{instance="node1",kind="quota",pool="backup",status="silenced"}
+        values: 1x5
+    alert_rule_test:
+      - alertname: ProblemOpen
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels:
+              severity: info
+              instance: node1
+              kind: osd
+              osd: osd.4
+              host: node2
+              status: open
+            exp_annotations:
+              summary: "osd problem: osd.4"
+              description: "Look on node1 with: petanotify status"

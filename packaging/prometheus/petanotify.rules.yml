@@ -119,6 +119,16 @@ groups:
           summary: "{{ $value }} nodes are down in the cluster of {{ $labels.instance }}"
           description: "Look with: consul members; ceph osd tree down"
 
+      # One alert for each OSD, node or pool, to route by their labels. The rules above are those that page.
+      - alert: ProblemOpen
+        expr: petanotify_problem{status="open",kind=~"osd|node|pool|quota|growth"} == 1
+        for: 2m
+        labels:
+          severity: info
+        annotations:
+          summary: "{{ $labels.kind }} problem: {{ or $labels.osd $labels.pool $labels.host }}"
+          description: "Look on {{ $labels.instance }} with: petanotify status"
+
       # This alert continues for 10 minutes after an OSD is up again, because it may fail again.
       - alert: OsdsFlapping
         expr: >-

@@ -153,7 +153,7 @@ fn token_ends_with_its_alert() {
 fn tap_on_an_old_message_hides_no_later_harm() {
     let (mut team, token) = Team::in_outage();
     team.crew
-        .play([4, 5, 6], |world| stop_osds(world, &[0, 2, 4], Stop::Ended));
+        .play([4, 5, 6], stop_osds(&[0, 2, 4], Stop::Ended));
     team.messages();
     team.tap(&token);
     team.crew.wait([7]);

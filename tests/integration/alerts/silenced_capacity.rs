@@ -41,6 +41,31 @@ fn silence_holds_for_a_pool_that_was_full_but_not_for_further_refused_writes() {
 }
 
 #[test]
+fn silence_of_a_pool_hides_no_other_pool_and_no_full_osd() {
+    let full = |summary: &'static str, pools: &'static [&str]| {
+        move |world: &mut World| {
+            let lines = pools
+                .iter()
+                .map(|it| format!("pool '{it}' is full (running out of quota)"));
+            (world.warnings).insert("POOL_FULL", (summary.to_owned(), lines.collect()));
+        }
+    };
+    let further: [&dyn Fn(&mut World); 3] = [
+        &full("2 pool(s) full", &["backup", "vms"]),
+        &full("2 pool(s) full", &["backup"]),
+        &report("OSD_FULL", "1 full osd(s)"),
+    ];
+    for change in further {
+        let mut crew = Crew::of(&[REPEATING_OPS]);
+        crew.run("silence add --pool backup --for 12h");
+        crew.play([1, 2, 30], full("1 pool(s) full", &["backup"]));
+        crew.play([60, 61], change);
+        assert_eq!(crew.told(REPEATING_OPS, ..), [60]);
+        assert_eq!(crew.rung(REPEATING_OPS, ..), [60]);
+    }
+}
+
+#[test]
 fn silence_of_everything_hides_refused_writes() {
     let mut crew = Crew::of(&[REPEATING_OPS]);
     crew.run("silence add --for 12h");
