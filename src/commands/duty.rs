@@ -5,8 +5,8 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use crate::cli;
-use crate::config::Recipient;
 use crate::config::rota::{Cover, Schedule};
+use crate::config::{Recipient, Settings};
 use crate::monitor::problems::silence::times::parse_period;
 use crate::runtime::context::Context;
 use crate::runtime::exit::{CommandError, Completion};
@@ -22,9 +22,6 @@ const MAX_NAMED: usize = 10;
 
 /// The maximum number of covers that have not ended, so that the state stays small.
 const MAX_COVERS: usize = 50;
-
-const NO_DUTY: &str =
-    "nobody shares the duty: the settings have no [rota], and no recipient has duty";
 
 /// From this time, these people are on duty.
 struct Stint {
@@ -102,7 +99,10 @@ fn open_covers(covers: &[Cover], now: Timestamp) -> impl Iterator<Item = &Cover>
 
 fn describe(context: &Context, stints: &[Stint], covers: &[Cover]) -> String {
     let Some((present, next)) = stints.split_first() else {
-        return format!("Every recipient is always on duty, because {NO_DUTY}.\n");
+        return format!(
+            "Nobody takes turns, because {}.\n",
+            why_no_duty(&context.settings)
+        );
     };
     let time = |at: Timestamp| {
         let day = at
@@ -157,12 +157,31 @@ fn usage(cause: String) -> CommandError {
     CommandError::Usage(anyhow!(cause))
 }
 
-/// Returns the name as the settings spell it.
-fn find_person(recipients: &[Recipient], typed: &str) -> Result<String, String> {
-    if recipients.iter().all(|to| to.duty.is_none()) {
-        return Err(NO_DUTY.to_owned());
+fn why_no_duty(settings: &Settings) -> &'static str {
+    if settings.errors.is_empty() {
+        "the settings have no [rota], and no recipient has duty"
+    } else {
+        "the settings have no valid [rota] or duty; see petanotify config check"
     }
-    let found = recipients.iter().find(|to| to.is_named(typed));
+}
+
+/// Returns the name as the settings spell it.
+fn find_person(settings: &Settings, typed: &str) -> Result<String, String> {
+    let recipients = &settings.recipients;
+    if recipients.iter().all(|to| to.duty.is_none()) {
+        return Err(format!(
+            "there is no duty to cover, because {}",
+            why_no_duty(settings)
+        ));
+    }
+    let named = recipients.iter().filter(|to| to.is_named(typed));
+    let found = named.min_by_key(|to| to.is_program());
+    if found.is_some_and(Recipient::is_program) {
+        return Err(format!(
+            "{} is a program, which would wake nobody",
+            sanitize_name(typed)
+        ));
+    }
     found.and_then(|to| to.name.clone()).ok_or_else(|| {
         let known = recipients.iter().filter_map(|to| to.name.as_deref());
         let hint = match most_similar(typed, known, str::to_lowercase) {
@@ -175,7 +194,7 @@ fn find_person(recipients: &[Recipient], typed: &str) -> Result<String, String> 
 
 fn add_cover(context: &Context, options: &cli::DutyCover) -> Result<State, CommandError> {
     let now = context.now;
-    let person = find_person(&context.settings.recipients, &options.name).map_err(usage)?;
+    let person = find_person(&context.settings, &options.name).map_err(usage)?;
     let (from, until) = (options.from.as_deref(), options.until.as_deref());
     let period = parse_period(from, until, options.length, now, &context.zone).map_err(usage)?;
     let mut locked = LockedState::for_change(context)?;

@@ -252,9 +252,9 @@ smtp.host = "smtps://me:s3cret@mail" => line 1, smtp.host: what stands there can
 checks.osds.hosts = "ceph-a-ssd=node1" => line 1, checks.osds.hosts: this cannot be used; write names such as { "ceph-a-ssd" = "node1" }
 [checks.smart] / enabled = false => line 1, checks.smart: unknown section, ignored + line 2, checks.smart.enabled: unknown key, ignored; did you mean checks.health.enabled?
 checks.osds.hold_passes = 0 => line 1, checks.osds.hold_passes: "0" cannot be used; write a whole number from 1 to 1440
-checks.capacity.warn_percent = 0.7 => line 1, checks.capacity.warn_percent: clear_margin_percent, warn_percent and critical_percent must rise in this order, but are 2, 0.7 and 85, so the default counts
+checks.capacity.warn_percent = 0.7 => line 1, checks.capacity.warn_percent: 0.7 is below clear_margin_percent (2), so the default counts
 checks.capacity.critical_percent = 101 => line 1, checks.capacity.critical_percent: "101" cannot be used; write a percentage such as 70
-checks.capacity.warn_percent = 85.1 => line 1, checks.capacity.warn_percent: clear_margin_percent, warn_percent and critical_percent must rise in this order, but are 2, 85.1 and 85, so the default counts
+checks.capacity.warn_percent = 85.1 => line 1, checks.capacity.warn_percent: 85.1 is above critical_percent (85), so the default counts
 notify.remind_every = 24 => line 1, notify.remind_every: "24" may mean seconds, minutes or hours; write a duration such as "5m", up to 365d, or "off"
 notify.blind_after = "1mo" => line 1, notify.blind_after: "1mo" cannot be used; write a duration such as "20s", up to 365d
 notify.blind_after = "off" => line 1, notify.blind_after: "off" cannot be used; write a duration such as "20s", up to 365d

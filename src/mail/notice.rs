@@ -135,7 +135,11 @@ fn describe_outage(
         catalog,
         zone: &sender.zone,
     };
-    let rows = faults.chain(writer.impact_lines());
+    let urgent = (tr!(catalog, "answer-urgent"), writer.urgent(true));
+    let rows = [urgent]
+        .into_iter()
+        .chain(faults)
+        .chain(writer.impact_lines());
     let command = Command::TakeOver(TakeOver {
         incidents: cluster.incident_ids(topics).iter().map(Word::new).collect(),
         by: to.personal_name().map(Word::new),

@@ -24,9 +24,6 @@ use crate::transport::{Transport, webhook};
 use crate::webhook::Request;
 use crate::webhook::taps::{self, ButtonText, TapSource};
 
-/// All services are asked at once, so no alert waits longer than this.
-pub(crate) const POLL_TIME: Duration = Duration::from_secs(3);
-
 /// A pass reads this much of a topic, and the next one goes on from there. That is a thousand of ntfy's
 /// largest messages.
 const MAX_POLL_BYTES: u64 = 4 << 20;
@@ -91,8 +88,12 @@ struct Poll<'a> {
 }
 
 /// Carries out the taps since the last pass. Returns the best result for the key of each recipient
-/// who has tapped.
-pub(super) fn apply_taps(context: &Context, state: &mut State) -> BTreeMap<String, TapResult> {
+/// who has tapped. All services are asked at once, for at most `time`.
+pub(super) fn apply_taps(
+    context: &Context,
+    state: &mut State,
+    time: Duration,
+) -> BTreeMap<String, TapResult> {
     state.on_call.expire(&state.cluster, context.now);
     let recipients = context
         .settings
@@ -103,7 +104,7 @@ pub(super) fn apply_taps(context: &Context, state: &mut State) -> BTreeMap<Strin
         .flat_map(|to| polls_for(to, state, context.now))
         .collect();
     let mut results = BTreeMap::new();
-    for (poll, answer) in polls.iter().zip(ask_all(context, &polls)) {
+    for (poll, answer) in polls.iter().zip(ask_all(context, &polls, time)) {
         let to = recipient_key(&poll.to.address);
         let tapped = match (answer, &poll.receipt) {
             (Ok(text), Some(proof)) => {
@@ -167,17 +168,11 @@ fn polls_for<'a>(to: &'a Recipient, state: &State, now: Timestamp) -> Vec<Poll<'
     receipts.collect()
 }
 
-fn ask_all(context: &Context, polls: &[Poll<'_>]) -> Vec<Result<String, String>> {
+fn ask_all(context: &Context, polls: &[Poll<'_>], time: Duration) -> Vec<Result<String, String>> {
     let ask = |Poll {
                    webhook, request, ..
                }: &Poll<'_>| {
-        match webhook::ask(
-            &context.resolver,
-            webhook,
-            request,
-            MAX_POLL_BYTES,
-            POLL_TIME,
-        ) {
+        match webhook::ask(&context.resolver, webhook, request, MAX_POLL_BYTES, time) {
             Ok((status, text)) if status.is_success() => Ok(text),
             Ok((status, _)) => Err(format!(
                 "{}: {status}; see petanotify config check",
@@ -229,6 +224,7 @@ fn tap(context: &Context, state: &mut State, to: &Recipient, proof: &Proof) -> O
         return Some(TapResult::Stale);
     }
     button.ended = Some(now);
+    let sent = button.sent;
     let Some(scope) = button.scope.clone() else {
         context
             .log
@@ -243,6 +239,6 @@ fn tap(context: &Context, state: &mut State, to: &Recipient, proof: &Proof) -> O
         why: None,
         by: Some(to.author_name().to_owned()),
     };
-    state.acknowledge_scope(&scope, &ack, Some(later(now, TAKEOVER_TIME)));
+    state.acknowledge_scope(&scope, sent, &ack, Some(later(now, TAKEOVER_TIME)));
     Some(TapResult::Accepted)
 }

@@ -4,13 +4,12 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use super::bulletins::{Round, is_outside_quiet_hours};
+use super::bulletins::{Round, is_outside_quiet_hours, may_be_sent_twice};
 use super::routing::Routing;
 use crate::config::rota::{Cover, Schedule};
 use crate::config::{Recipient, Wake};
 use crate::mail::notice::{self, NoticeText};
 use crate::monitor::cluster::harm::acks::AckRecord;
-use crate::monitor::harm::Urgency;
 use crate::monitor::{Topic, age};
 use crate::notify::compare::diff::Subscription;
 use crate::notify::deadlines::{SendReason, later};
@@ -24,6 +23,9 @@ use crate::timing::{ACK_REMINDER_LEAD, PASS_JITTER, TIMER_JITTER};
 
 /// The answer to a tap is of no use later than this.
 const TAP_ANSWER_TIME: Duration = Duration::from_mins(30);
+
+/// A cover may be weeks away, so its notice is not tried in each pass.
+const COVER_RETRY: Duration = Duration::from_mins(30);
 
 /// How long the news of a cancelled cover waits for a server, or for the end of quiet hours.
 const CANCELLATION_TIME: Duration = Duration::from_hours(72);
@@ -57,22 +59,23 @@ pub(super) fn plan(
         due.extend(authors.map(|to| (to, NoticeKind::AckEnds, record.end())));
     }
     for cover in &state.on_call.covers {
-        let (news, expires) = match cover.cancelled {
+        let (recipients, kind, expires) = match cover.cancelled {
             Some(time) => (
+                told_of(routing, state, cover),
                 NoticeKind::CoverCancelled(cover.key),
                 later(time, CANCELLATION_TIME),
             ),
-            None => (NoticeKind::Cover(cover.key), cover.until),
+            None if cover.until > context.now => (
+                concerned(context, routing, state, cover),
+                NoticeKind::Cover(cover.key),
+                cover.until,
+            ),
+            None => continue,
         };
-        if expires > context.now {
-            due.extend(
-                concerned(context, routing, state, cover)
-                    .into_iter()
-                    .map(|to| (to, news, expires)),
-            );
-        }
+        let current = recipients.into_iter().filter(|_| expires > context.now);
+        due.extend(current.map(|to| (to, kind, expires)));
     }
-    for (to, news, expires) in due {
+    for (to, kind, expires) in due {
         state
             .on_call
             .add_notice(recipient_key(&to.address), news, expires);
@@ -91,10 +94,34 @@ fn ending_acks<'a>(context: &Context, state: &'a State) -> impl Iterator<Item = 
 
 /// Returns whether this is the author, and the end of the acknowledgement would ring them.
 fn is_reminded(to: &Recipient, record: &AckRecord, state: &State) -> bool {
-    let urgency = state.cluster.assessment().urgency_from(record.topic);
-    let would_ring =
-        urgency == Urgency::Now || (urgency == Urgency::Today && to.wake == Wake::Today);
+    let cluster = &state.cluster;
+    let is_its = |other: &AckRecord| (&other.ack, other.until) == (&record.ack, record.until);
+    let reasons = cluster.assessment().reasons().into_iter();
+    let holds_harm = reasons
+        .filter(|it| it.topic == record.topic && it.is_urgent() && it.is_suppressed)
+        .filter_map(|it| cluster.ack_of(it))
+        .any(is_its);
+    let mut problems = record
+        .problems
+        .iter()
+        .filter_map(|it| cluster.problem(&it.entity));
+    let would_ring = holds_harm
+        || (to.wake == Wake::Today
+            && problems.any(|it| it.is_active() && it.pressing_since.is_some()));
     would_ring && to.is_person() && record.ack.by.as_deref().is_some_and(|by| to.is_author(by))
+}
+
+fn told_of<'a>(routing: &'a Routing, state: &State, cover: &Cover) -> Vec<&'a Recipient> {
+    let sent = (state.on_call.notices.iter())
+        .filter(|it| it.kind == NoticeKind::Cover(cover.key) && it.is_sent);
+    sent.filter_map(|it| recipient_of(routing, it)).collect()
+}
+
+fn recipient_of<'a>(routing: &'a Routing, notice: &Notice) -> Option<&'a Recipient> {
+    routing
+        .recipients
+        .iter()
+        .find(|it| recipient_key(&it.address) == notice.to)
 }
 
 /// Returns the person who covers, and those whose place they take.
@@ -135,7 +162,7 @@ fn concerned<'a>(
 /// Returns the topics whose state the notice tells, and which its command and its button acknowledge.
 fn topics(notice: &Notice, to: &Recipient, state: &State) -> Vec<Topic> {
     let cluster = &state.cluster;
-    let is_told = |topic: &Topic| match notice.news {
+    let is_told = |topic: &Topic| match notice.kind {
         NoticeKind::Tap(TapResult::Accepted | TapResult::Stale) => {
             is_open_for(cluster, *topic, &Subscription::for_recipient(to))
         }
@@ -152,7 +179,7 @@ fn topics(notice: &Notice, to: &Recipient, state: &State) -> Vec<Topic> {
 fn text<'a>(notice: &Notice, to: &Recipient, state: &'a State) -> Option<NoticeText<'a>> {
     let cover = |key| state.on_call.covers.iter().find(|it| it.key == key);
     let is_open = !topics(notice, to, state).is_empty();
-    Some(match notice.news {
+    Some(match notice.kind {
         NoticeKind::Tap(TapResult::Rehearsed) => NoticeText::Rehearsed,
         NoticeKind::Tap(TapResult::Stale) => NoticeText::StaleTap,
         NoticeKind::Tap(TapResult::Accepted) if is_open => NoticeText::Outgrown,
@@ -178,21 +205,18 @@ pub(super) fn send(
     routing: &Routing,
     until: Instant,
 ) {
-    let unsent = locked.state.on_call.notices.iter().filter(|it| !it.is_sent);
-    for notice in Vec::from_iter(unsent.cloned()) {
-        let Some(to) = routing
-            .recipients
-            .iter()
-            .find(|it| recipient_key(&it.address) == notice.to)
-        else {
+    let is_due = |it: &&Notice| !it.is_sent && it.retry_at <= Some(context.now);
+    let mut due = Vec::from_iter(locked.state.on_call.notices.iter().filter(is_due).cloned());
+    // Somebody is waiting for the answer to a tap.
+    due.sort_by_key(|it| it.kind.is_of_cover());
+    for notice in due {
+        let Some(to) = recipient_of(routing, &notice) else {
             continue;
         };
-        let is_of_cover = matches!(
-            notice.news,
-            NoticeKind::Cover(_) | NoticeKind::CoverCancelled(_)
-        );
-        let waits = is_of_cover
-            && (!is_outside_quiet_hours(context, to) || context.stands_by(&locked.state));
+        let waits = notice.kind.is_of_cover()
+            && (!is_outside_quiet_hours(context, to)
+                || context.stands_by(&locked.state)
+                || may_be_sent_twice(&locked.state));
         if waits || text(&notice, to, &locked.state).is_none() {
             continue;
         }
@@ -214,7 +238,11 @@ pub(super) fn send(
         };
         // A reminder's button must work before the alert rings again.
         let kept_until =
-            (notice.news == NoticeKind::AckEnds).then(|| later(notice.expires, PASS_JITTER));
+            (notice.kind == NoticeKind::AckEnds).then(|| later(notice.expires, PASS_JITTER));
         round.send_with_button(locked, to, &told, kept_until);
+        let mut unsent = locked.state.on_call.notices.iter_mut();
+        if let Some(failed) = unsent.find(|it| **it == notice && it.kind.is_of_cover()) {
+            failed.retry_at = Some(later(context.now, COVER_RETRY));
+        }
     }
 }

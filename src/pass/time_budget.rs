@@ -9,12 +9,13 @@
 //! | the counters of OSDs, their addresses, and their greetings | 32 s, if the pass has that left | [`second_round_budget`] |
 //! | further questions about what is wrong | 7 s, if the pass has that left | [`second_round_budget`] |
 //! | questions to cephadm | 20 s, if the pass has that left | [`second_round_budget`] |
-//! | calls to NFS services and virtual addresses | 5 s | `S3_CALL_TIME` in [`calls`](crate::clients::ceph::probes) |
+//! | calls to NFS services and virtual addresses | 5 s | `S3_CALL_TIME` in [`probes`](crate::clients::ceph::probes) |
 //! | waiting for a Ceph command that was killed | 2 s | [`REAP_TIMEOUT`] |
+//! | asking for taps on buttons | 1 s, and 3 s if the pass has that left | [`tap_time_budget`] |
 //! | mail, through all servers and the fallback together | 10 s | [`MIN_MAIL_TIME`] |
 //! | testing servers, the heartbeat, and renewing their addresses | the rest | [`PASS_TIME`] |
 //!
-//! Without the five lines that take only what is left, that is 57 s, so the pass ends within
+//! Without the five lines that take only what is left, that is 58 s, so the pass ends within
 //! [`PASS_TIME`]. It takes longer only to wait for the answer to a mail that may have arrived, by
 //! up to [`MAX_CONFIRMATION_WAIT`].
 //!
@@ -49,6 +50,15 @@ pub(crate) const MAX_CONFIRMATION_WAIT: Duration = Duration::from_secs(180);
 /// the mails.
 pub(crate) fn second_round_budget(elapsed: Duration) -> Duration {
     (PASS_TIME - MIN_MAIL_TIME - POLL_TIME_LIMIT - REAP_TIMEOUT).saturating_sub(elapsed)
+}
+
+/// No alert waits longer than this for the servers that know of taps.
+pub(crate) const MAX_TAP_TIME: Duration = Duration::from_secs(3);
+
+pub(crate) fn tap_time_budget(elapsed: Duration) -> Duration {
+    (PASS_TIME - MIN_MAIL_TIME)
+        .saturating_sub(elapsed)
+        .clamp(Duration::from_secs(1), MAX_TAP_TIME)
 }
 
 pub(crate) fn mail_time_budget(elapsed: Duration) -> Duration {

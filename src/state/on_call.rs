@@ -73,10 +73,13 @@ impl Proof {
 pub struct Notice {
     /// The key of the recipient.
     pub to: String,
-    pub news: NoticeKind,
+    pub kind: NoticeKind,
     pub expires: Timestamp,
     #[serde(default, skip_serializing_if = "is_default")]
     pub is_sent: bool,
+    /// Set after a failed attempt.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub retry_at: Option<Timestamp>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -98,6 +101,12 @@ pub enum TapResult {
     Rehearsed,
     /// It has acknowledged what its message said, as far as that still lasts.
     Accepted,
+}
+
+impl NoticeKind {
+    pub(crate) fn is_of_cover(self) -> bool {
+        matches!(self, NoticeKind::Cover(_) | NoticeKind::CoverCancelled(_))
+    }
 }
 
 impl Button {
@@ -126,8 +135,8 @@ impl Button {
     /// Returns whether passes still look for a tap. After the all-clear, they ask nothing.
     pub(crate) fn is_awaited(&self, cluster: &Cluster) -> bool {
         let is_open = |scope: &AckScope| scope.open_incidents(cluster).next().is_some();
-        let is_stale_token = matches!(self.proof, Proof::Token(_)) && self.scope.is_some();
-        self.scope.as_ref().is_none_or(is_open) && (self.ended.is_none() || is_stale_token)
+        let answers_late_taps = matches!(self.proof, Proof::Token(_)) && self.scope.is_some();
+        self.scope.as_ref().is_none_or(is_open) && (self.ended.is_none() || answers_late_taps)
     }
 }
 
@@ -143,18 +152,19 @@ impl OnCall {
     }
 
     /// Does nothing if the recipient has had this notice, or is to get it.
-    pub(crate) fn add_notice(&mut self, to: String, news: NoticeKind, expires: Timestamp) {
+    pub(crate) fn add_notice(&mut self, to: String, kind: NoticeKind, expires: Timestamp) {
         let is_known = |it: &Notice| {
             it.to == to
-                && it.news == news
-                && (it.expires == expires || matches!(news, NoticeKind::Cover(_)))
+                && it.kind == kind
+                && (it.expires == expires || matches!(kind, NoticeKind::Cover(_)))
         };
         if !self.notices.iter().any(is_known) {
             self.notices.push(Notice {
                 to,
-                news,
+                kind,
                 expires,
                 is_sent: false,
+                retry_at: None,
             });
         }
     }
@@ -172,7 +182,8 @@ impl OnCall {
     /// Ends the buttons whose alerts no longer ring, and deletes all that is old.
     pub(crate) fn expire(&mut self, cluster: &Cluster, now: Timestamp) {
         for button in &mut self.buttons {
-            if button.kept_until.is_none_or(|end| end <= now) && !button.rings(cluster) {
+            // A tap in the last seconds shows only in the pass after them.
+            if button.kept_until <= cluster.last_evaluated && !button.rings(cluster) {
                 button.ended.get_or_insert(now);
             }
         }
@@ -183,8 +194,30 @@ impl OnCall {
         self.notices.retain(|it| it.expires > now);
     }
 
-    /// Adds what another node has sent while the two were apart. Covers are replayed from the commands.
+    /// Does nothing if the cover is known.
+    pub(super) fn add_cover(&mut self, cover: &Cover) {
+        if self.covers.iter().all(|it| it.key != cover.key) {
+            self.covers.push(cover.clone());
+        }
+    }
+
+    /// Adds what another copy of the state has had while the two were apart.
     pub(crate) fn join(&mut self, other: OnCall) {
+        for cover in other.covers {
+            self.add_cover(&cover);
+            if let Some(time) = cover.cancelled {
+                self.cancel_cover(cover.key, time);
+            }
+        }
+        for notice in other.notices {
+            let is_same = |it: &&mut Notice| {
+                (&it.to, it.kind, it.expires) == (&notice.to, notice.kind, notice.expires)
+            };
+            match self.notices.iter_mut().find(is_same) {
+                Some(known) => known.is_sent |= notice.is_sent,
+                None => self.notices.push(notice),
+            }
+        }
         for button in other.buttons {
             match self.buttons.iter_mut().find(|it| it.proof == button.proof) {
                 Some(known) => known.ended = known.ended.or(button.ended),
@@ -197,6 +230,12 @@ impl OnCall {
         for button in &mut self.buttons {
             button.shift_times(jump);
         }
-        jump.shift_planned(self.notices.iter_mut().map(|it| &mut it.expires));
+        for notice in &mut self.notices {
+            jump.shift_planned(
+                [&mut notice.expires]
+                    .into_iter()
+                    .chain(&mut notice.retry_at),
+            );
+        }
     }
 }

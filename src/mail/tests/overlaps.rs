@@ -82,7 +82,7 @@ fn whoever_works_on_a_needed_node_is_called_before_it_gets_power() {
         "Also: node5 is down; its alerts are silenced",
         "Check node4: power",
         "Clients need node5",
-        "EscalationState anyone",
+        "Call anyone",
         "If it is off, power it on",
     ];
     assert_in_order(&mail_after(at_work, blocked), &expected);
@@ -208,7 +208,7 @@ fn dead_nodes_stay_the_cause_when_consul_loses_its_leader_too() {
     let dead = |it: Play| it.down("node2 node3 osd.12-35").blind(&OF_CEPH, NO_MONITOR);
     let text = mail_after(dead, |play| play.with(|it| it.is_leaderless = true));
     assert_in_order(&text, &["] URGENT: 2 nodes down"]);
-    assert_lacks(&text, &["Cause: Consul", "EscalationState anyone"]);
+    assert_lacks(&text, &["Cause: Consul", "Call anyone"]);
 }
 
 pub(super) fn with_blocked_data(play: Play) -> Play {
@@ -436,7 +436,7 @@ fn node_that_was_silenced_after_its_failure_is_not_simply_powered_on() {
             "node5 is down; its alerts are silenced",
             "Check node4: power",
             "Clients need node5",
-            "EscalationState anyone",
+            "Call anyone",
         ],
     );
 }

@@ -82,7 +82,7 @@ fn silenced_monitor_is_started_first_even_after_its_silence() {
         &[
             "Cause: monitors node1, node3 do not answer, and monitor node2 is under maintenance",
             "1. On each monitor host (node1, node3)",
-            "2. EscalationState anyone who is working on node2. If it is off, power it on",
+            "2. Call anyone who is working on node2. If it is off, power it on",
             "Check the network of host node1",
         ],
     );

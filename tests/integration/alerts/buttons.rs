@@ -117,6 +117,32 @@ fn reminder_has_a_button_that_extends_the_acknowledgement() {
 }
 
 #[test]
+fn tap_in_the_last_minute_of_an_acknowledgement_extends_it() {
+    let (mut team, token) = Team::in_outage();
+    team.tap(&token);
+    team.crew.wait([4]);
+    team.messages();
+    team.crew.wait([114, 123]);
+    team.tap(&team.only_message().token.unwrap());
+    team.crew.wait([125]);
+    assert_says(&team.only_message().text, &["you have taken over"], &[]);
+}
+
+#[test]
+fn tap_does_not_cover_a_harm_that_has_returned_since_its_message() {
+    let (mut team, token) = Team::in_outage();
+    team.crew.play([4], |world| world.warnings.clear());
+    team.crew.play([5, 6], take_file_system_offline);
+    team.tap(&token);
+    team.crew.wait([7]);
+    assert_says(
+        &team.only_message().text,
+        &["does not cover all that is urgent"],
+        &[],
+    );
+}
+
+#[test]
 fn token_works_once_and_a_forged_one_never() {
     let (mut team, token) = Team::in_outage();
     team.tap(&"0".repeat(32));

@@ -104,7 +104,8 @@ impl Product {
         };
         if self.taps {
             let scope = self.state.ack_scope(&[], ack.at);
-            self.state.acknowledge_scope(&scope, &ack, until.map(at));
+            self.state
+                .acknowledge_scope(&scope, ack.at, &ack, until.map(at));
         } else {
             self.state.acknowledge_until(&[], &ack, until.map(at));
         }

@@ -8,7 +8,7 @@ use super::diagnostic::{Diagnostic, Subject};
 use crate::config::Recipient;
 use crate::config::webhook::Webhook;
 use crate::error::ClientError;
-use crate::pass::buttons::POLL_TIME;
+use crate::pass::time_budget::MAX_TAP_TIME;
 use crate::runtime::context::Context;
 use crate::transport::webhook;
 use crate::webhook::taps::{self, TapSource};
@@ -41,7 +41,7 @@ fn test_rules(
 ) -> Result<Diagnostic, ClientError> {
     let (name, target) = (to.label(), webhook.target());
     let status = |request| -> Result<StatusCode, ClientError> {
-        Ok(webhook::ask(&context.resolver, webhook, &request, 0, POLL_TIME)?.0)
+        Ok(webhook::ask(&context.resolver, webhook, &request, 0, MAX_TAP_TIME)?.0)
     };
     let tap = status(taps::try_tap(&target))?;
     if !tap.is_success() {
