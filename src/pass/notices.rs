@@ -78,7 +78,7 @@ pub(super) fn plan(
     for (to, kind, expires) in due {
         state
             .on_call
-            .add_notice(recipient_key(&to.address), news, expires);
+            .add_notice(recipient_key(&to.address), kind, expires);
     }
 }
 

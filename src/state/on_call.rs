@@ -6,10 +6,11 @@ use jiff::Timestamp;
 use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
 
-use super::acknowledge::AckScope;
 use crate::config::rota::Cover;
 use crate::monitor::age;
 use crate::monitor::cluster::Cluster;
+use crate::monitor::harm::Harms;
+use crate::monitor::problems::incident::Incident;
 use crate::stored::is_default;
 use crate::timing::jump::ClockJump;
 
@@ -50,6 +51,33 @@ pub struct Button {
     pub ended: Option<Timestamp>,
     /// ntfy's id of the last message that a pass has read in the topic of the taps.
     pub read_up_to: Option<String>,
+}
+
+/// What `petanotify ack INCIDENT` would have covered at one moment.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct AckScope {
+    /// The value of `Cluster::revision`. Problems and harms that are newer are not covered.
+    pub(super) revision: u64,
+    pub(super) checks: Vec<ScopedCheck>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(super) struct ScopedCheck {
+    /// The id of this check's part of the incident.
+    pub(super) incident: String,
+    pub(super) harms: Harms,
+}
+
+impl AckScope {
+    pub(crate) fn open_incidents<'a>(
+        &self,
+        cluster: &'a Cluster,
+    ) -> impl Iterator<Item = &'a Incident> {
+        self.checks.iter().filter_map(|check| {
+            let category = cluster.category_with_id(&check.incident)?;
+            cluster.topic(category.topic())?.incident.as_ref()
+        })
+    }
 }
 
 /// How a tap shows.

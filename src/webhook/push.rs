@@ -5,7 +5,7 @@ use serde_json::json;
 use super::answer::{if_confirmed, unless_web_page};
 use super::chats::slack_text;
 use super::markup::Limit;
-use super::taps::{TapSource, ntfy_action};
+use super::taps::{TapSource, ntfy_action, pushover_api, pushover_token};
 use super::{Acceptance, Alert, BASIC, Mood, Priority, Request, Service, Target};
 use crate::text::{short_hash, truncate};
 
@@ -157,18 +157,6 @@ fn pushover_message(alert: &Alert<'_>, target: &Target<'_>) -> Vec<Request> {
         message["expire"] = json!(seconds("expire", 3600));
     }
     vec![Request::json(url.without_query(), &message)]
-}
-
-pub(super) fn pushover_api<'a>(target: &Target<'a>) -> Option<&'a str> {
-    let path = target.url.without_query().trim_end_matches('/');
-    path.strip_suffix("/messages.json")
-}
-
-pub(super) fn pushover_token(target: &Target<'_>) -> Option<String> {
-    target
-        .key
-        .map(str::to_owned)
-        .or_else(|| target.url.parameter("token"))
 }
 
 fn rings_until_cancelled(target: &Target<'_>) -> bool {

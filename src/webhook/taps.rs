@@ -4,7 +4,6 @@ use serde::Deserialize;
 use serde_json::Value;
 use ureq::http::Method;
 
-use super::push::{pushover_api, pushover_token};
 use super::{Request, Target, Url, encode};
 
 /// Where a service shows a tap.
@@ -100,6 +99,18 @@ pub(crate) fn try_tap(target: &Target<'_>) -> Request {
 /// Asks whether the messages, and so their buttons, can be read without a login.
 pub(crate) fn try_reading(target: &Target<'_>) -> Request {
     get(format!("{}/json?poll=1&since=1s", public_topic(target.url)))
+}
+
+pub(super) fn pushover_api<'a>(target: &Target<'a>) -> Option<&'a str> {
+    let path = target.url.without_query().trim_end_matches('/');
+    path.strip_suffix("/messages.json")
+}
+
+pub(super) fn pushover_token(target: &Target<'_>) -> Option<String> {
+    target
+        .key
+        .map(str::to_owned)
+        .or_else(|| target.url.parameter("token"))
 }
 
 /// See Pushover's Receipts API.

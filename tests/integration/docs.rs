@@ -312,6 +312,9 @@ fn example_config_loads_commented_or_not_and_shows_the_defaults() {
         live += &match setting.split_once(" = ") {
             // It cannot be used together with [smtp.oauth2].
             Some(("password_file", _)) => "\n".to_owned(),
+            // The only recipient is in the rota, and so can have no duty.
+            Some(("duty", _)) => "\n".to_owned(),
+            Some(("people", _)) => "people = [\"on-call phone\"]\n".to_owned(),
             Some((name, _)) if SECRETS.contains(&name) => format!("{name} = {secret:?}\n"),
             _ => format!("{setting}\n"),
         };
@@ -332,7 +335,8 @@ fn example_config_loads_commented_or_not_and_shows_the_defaults() {
             .unwrap_or_else(|| panic!("{name} is not shown"));
         assert!(
             setting["origin"]["file"]["line"].is_number()
-                || ["smtp.password_file", "state.file"].contains(&name.as_str()),
+                || ["smtp.password_file", "recipient[0].duty", "state.file"]
+                    .contains(&name.as_str()),
             "{setting}"
         );
         if declared.example.is_none() && name != "state.file" {

@@ -78,11 +78,16 @@ fn each_pass_replaces_the_metrics_and_the_counters_go_on() {
     assert_eq!(sample(&path, "osds_down"), 0.0);
     assert_eq!(sample(&path, "mails_sent_total"), 2.0);
     assert!(sample(&path, "last_pass_timestamp_seconds") > began);
-    let (first, second): (Vec<_>, Vec<_>) = (
-        first.into_keys().collect(),
-        samples(&path).into_keys().collect(),
-    );
-    assert_eq!(first, second);
+    let (of_problems, others): (Vec<_>, Vec<_>) = first
+        .into_keys()
+        .partition(|it| it.starts_with("petanotify_problem{"));
+    let series = |id| {
+        format!(
+            "petanotify_problem{{kind=\"osd\",osd=\"osd.{id}\",host=\"node1\",status=\"open\"}}"
+        )
+    };
+    assert_eq!(of_problems, [0, 1].map(series));
+    assert_eq!(others, Vec::from_iter(samples(&path).into_keys()));
     let names: Vec<_> = fs::read_dir(path.parent().unwrap()).unwrap().collect();
     assert_eq!(names.len(), 1, "{names:?}");
 }

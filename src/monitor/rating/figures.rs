@@ -24,7 +24,7 @@ use crate::monitor::effect::Restriction;
 use crate::monitor::harm::HarmLevel;
 use crate::monitor::problems::entity::Entity;
 use crate::monitor::{age, codes};
-use crate::timing::{OUT_OVERDUE, RECOVERY_GRACE};
+use crate::timing::RECOVERY_GRACE;
 
 impl Cluster {
     /// `ignores` returns whether administrators ignore a health check.
@@ -77,16 +77,6 @@ impl Cluster {
         }
     }
 
-    /// Returns whether Ceph waits only for OSDs that have just failed, and nothing shows that the
-    /// copies which were missing before still are.
-    fn awaits_only_new_failures(&self, tree: &OsdTree, now: Timestamp) -> bool {
-        let problem = |id: &OsdId| self.problem(&Entity::Osd(*id)).filter(|it| it.is_active());
-        let is_new = |id| problem(id).is_none_or(|it| age(it.last_onset(), now) < OUT_OVERDUE);
-        let was_stuck = (self.harm.impact).is_some_and(|it| it.data != DataRedundancy::Awaited);
-        tree.down.iter().all(|(id, osd)| osd.out || is_new(id))
-            && (!was_stuck || tree.up.iter().any(|id| problem(id).is_some()))
-    }
-
     /// Returns whether, while Ceph could not tell, all OSDs that were down have returned. Copies
     /// that are missing afterwards have another cause.
     fn has_outage_ended_unseen(&self, tree: &OsdTree) -> bool {
@@ -120,12 +110,6 @@ impl Cluster {
             _ => it,
         });
         let shown = Impact::from_health(health, ignores, last);
-        if shown.data == DataRedundancy::Awaited
-            && self.copies.is_recovery_overdue(now)
-            && tree.is_some_and(|it| self.awaits_only_new_failures(it, now))
-        {
-            self.copies.lacks_copies_since = None;
-        }
         let known = (&self.diagnosis, &self.clues.stranded);
         let mut found = Consequences::new(health, ignores, shown, known, before, now);
         if found.stranded_groups > 0 {

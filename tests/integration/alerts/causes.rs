@@ -512,6 +512,6 @@ fn name_of_a_disk_stays_text() {
     let mails = cluster.pass(0);
     assert_says(&mails[0].text(), &["<script>x"], &["\nBcc", "\u{1b}"]);
     assert_says(&mails[0].html(), &["&lt;script&gt;x"], &["<script>"]);
-    let screen = cluster.run(&["status"]).stdout;
+    let screen = cluster.run(&["status", "--all"]).stdout;
     assert_says(&screen, &["<script>x"], &["\u{1b}[31m"]);
 }

@@ -66,7 +66,7 @@ fn urgent_alert_is_repeated_at_night_until_it_is_acknowledged() {
     suffer(&cluster, &[OFFLINE]);
     assert_eq!(calls(&cluster, 10), ["2 ops", "5 ops", "8 ops"]);
     let repeat = cluster.mails_of_minutes(1).remove(0);
-    assert!(repeat.subject().contains("still"), "{}", repeat.subject());
+    assert_eq!(repeat.subject(), "[lab] URGENT: a file system is offline");
     let text = repeat.text();
     let command = text
         .lines()

@@ -271,11 +271,14 @@ fn unknown_silence_or_incident_cannot_be_ended_or_acknowledged() {
         "petanotify silence list",
     ]);
     assert_eq!(end.stdout, "");
-    cluster.run(&["ack", "osds", "nodes"]).exits(1).logs(&[
-        "nothing was acknowledged",
-        "\"nodes\" matches no open incident",
-        "open: osds",
-    ]);
+    cluster
+        .run(&["ack", "osds", "nodes"])
+        .exits(1)
+        .logs(&[
+            "nothing was acknowledged",
+            "\"nodes\" matches no open incident",
+        ])
+        .logs(&["open: osds"]);
     cluster.run(&["ack", "osd"]).exits(1);
     for wrong in [
         &["silence", "add"][..],

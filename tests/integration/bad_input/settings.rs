@@ -77,7 +77,7 @@ fn bad_config_is_reported() {
             "warn above critical",
             "checks.capacity.warn_percent",
             "90",
-            &["critical_percent must rise in this order"],
+            &["90 is above critical_percent (85)"],
         ),
         set(
             "a duration without a unit",

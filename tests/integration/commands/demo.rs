@@ -112,7 +112,7 @@ const CLAIMS: &[Claim] = &[
     (
         "02:40 node5 dies before Ceph has restored the copies of osd.17.",
         |it| {
-            let waits = "blocked data needs some or all of these OSDs";
+            let waits = "has 1 of 3 copies left";
             it.shows(
                 "02:44",
                 &["node5 since 02:40 UTC (4 min) the whole node", waits],

@@ -330,7 +330,7 @@ fn json_format_has_the_fields_that_programs_need() {
     let names: Vec<&String> = document.as_object().unwrap().keys().collect();
     let expected = [
         "check", "cluster", "codes", "hosts", "incident", "kind", "osds", "pools", "severity",
-        "subject", "text", "thread", "urgency", "version",
+        "subject", "text", "thread", "time", "urgency", "version",
     ];
     assert_eq!(names, expected);
     for (name, value) in [

@@ -91,6 +91,14 @@ fn commands_of_the_readme_and_of_daily_work_succeed() {
                 skip_pauses(&mut cluster);
                 assert_ne!(cluster.run(&words[1..]).exits(0).stdout, "", "{command}");
             }
+            "petanotify" if words[1] == "duty" => {
+                let mut cluster = Cluster::new();
+                cluster.recipient_with("bob@example.org", "name = \"Bob\"\nduty = \"mon\"");
+                cluster
+                    .run(&["duty", "cover", "Bob", "--for", "1h"])
+                    .exits(0);
+                assert_ne!(cluster.run(&words[1..]).exits(0).stdout, "", "{command}");
+            }
             "petanotify" => assert_ne!(
                 one_mail_waits().run(&words[1..]).exits(0).stdout,
                 "",

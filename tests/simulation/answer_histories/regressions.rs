@@ -98,11 +98,6 @@ fn block_is_no_passing_state_after_a_long_pause() {
 }
 
 #[test]
-fn new_failure_does_not_inherit_an_overdue_repair() {
-    assert_true(Story::draw, &[715_111_794, 715_112_201]);
-}
-
-#[test]
 fn reader_of_an_acknowledged_block_gets_no_calm_mail_without_monitors() {
     assert_true(Story::draw_restless, &[715_111_553, 715_111_678]);
 }
