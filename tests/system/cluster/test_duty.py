@@ -34,7 +34,7 @@ class Team(WholeMails):
             {"name": name, "webhook": f"{self.ntfy.url}/{name}", "format": "ntfy", "duty": duty, "repeat": "15m"}
             for name, duty in zip(NAMES, (f"{early}-{late}", f"{late}-{early}"), strict=True)
         ]
-        self.seen = dict.fromkeys(NAMES, 0)
+        self.seen, self.tokens = dict.fromkeys(NAMES, 0), dict.fromkeys(NAMES)
 
     def now(self):
         return datetime.now(UTC) + self.petanotify.ahead
@@ -45,7 +45,7 @@ class Team(WholeMails):
             self.check(step)
         news = {}
         for name in NAMES:
-            messages = self.ntfy.messages(name)
+            messages = self.ntfy.messages(name, self.tokens[name])
             news[name], self.seen[name] = messages[self.seen[name] :], len(messages)
             for it in news[name]:
                 self.show(f"{self.now():%H:%M} {name}, priority {it.get('priority')}: {it['title']}", it["message"])
@@ -84,6 +84,58 @@ class Team(WholeMails):
         for name in NAMES:
             self.assertIn("again", news[name][-1]["title"])
         self.show(self.petanotify.run("history", "last").stdout)
+
+    def use_buttons(self):
+        """Sets up the rota, and the access rules of the guide."""
+        key = self.folder / "ntfy-key"
+        key.touch(0o600)
+        key.write_text(self.ntfy.add_user("petanotify"))
+        self.ntfy.administer("access", "everyone", "*", "deny")
+        for name in NAMES:
+            self.tokens[name] = self.ntfy.add_user(name)
+            self.ntfy.administer("access", "petanotify", name, "write-only")
+            self.ntfy.administer("access", "petanotify", f"{name}-ack", "read-only")
+            self.ntfy.administer("access", name, name, "read-only")
+            self.ntfy.administer("access", "everyone", f"{name}-ack", "write-only")
+        for recipient in self.petanotify.settings["recipient"]:
+            del recipient["duty"]
+            recipient.update(after="20m", ack_button=True, key_file=str(key))
+        start = f"{self.now() - timedelta(days=1):%Y-%m-%d %H:%M}"
+        self.petanotify.settings["rota"] = {"people": list(NAMES), "start": start}
+
+    def test_button(self):
+        """Alice taps and Bob sleeps on; a forged token, a stale one and a dead ntfy change nothing"""
+        self.use_buttons()
+        self.assertEqual(self.play(), {"Alice": [], "Bob": []})
+        self.assertEqual(self.petanotify.run("config", "check").stdout.count("the phone may write to TOPIC-ack"), 2)
+        for osd in (1, 2):
+            self.ceph.end_osd(osd, signal.SIGKILL)
+        self.ceph.wait_until_settled("peered")
+        news = self.play(3)
+        self.expect_rings(news, Alice=1, Bob=0)
+        (button,) = next(it for it in news["Alice"] if it.get("priority") == URGENT)["actions"]
+
+        self.ntfy.tap({**button, "body": "0" * len(button["body"])})
+        self.assertEqual(self.play(), {"Alice": [], "Bob": []})
+        self.ntfy.tap(button)
+        self.assertIn("you have taken over", self.play()["Alice"][0]["title"])
+        self.show(self.status())
+        self.ntfy.tap(button)
+        self.assertIn("your tap has changed nothing", self.play()["Alice"][0]["title"])
+
+        news = self.play(28, STEP)
+        self.expect_rings(news, Alice=0, Bob=0)
+        self.assertEqual(news["Bob"], [])
+        self.assertIn("your acknowledgement ends at", news["Alice"][-1]["title"])
+        self.ntfy.tap(news["Alice"][-1]["actions"][0])
+        news = self.play(8, STEP)
+        self.expect_rings(news, Alice=0, Bob=0)
+        self.assertEqual(self.petanotify.run("history", "last").stdout.count(", by Alice"), 2)
+
+        self.ntfy.kill()
+        without_ntfy = self.petanotify.run("check")
+        self.show(str(without_ntfy))
+        self.assertIn("cannot learn whether Alice has tapped", without_ntfy.stderr)
 
 
 if __name__ == "__main__":

@@ -2,6 +2,8 @@
 
 import json
 import os
+import re
+import subprocess
 import sys
 import urllib.error
 import urllib.request
@@ -80,8 +82,28 @@ class Ntfy(Server):
         run([ntfy, "access", "--config", config, "everyone", "closed", "deny"])
         return [ntfy, "serve", "--config", config], None
 
-    def messages(self, topic):
-        return [json.loads(line) for line in ask(f"{self.url}/{topic}/json?poll=1").splitlines()]
+    def administer(self, command, *words):
+        """Runs a command of ntfy, such as `access` or `user add`, and returns all that it prints."""
+        line = [PARTS / "ntfy", command, "--config", self.folder / "server.yml", *words]
+        environment = {**os.environ, "NTFY_PASSWORD": "only for tests"}
+        done = subprocess.run(line, env=environment, capture_output=True, text=True, check=True, timeout=60)
+        return done.stdout + done.stderr
+
+    def add_user(self, name):
+        """Returns the user's token."""
+        self.administer("user", "add", name)
+        return re.search(r"tk_\w+", self.administer("token", "add", name))[0]
+
+    def messages(self, topic, token=None):
+        return [json.loads(line) for line in ask(f"{self.url}/{topic}/json?poll=1", token=token).splitlines()]
+
+    def tap(self, action):
+        """Does what the app does for the button of a message."""
+        request = urllib.request.Request(action["url"], data=action["body"].encode(), method=action["method"])
+        urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60).close()
+
+    def kill(self):
+        self._daemon.kill()
 
 
 class Synapse(Server):
