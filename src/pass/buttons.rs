@@ -148,7 +148,7 @@ fn polls_for<'a>(to: &'a Recipient, state: &State, now: Timestamp) -> Vec<Poll<'
     if matches!(oldest.proof, Proof::Token(_)) {
         // A length, unlike a time, does not depend on the clock of the server.
         let length = || format!("{}s", (age(oldest.sent, now) + PASS_JITTER).as_secs());
-        let read = awaited.iter().find_map(|it| it.read_up_to.clone());
+        let read = own.clone().find_map(|it| it.read_up_to.clone());
         return vec![poll(
             taps::poll_topic(&target, &read.unwrap_or_else(length)),
             None,
