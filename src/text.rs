@@ -22,5 +22,5 @@ pub(crate) use self::safe::{
 };
 pub(crate) use self::units::{
     count, format_bytes, format_clock_time, format_duration, format_duration_with,
-    format_milliseconds, format_time,
+    format_milliseconds, format_time, whole_minutes,
 };

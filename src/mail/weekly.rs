@@ -25,7 +25,7 @@ use crate::monitor::problems::problem::Problem;
 use crate::monitor::problems::topic_state::TopicState;
 use crate::monitor::{Topic, age};
 use crate::notify::compare::diff::ProblemRef;
-use crate::text::{fnv1a, format_clock_time, format_time, one_line, sanitize_name};
+use crate::text::{fnv1a, format_clock_time, format_time, one_line, sanitize_name, whole_minutes};
 use crate::tr;
 
 /// Longer lists are cut, so that the report fits on a screen.
@@ -342,9 +342,4 @@ impl<'a> WeeklyReport<'a> {
             None => tr!(catalog, "report-way-untested", name),
         })
     }
-}
-
-/// Checks run once a minute, so seconds would promise too much.
-pub(crate) fn whole_minutes(seconds: u64) -> Duration {
-    Duration::from_secs((seconds.saturating_add(30) / 60).max(1).saturating_mul(60))
 }

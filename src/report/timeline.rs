@@ -12,9 +12,9 @@ use crate::history::History;
 use crate::history::entry::Entry;
 use crate::history::event::{Event, EventKind, MailOutcome};
 use crate::i18n::Catalog;
-use crate::mail::weekly::{NOTABLE_GAP, whole_minutes};
+use crate::mail::weekly::NOTABLE_GAP;
 use crate::terminal::Style;
-use crate::text::{count, format_duration, format_time, one_line, sanitize_name};
+use crate::text::{count, format_duration, format_time, one_line, sanitize_name, whole_minutes};
 use crate::wording::summary::describe_effect;
 
 pub(crate) struct Timeline<'a> {

@@ -84,3 +84,8 @@ pub(crate) fn format_bytes(number: u64) -> String {
     };
     format!("{value:.decimals$} {}", UNITS[unit])
 }
+
+/// Checks run once a minute, so seconds would promise too much.
+pub(crate) fn whole_minutes(seconds: u64) -> Duration {
+    Duration::from_secs((seconds.saturating_add(30) / 60).max(1).saturating_mul(60))
+}
