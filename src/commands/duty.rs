@@ -56,7 +56,7 @@ pub(crate) fn duty(context: &Context, options: &cli::Duty) -> Result<Completion,
 fn stints(context: &Context, covers: &[Cover]) -> Vec<Stint> {
     let (recipients, now) = (&context.settings.recipients, context.now);
     let mut stints: Vec<Stint> = Vec::new();
-    let mut from = Some(now).filter(|_| recipients.iter().any(|to| to.duty.is_some()));
+    let mut from = recipients.iter().any(|to| to.duty.is_some()).then_some(now);
     // A schedule reaches only some weeks ahead, so each step has its own. Somebody who is always on duty
     // has no handover, however far the search goes.
     for _ in 0..100 {

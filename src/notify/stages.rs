@@ -125,7 +125,7 @@ impl Case<'_> {
         let knows_of_block = told.was_urgent()
             || self.escalation.is_awake_elsewhere
             || (told.said.alarm.attended.iter())
-                .any(|kind| kind.stops_clients() && told.said.harms.contains(kind));
+                .any(|harm| harm.stops_clients() && told.said.harms.contains(harm));
         (kind == MailKind::Cleared || knows_of_block) && cluster.assessment().awaits_monitors()
     }
 

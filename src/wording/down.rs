@@ -257,7 +257,8 @@ impl LineWriter<'_> {
 
 /// Returns `false` for an OSD that had been down long before its node, or has a cause of its own.
 fn has_failed_with(node: &Problem, osd: &Problem) -> bool {
-    age(osd.since, node.since) < SAME_FAILURE_WINDOW && osd.cause.reason() < DownReason::Crashed
+    age(osd.unbroken_since(), node.unbroken_since()) < SAME_FAILURE_WINDOW
+        && osd.cause.reason() < DownReason::Crashed
 }
 
 fn group_by<'a, K: Ord>(

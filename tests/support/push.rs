@@ -34,8 +34,8 @@ impl Push {
     pub(crate) fn start() -> Self {
         let server = Arc::new(Mutex::new(Server::default()));
         let is_closing = |server: &Mutex<Server>| server.lock().unwrap().is_closing;
-        let address = listen("127.0.0.1", &server, is_closing, |stream, server| {
-            serve(Socket::new(stream), server)
+        let address = listen("127.0.0.1", &server, is_closing, |stream, shared| {
+            serve(Socket::new(stream), shared)
         });
         Push { address, server }
     }

@@ -223,13 +223,13 @@ fn check_settings(
     let errors = settings.errors.iter();
     // The advice is the same for all, so only the last one has it.
     let mut left = errors.len() + settings.warnings.len();
-    let mut advice = || {
+    let mut if_last = || {
         left -= 1;
         if left == 0 { show } else { "" }
     };
-    found.extend(errors.map(|error| FILE.failed(split_advice(error), advice())));
+    found.extend(errors.map(|error| FILE.failed(split_advice(error), if_last())));
     let warnings = settings.warnings.iter();
-    found.extend(warnings.map(|warning| FILE.warning(split_advice(warning), advice())));
+    found.extend(warnings.map(|warning| FILE.warning(split_advice(warning), if_last())));
     let folder = settings.mail.template_dir.iter();
     let files = folder.flat_map(|folder| {
         let with_file = |language| (language, wording::catalog_path(folder, language));

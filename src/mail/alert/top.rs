@@ -127,7 +127,10 @@ pub(super) fn without_causes<'a>(
     writer: LineWriter<'_>,
     brief: &Brief<'a>,
 ) -> (Causes<'a>, [Block; 2]) {
-    let causes = Causes::default();
+    let causes = Causes {
+        reason: answers(writer, brief).hidden_reason(),
+        ..Causes::default()
+    };
     let rows = to_rows(writer, brief, &causes);
     (causes, [to_block(&rows), to_block([])])
 }

@@ -93,6 +93,16 @@ fn harm_that_keeps_returning_rings_a_reader_who_has_never_heard_of_it() {
 }
 
 #[test]
+fn osd_that_failed_before_its_flapping_node_has_its_own_time() {
+    assert_true(Story::draw, &[126_306_710]);
+}
+
+#[test]
+fn takeover_says_why_it_is_urgent() {
+    assert_true(Story::draw, &[126_307_197]);
+}
+
+#[test]
 fn block_is_no_passing_state_after_a_long_pause() {
     assert_true(Story::draw, &[715_111_550]);
 }
