@@ -15,6 +15,7 @@ use crate::wording::causes::{CauseText, describe_culprit, describe_fault, longes
 use crate::wording::lines::LineWriter;
 use crate::wording::maintenance::describe_silenced_failure;
 use crate::wording::phrases::{self, MAX_LISTED};
+use crate::wording::summary;
 
 /// The room in one line, between a label and a full stop.
 const ANSWER_COLUMNS: usize = 62;
@@ -297,6 +298,10 @@ fn note_on_past_disk_errors(writer: LineWriter<'_>, brief: &Brief<'_>) -> Option
 }
 
 fn note_on_other_incident(writer: LineWriter<'_>, brief: &Brief<'_>) -> Option<String> {
+    if let Some(problems) = brief.outline.known_alert_beside_all_clear() {
+        let what = summary::describe_causes(writer.catalog, writer.cluster, &problems);
+        return Some(tr!(writer.catalog, "other-alert-open", what));
+    }
     let what = match brief.notes.outage.as_ref()? {
         OtherIncident::Damage => tr!(writer.catalog, "effect", effect = "Damaged"),
         OtherIncident::Down(group) => longest_title(writer, group)?,

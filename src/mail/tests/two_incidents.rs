@@ -79,6 +79,23 @@ fn all_clear_is_not_urgent_for_a_reader_without_an_alert_about_the_other_inciden
 }
 
 #[test]
+fn all_clear_leaves_the_steps_of_another_incident_to_its_alert() {
+    let full = with_full_osd(with_monitors(3)).told("02:01").told("02:02");
+    let solved = without_warnings(full).told("02:05");
+    let blocked = with_blocked_data(solved.down("osd.0 osd.12"));
+    let text = mail(&blocked.told("02:06").told("02:07").pass("02:08"));
+    assert_in_order(
+        &text,
+        &[
+            "room again; ",
+            "There is another alert, which is still open: 2 OSDs down",
+            "Solved:",
+        ],
+    );
+    assert_lacks(&text, &["First:", "Cause:"]);
+}
+
+#[test]
 fn gateway_that_dies_after_the_repair_of_another_is_mailed() {
     let all = with_gateways(with_monitors(3), &["node1", "node2", "node3", "node4"]).told("02:01");
     let two = with_gateways(all, &["node3", "node4"])
