@@ -33,7 +33,7 @@ pub(crate) struct Push {
 impl Push {
     pub(crate) fn start() -> Self {
         let server = Arc::new(Mutex::new(Server::default()));
-        let is_closing = |server: &Mutex<Server>| server.lock().unwrap().is_closing;
+        let is_closing = |it: &Mutex<Server>| it.lock().unwrap().is_closing;
         let address = listen("127.0.0.1", &server, is_closing, |stream, shared| {
             serve(Socket::new(stream), shared)
         });

@@ -6,6 +6,8 @@ them, and what `petanotify status` says then. Needs root and the release build.
     python3 -m tests.system.cluster.test_answers [NAME…]     all tests, or those whose name contains one of these
 """
 
+import re
+import shlex
 import signal
 import sys
 
@@ -19,6 +21,14 @@ from tests.system.parts.processes import end_orderly_on_signals, wait_until
 
 # Whatever stops clients is mailed as urgent by then.
 THIRD_CHECK = 3
+
+
+def make_osds_full(test):
+    # Lowering the ratios is much faster than filling the OSDs.
+    for level, low, default in [("nearfull", 0.03, 0.85), ("backfillfull", 0.04, 0.9), ("full", 0.05, 0.95)]:
+        test.addCleanup(test.ceph.command, "osd", f"set-{level}-ratio", default)
+        test.ceph.command("osd", f"set-{level}-ratio", low)
+    wait_until(lambda: {"OSD_FULL", "POOL_FULL"} <= test.ceph.health_codes(), "OSDs and the pool to be full")
 
 
 class Answers(WholeMails):
@@ -106,11 +116,7 @@ class Answers(WholeMails):
 
     def test_full_ratio(self):
         """OSDs are full by a ratio that is not Ceph's default"""
-        # Lowering the ratios is much faster than filling the OSDs.
-        for level, low, default in [("nearfull", 0.03, 0.85), ("backfillfull", 0.04, 0.9), ("full", 0.05, 0.95)]:
-            self.addCleanup(self.ceph.command, "osd", f"set-{level}-ratio", default)
-            self.ceph.command("osd", f"set-{level}-ratio", low)
-        wait_until(lambda: {"OSD_FULL", "POOL_FULL"} <= self.ceph.health_codes(), "OSDs and the pool to be full")
+        make_osds_full(self)
         self.expect(
             self.next_mail(),
             "only 5 … ceph osd set-full-ratio 0.95",
@@ -179,6 +185,67 @@ class Answers(WholeMails):
         )
 
 
+class TwoAtOnce(WholeMails):
+    def setUp(self):
+        super().setUp()
+        self.assertEqual(self.check(), [], "mails about a healthy cluster")
+
+    def mails(self, passes):
+        return [mail for _ in range(passes) for mail in self.check()]
+
+    def set_quota(self, size):
+        self.ceph.command("osd", "pool", "set-quota", "backups", "max_bytes", size)
+        wait_until(lambda: ("POOL_FULL" in self.ceph.health_codes()) == bool(size), "the quota to take effect")
+
+    def reach_quota(self):
+        self.create_pool("backups")
+        self.set_quota(MIB)
+        self.expect(self.mails(THIRD_CHECK)[0], subject="pool backups is full", urgent="yes")
+
+    def test_full_osd_and_no_monitor(self):
+        """OSDs are full, and then no monitor answers: the advised command covers both"""
+        self.petanotify.settings["recipient"].append({"address": "bob@example.org", "after": "12m"})
+        make_osds_full(self)
+        self.expect(self.next_mail(), subject="refuses writes")
+
+        self.ceph.kill_mon()
+        self.addCleanup(self.ceph.start_mon)
+        self.petanotify.settings["ceph"]["timeout"] = "2s"
+        self.judge = lambda run: self.assertEqual(run.status, 1, "exit status without a monitor")
+        mail = self.next_mail(within=6)
+        self.expect(mail, subject="no monitor", urgent="yes")
+        taken = self.petanotify.run(*shlex.split(re.search(r"(?m)petanotify (ack .*)$", mail)[1]))
+        self.show(str(taken))
+        self.assertEqual(taken.status, 0)
+        for mail in self.mails(12):
+            self.expect(mail, subject="acknowledged")
+
+    def test_quota_lifted_and_clients_blocked(self):
+        """a quota is lifted, and clients are blocked before its all-clear"""
+        self.reach_quota()
+        self.set_quota(0)
+        self.assertEqual(self.check(), [])
+        for osd in (1, 2):
+            self.ceph.end_osd(osd, signal.SIGKILL)
+        self.ceph.wait_until_settled("peered")
+        all_clear, outage = sorted(self.mails(END + THIRD_CHECK), key=lambda mail: "URGENT" in mail.partition("\n")[0])
+        self.expect(all_clear, "another alert … still open", subject="room again; still", never=["systemctl"])
+        self.expect(outage, subject="2 OSDs down", urgent="yes")
+
+    def test_quota_lifted_and_silenced_host(self):
+        """a quota is lifted while a silenced host is down: status begins with the host"""
+        self.assertEqual(self.petanotify.run("silence", "add", "--node", "node2", "--for", "1h").status, 0)
+        self.reach_quota()
+        self.ceph.end_osd(1, signal.SIGKILL)
+        self.ceph.wait_until_settled()
+        self.set_quota(0)
+        self.check()
+        status = self.status()
+        self.show(status)
+        self.assertRegex(status, r"^Cluster prod: 1 of 4 OSDs down")
+        self.assertNotIn("refuses writes", status)
+
+
 class SparseObjects(WholeMails):
     """Needs BlueStore, because OSDs in memory store the holes of an object."""
 
@@ -204,7 +271,7 @@ def main(names):
     on_disks = {"osd_bytes": BLUESTORE_BYTES, "configuration": "[osd]\nosd objectstore = bluestore\n"}
     statuses = [
         run_tests([case], names, **kind_of_ceph)
-        for case, kind_of_ceph in [(Answers, {}), (SparseObjects, on_disks)]
+        for case, kind_of_ceph in [(Answers, {}), (TwoAtOnce, {}), (SparseObjects, on_disks)]
         if tests_of([case], names).countTestCases()
     ]
     return max(statuses, default=1)
