@@ -437,8 +437,8 @@ fn mail_names_the_other_problem_that_makes_it_urgent() {
     let back = down.told("02:14").up("osd.1").calm("02:30");
     let still = [
         "up again; still: Ceph refuses writes",
-        "Cause: the fullest OSD has been at",
-        "set-full-ratio",
+        "Urgent: yes, now",
+        "There is another alert, which is still open",
     ];
     assert_in_order(&mail(&back), &still);
 }

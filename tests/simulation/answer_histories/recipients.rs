@@ -56,8 +56,8 @@ impl Sharing {
 fn duty(sharing: Sharing, first_hour: usize) -> Duty {
     let hours = (first_hour..24).step_by(2);
     let shifts: Vec<String> = hours.map(|it| format!("{it}:00-{}:00", it + 1)).collect();
-    let turns = |hours, is_own| {
-        let (start, every) = (date(2026, 1, 1).into(), SignedDuration::from_hours(hours));
+    let turns = |length, is_own| {
+        let (start, every) = (date(2026, 1, 1).into(), SignedDuration::from_hours(length));
         Duty::Turns(Turns {
             start,
             every,

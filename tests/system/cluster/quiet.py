@@ -68,7 +68,7 @@ class QuietScenarios(Scenario):
         self.check_until_mail(3)
         alert = self.expect_mails(".*paused.*", to=("ops",))
         self.check_until_mail(4)
-        self.expect_mails(".*still.*paused.*", to=("ops",))
+        self.expect_mails(".*URGENT: the cluster is paused", to=("ops",))
         self.check_until_mail(3)
         woken = self.expect_mails(".*paused.*", to=("oncall",))
         command = re.search(r"petanotify (ack .*)", self.text(woken, "oncall"))[1]

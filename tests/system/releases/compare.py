@@ -136,7 +136,9 @@ def _repeats(received):
     """Returns the messages that say the same as the one before."""
 
     def content(message):
-        return message.title, *(message.fields.get(name) for name in ("kind", "check", "dedup_key", "event_action"))
+        # Whether a reminder says "still" does not make it more or less of a repeat.
+        title = message.title.replace("still: ", "")
+        return title, *(message.fields.get(name) for name in ("kind", "check", "dedup_key", "event_action"))
 
     return [later for earlier, later in itertools.pairwise(received) if content(earlier) == content(later)]
 

@@ -102,12 +102,17 @@ def meaning(path, file):
     return {"exit": shown.returncode} | {it["key"]: it["value"] for it in json.loads(shown.stdout)["settings"]}
 
 
-def difference(old, new, file, case):
+def is_of_new_entry(key, old_names):
+    """Tells a further entry of a table, or a further recipient or the like, from a key that the release has added."""
+    of_list = re.fullmatch(r".*\]\.(\w+)", key)
+    return of_list[1] in old_names if of_list else bool(re.search(r'[\["]', key))
+
+
+def difference(old, new, old_names, file, case):
     label, text = case
     file.write_text(text + "\n")
     before, after = meaning(old, file), meaning(new, file)
-    # A key that only one release has is a new one, unless it is of a recipient or the like, or in a table.
-    names = [it for it in before | after if it in before or re.search(r'[\["]', it)]
+    names = [it for it in before | after if it in before or is_of_new_entry(it, old_names)]
     changes = [f"{it} {before.get(it)} -> {after.get(it)}" for it in names if before.get(it) != after.get(it)]
     return f"{label}: {'; '.join(changes)}" if changes else None
 
@@ -128,8 +133,9 @@ def main():
     old, new = program(options.old), program(options.new)
     into_private_network()
     cases = [*files_with_odd_values(old), *files_with_one_mistake()]
+    old_names = {name for _, name in keys(old)}
     with private_folder("petanotify-settings") as folder, ThreadPoolExecutor(2) as pool:
-        found = pool.map(lambda it: difference(old, new, folder / f"{it[0]}.toml", it[1]), enumerate(cases))
+        found = pool.map(lambda it: difference(old, new, old_names, folder / f"{it[0]}.toml", it[1]), enumerate(cases))
         lines = [it for it in found if it]
         catalog = refused_catalog(old, new, folder)
 
