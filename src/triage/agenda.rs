@@ -308,6 +308,9 @@ fn ends_iscsi(cluster: &Cluster, entity: &Entity) -> bool {
 
 /// Returns the problems of this mail, and the others that its reader must deal with.
 fn problems_to_mend<'a>(cluster: &'a Cluster, reader: &Reader<'a>) -> Vec<ProblemRef<'a>> {
+    if reader.gets_all_clear_beside_known_alert(cluster) {
+        return Vec::new();
+    }
     let is_all_clear = reader.gets_all_clear();
     let (mut problems, _) = partition_active(&reader.lasting_problems(cluster));
     problems.retain(|(_, it)| !it.is_acknowledged() && !is_all_clear);

@@ -148,16 +148,6 @@ impl<'a> Outline<'a> {
         groups
     }
 
-    /// Returns the problems of the other topic if this is an all-clear, only they are urgent, and the
-    /// reader has their alert.
-    pub(crate) fn known_alert_beside_all_clear(&self) -> Option<Vec<ProblemRef<'a>>> {
-        let is_beside = self.is_all_clear()
-            && self.reader.unheard_topic.is_none()
-            && !self.cluster.assessment().wakes_for(self.reader.topic);
-        let other = self.urgent_elsewhere().filter(|_| is_beside)?;
-        (!other.new.is_empty()).then_some(other.new)
-    }
-
     /// Returns the outline of the other topic, if that is a reason to get up.
     pub(crate) fn urgent_elsewhere(&self) -> Option<Self> {
         let cluster = self.cluster;

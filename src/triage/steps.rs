@@ -72,7 +72,10 @@ pub(super) fn plan(outline: &Outline<'_>, watcher: Watcher<'_>) -> Vec<Step> {
 
     let needs_action = outline.urgency() == Urgency::Now
         || outline.assessment().urgency_from(outline.reader.topic) > Urgency::No;
-    if steps.is_empty() && needs_action {
+    if steps.is_empty()
+        && needs_action
+        && !outline.reader.gets_all_clear_beside_known_alert(cluster)
+    {
         steps.push(Action::ReadHealthDetail.quoting(Command::HealthDetail));
     }
     if may_have_lost_network(cluster) {

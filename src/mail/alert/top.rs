@@ -298,9 +298,11 @@ fn note_on_past_disk_errors(writer: LineWriter<'_>, brief: &Brief<'_>) -> Option
 }
 
 fn note_on_other_incident(writer: LineWriter<'_>, brief: &Brief<'_>) -> Option<String> {
-    if let Some(problems) = brief.outline.known_alert_beside_all_clear() {
-        let what = summary::describe_causes(writer.catalog, writer.cluster, &problems);
-        return Some(tr!(writer.catalog, "other-alert-open", what));
+    let (outline, cluster) = (&brief.outline, writer.cluster);
+    if outline.reader.gets_all_clear_beside_known_alert(cluster) {
+        let other = outline.urgent_elsewhere().filter(|it| !it.new.is_empty())?;
+        let what = summary::describe_causes(writer.catalog, cluster, &other.new);
+        return Some(tr!(writer.catalog, "separate-alert", what));
     }
     let what = match brief.notes.outage.as_ref()? {
         OtherIncident::Damage => tr!(writer.catalog, "effect", effect = "Damaged"),

@@ -438,7 +438,7 @@ fn mail_names_the_other_problem_that_makes_it_urgent() {
     let still = [
         "up again; still: Ceph refuses writes",
         "Urgent: yes, now",
-        "There is another alert, which is still open",
+        "there is a separate alert",
     ];
     assert_in_order(&mail(&back), &still);
 }

@@ -5,8 +5,9 @@ use std::time::Duration;
 use super::order::{assert_in_order, mail};
 use super::overlaps::{with_blocked_data, without_file_system};
 use super::suspects::{assert_lacks, with_monitors, without_monitor_of_node2};
+use crate::config::HealthRules;
 use crate::facts::HealthSeverity::{Error, Warning};
-use crate::facts::{Gateway, GatewayKind};
+use crate::facts::{Gateway, GatewayKind, Stop};
 use crate::monitor::Category;
 use crate::tests::play::Play;
 use crate::triage::shell::Command;
@@ -88,11 +89,38 @@ fn all_clear_leaves_the_steps_of_another_incident_to_its_alert() {
         &text,
         &[
             "room again; ",
-            "There is another alert, which is still open: 2 OSDs down",
+            "there is a separate alert, \"2 OSDs down",
             "Solved:",
         ],
     );
     assert_lacks(&text, &["First:", "Cause:"]);
+}
+
+#[test]
+fn all_clear_beside_another_incident_quotes_a_late_crash_report() {
+    let full = with_full_osd(Play::small()).told("02:00");
+    let down = full.stopped("osd.1", Stop::Ended).told("02:14");
+    let crashed = down.crashed("osd.1", "02:13", None).reports(
+        Warning,
+        "RECENT_CRASH",
+        "1 daemons have recently crashed",
+    );
+    let by_default = crashed.with(|it| it.checks.health = Some(HealthRules::default()));
+    let text = mail(&by_default.pass("02:15").up("osd.1").calm("02:30"));
+    assert_in_order(&text, &["up again; still", "recently crashed"]);
+    assert_lacks(&text, &["set-full-ratio"]);
+}
+
+#[test]
+fn crash_loop_hides_no_other_daemon_in_the_quote() {
+    let mut play =
+        Play::small().reports(Warning, "RECENT_CRASH", "5 daemons have recently crashed");
+    for daemon in ["osd.4", "osd.4", "osd.4", "osd.4", "mds.a"] {
+        let line = format!("{daemon} crashed on host node1 at 2026-12-25T02:00:00Z");
+        play = play.detailed("RECENT_CRASH", &line);
+    }
+    let text = mail(&play.down("osd.4").pass("02:14"));
+    assert_in_order(&text, &["osd.4 crashed", "mds.a crashed", "and 2 more"]);
 }
 
 #[test]

@@ -229,7 +229,7 @@ class TwoAtOnce(WholeMails):
             self.ceph.end_osd(osd, signal.SIGKILL)
         self.ceph.wait_until_settled("peered")
         all_clear, outage = sorted(self.mails(END + THIRD_CHECK), key=lambda mail: "URGENT" in mail.partition("\n")[0])
-        self.expect(all_clear, "another alert … still open", subject="room again; still", never=["systemctl"])
+        self.expect(all_clear, "separate alert … 2 OSDs down", subject="room again; still", never=["systemctl"])
         self.expect(outage, subject="2 OSDs down", urgent="yes")
 
     def test_quota_lifted_and_silenced_host(self):
