@@ -27,7 +27,7 @@ STEP = timedelta(minutes=4)
 class Team(WholeMails):
     def setUp(self):
         super().setUp()
-        self.ntfy = self.enterContext(Ntfy(self.folder / "ntfy"))
+        self.ntfy = self.enterContext(Ntfy(self.folder / f"{self.id()}.ntfy"))
         self.handover = datetime.now(UTC).replace(second=0, microsecond=0) + timedelta(minutes=12)
         early, late = (f"{it:%H:%M}" for it in (self.handover - timedelta(hours=8), self.handover))
         self.petanotify.settings["recipient"] = [
