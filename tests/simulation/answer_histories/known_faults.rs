@@ -32,8 +32,6 @@ pub(super) const IN_RESTLESS_HISTORIES: KnownFaults = &[
     (212, "a mail calls known what is new", 1),
     // A silenced OSD fails again, and an urgent mail is repeated.
     (298, "a mail has only what is silenced or acknowledged", 7),
-    // An OSD that failed before its node has the node's time.
-    (343, "not its own begin (Osd)", 25),
     // Twenty minutes after the monitors return, an urgent mail is repeated in the quiet hours.
     (516, QUIET_HOURS, 1),
 ];
