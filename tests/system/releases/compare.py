@@ -136,7 +136,7 @@ def _repeats(received):
     """Returns the messages that say the same as the one before."""
 
     def content(message):
-        # Whether a reminder says "still" does not make it more or less of a repeat.
+        # A reminder is a repeat with or without "still:".
         title = message.title.replace("still: ", "")
         return title, *(message.fields.get(name) for name in ("kind", "check", "dedup_key", "event_action"))
 

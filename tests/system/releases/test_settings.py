@@ -103,7 +103,7 @@ def meaning(path, file):
 
 
 def is_of_new_entry(key, old_names):
-    """Tells a further entry of a table, or a further recipient or the like, from a key that the release has added."""
+    """Returns whether `key` belongs to an extra entry of a table or list, rather than to a new setting."""
     of_list = re.fullmatch(r".*\]\.(\w+)", key)
     return of_list[1] in old_names if of_list else bool(re.search(r'[\["]', key))
 
