@@ -25,6 +25,10 @@ pub(super) fn in_turn(case: &Case<'_>, mut news: Vec<News>) -> Vec<News> {
         news.retain(|it| case.is_heard_out_of_turn(it.send_reason));
         news.extend(case.second_person());
     }
+    // No relief follows an update, so a stand-in who was never woken would be left with "still urgent".
+    if case.escalation.stands_in && !case.comparison.told.was_urgent() {
+        news.retain(|it| it.send_reason != SendReason::Update);
+    }
     news.retain(|it| !case.escalation.stands_by() || case.is_sent_by_standby(it.send_reason));
     news
 }

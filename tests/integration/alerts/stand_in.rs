@@ -104,3 +104,14 @@ fn one_refusal_under_hourly_cron_is_not_passed_on() {
     assert_eq!(crew.told(OPS, ..), [120]);
     assert!(crew.told(SECOND, ..).is_empty());
 }
+
+#[test]
+fn stand_in_gets_no_update_about_an_outage_that_has_not_woken_them() {
+    let first = ("ops", "severity = \"critical\"");
+    let mut crew = Crew::of(&[first, SECOND]);
+    crew.play([1, 2, 31, 32], stop_osds(&[4], Stop::Ended));
+    crew.play([100, 101, 102], take_file_system_offline);
+    crew.run("ack health");
+    crew.wait([103, 115, 125, 140]);
+    assert_eq!(crew.told(SECOND, ..), [31]);
+}
