@@ -56,10 +56,12 @@ impl Absences {
         });
         let mut is_news = false;
         for gateway in missed {
+            // A state of format 7 has no episodes. No mail was due for a gateway that is still in its hold.
+            let is_overdue = |since| since < now && age(since, now) >= gateway.hold;
             let mut episode = before.remove(&gateway.name).unwrap_or(Episode {
                 since: now,
                 back_since: None,
-                is_announced: is_announced && gateway.since < Some(now),
+                is_announced: is_announced && gateway.since.is_none_or(is_overdue),
             });
             episode.back_since = None;
             if !episode.is_announced && gateway.is_expected_down {
@@ -109,6 +111,22 @@ mod tests {
             news(&[(0, "a", 0), (16, "a", 7), (20, "b", 7), (35, "b", 7)]),
             [35]
         );
+    }
+
+    #[test]
+    fn gateway_in_its_hold_is_news_after_an_upgrade() {
+        let minute = |it: i64| Timestamp::from_second(60 * it).unwrap();
+        let both = [("old", 0), ("new", 300)].map(|(name, since)| Missed {
+            name: name.to_owned(),
+            since: Some(minute(since)),
+            is_expected_down: false,
+            hold: Duration::from_mins(15),
+        });
+        for (missed, is_news) in [(&both[..1], false), (&both[..], true)] {
+            let mut absences = Absences::default();
+            assert!(!absences.observe(missed, 7, minute(305)));
+            assert_eq!(absences.observe(missed, 7, minute(320)), is_news);
+        }
     }
 
     #[test]
