@@ -307,7 +307,31 @@ fn dead_server_beside_an_acknowledged_service_is_mailed_after_its_hold() {
     site.cluster.run(&["ack"]).exits(0);
     site.play(1, |_| {});
     assert_eq!(site.play(10, port(BACKUP[0], Silent)), "");
-    assert_says(&site.play(10, |_| {}), &["nfs.backup"], &[]);
+    let said = ["no answer from nfs.backup", "ceph-*@nfs.backup.*"];
+    assert_says(&site.play(10, |_| {}), &said, &[]);
+}
+
+#[test]
+fn server_that_dies_together_with_another_service_ends_no_acknowledgement() {
+    let site = Site::set_up(export);
+    let both = [(HOMES, Silent), (BACKUP[0], Silent)];
+    third_pass(&site, |it| it.call_faults.extend(both));
+    site.cluster.run(&["ack"]).exits(0);
+    site.play(1, |_| {});
+    assert_eq!(site.play(20, |_| {}), "");
+}
+
+#[test]
+fn failure_of_a_host_rules_out_a_firewall_only_if_it_may_have_the_ingress() {
+    for (osds, is_urgent) in [([6, 7], true), ([2, 3], false)] {
+        let mail = Site::set_up(export).play(4, |world| {
+            let daemons = keepalived("ingress.nfs.backup", ["running", "running"]);
+            world.answers.insert(KEEPALIVED, daemons);
+            stop_osds(&osds, Stop::Silent)(world);
+            port(INGRESS, Unreachable)(world);
+        });
+        assert_eq!(mail.contains(URGENT), is_urgent, "{mail}");
+    }
 }
 
 #[test]

@@ -35,7 +35,7 @@ pub(super) fn diagnose(context: &Context, session: &Session, answers: &Answers) 
     let mut found: Vec<Diagnostic> = failures.collect();
     for protocol in ServiceProtocol::ALL {
         let circumstances = Circumstances {
-            has_host_failed: false,
+            failed_hosts: Vec::new(),
             protocol,
             now: context.now,
             is_announced: false,

@@ -23,7 +23,7 @@ use crate::monitor::problems::gateway_count::GatewayCount;
 use crate::stored::is_default;
 use crate::text::is_same_machine;
 use crate::text::name::Name;
-use crate::timing::REBOOT;
+use crate::timing::{REBOOT, REST};
 
 /// A move takes a service away for 15 s. A removed one is silent, but listed, for up to 62 s.
 const CONFIRMING_PASSES: u32 = 3;
@@ -178,8 +178,8 @@ pub(crate) struct Circumstances<'a> {
     pub is_host_patched: &'a dyn Fn(&str) -> bool,
     /// cephadm never calls these offline, even if they are switched off.
     pub hosts_in_maintenance: Vec<&'a Name>,
-    /// Set if all OSDs of a host have just fallen silent. cephadm needs minutes to notice that.
-    pub has_host_failed: bool,
+    /// The hosts whose OSDs have all just failed. cephadm needs minutes to notice that.
+    pub failed_hosts: Vec<String>,
 }
 
 impl ProbedService {
@@ -252,8 +252,19 @@ impl ProbedService {
         if self.status == ProbeStatus::Unreachable {
             !absent.any(|host| self.hosts().any(|it| it == host))
         } else {
-            !calls.are_hosts_unknown && !pass.has_host_failed && absent.next().is_none()
+            let mut failed = pass.failed_hosts.iter();
+            !calls.are_hosts_unknown
+                && !failed.any(|host| self.may_run_on(host, calls))
+                && absent.next().is_none()
         }
+    }
+
+    /// Any host may have the ingress, unless cephadm has listed its daemons.
+    fn may_run_on(&self, host: &str, calls: &Calls) -> bool {
+        let is_there = |other: &str| is_same_machine(other, host);
+        let daemons = calls.daemons_of_ingress(&self.spec);
+        self.hosts().any(is_there)
+            || daemons.is_none_or(|all| all.iter().any(|daemon| is_there(&daemon.host)))
     }
 
     /// A server that replaces a reported one has to answer, or its move would count as a cure.
@@ -525,12 +536,23 @@ impl ProbedServices {
         self.problems().map(|(_, it)| it.status).max()
     }
 
-    /// Returns the problems that lead a mail: while a service is lost, only confirmed failures of
-    /// whole services.
+    fn last_loss(&self) -> Option<Timestamp> {
+        let lost = (self.problems()).filter(|(_, it)| it.status == ProbeStatus::Lost);
+        lost.filter_map(|(_, it)| it.last_failure()).max()
+    }
+
+    /// Returns the problems that lead a mail. While a service is lost, these are only confirmed
+    /// failures of whole services, and single servers that have failed later.
     pub(crate) fn leading_problems(&self) -> impl Iterator<Item = (&Name, &ProbedService)> {
-        let is_any_lost = self.worst_status() == Some(ProbeStatus::Lost);
-        self.problems()
-            .filter(move |(_, it)| !is_any_lost || it.status > ProbeStatus::InDoubt)
+        let last_loss = self.last_loss();
+        self.problems().filter(move |(_, service)| {
+            last_loss.is_none_or(|loss| {
+                let is_later = |it: &MissingDaemon| age(loss, it.silent_since()) >= REST;
+                service.status > ProbeStatus::InDoubt
+                    || (service.status == ProbeStatus::Answering
+                        && service.missing.iter().any(is_later))
+            })
+        })
     }
 
     pub(crate) fn missing(&self) -> impl Iterator<Item = &MissingDaemon> {
@@ -619,7 +641,14 @@ impl ProbedServices {
             _ if self.missing().any(is_stuck) => Urgency::Today,
             ProbeStatus::InDoubt | ProbeStatus::Answering | ProbeStatus::Unwatched => Urgency::No,
         };
-        let services = self.problems();
+        // A server that has failed together with a lost service is no news when its hold ends.
+        let is_of_loss = |daemon: &MissingDaemon| {
+            let since = daemon.silent_since();
+            (self.last_loss()).is_some_and(|loss| age(loss, since).max(age(since, loss)) < REST)
+        };
+        let services = self.problems().filter(|(_, it)| {
+            it.status != ProbeStatus::Answering || !it.missing.iter().all(is_of_loss)
+        });
         let number: usize = services.map(|(_, it)| it.count_faults(now)).sum();
         let count = GatewayCount::Silent(protocol.gateway_kind(), number as u64);
         Some(Finding::of_gateways(count, urgency))

@@ -17,7 +17,7 @@ fn play(passes: &str) -> Vec<ProbedService> {
             is_explained: &|_, _| pass.contains("blocked"),
             is_host_patched: &|_| false,
             hosts_in_maintenance: Vec::new(),
-            has_host_failed: false,
+            failed_hosts: Vec::new(),
         };
         known.observe(&calls(pass), &circumstances);
         known.get(&"homes".into()).unwrap().clone()
