@@ -10,7 +10,7 @@ use serde_with::{As, Same, Seq};
 use super::detail::ProblemDetail;
 use super::entity::Entity;
 use super::incident::Incident;
-use super::problem::{FLAP_THRESHOLD, Problem, ProblemState, RelapseRisk, Suppression};
+use super::problem::{FLAP_THRESHOLD, Problem, ProblemState, RelapseRisk, Suppression, refusal};
 use crate::config::Severity;
 use crate::monitor::{Category, age};
 use crate::stored::is_default;
@@ -87,6 +87,7 @@ impl TopicState {
         for (entity, detail) in problems {
             self.problems.insert(entity, Problem::new(detail, now));
         }
+        refusal::date_by_quotas(&mut self.problems);
     }
 
     /// Records that the unseen problems may have ended soon after `last_look`.

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::crew::{Crew, REPEATING_OPS};
+use super::crew::{Crew, DAY, OPS, REPEATING_OPS};
 use super::site::{World, assert_says};
 
 const SILENCE: &str = "silence add --check capacity --for 12h";
@@ -110,4 +110,43 @@ fn silence_holds_while_one_of_two_full_pools_comes_and_goes() {
     crew.play([60], report("POOL_FULL", "1 pool(s) full"));
     crew.play([61, 62, 80], report("POOL_FULL", "2 pool(s) full"));
     assert_eq!(crew.told(REPEATING_OPS, ..), [1]);
+}
+
+#[test]
+fn silenced_pool_that_fills_its_quota_each_night_rings_once() {
+    let mut crew = Crew::of(&[REPEATING_OPS]);
+    crew.play([1, 2], reach_quota);
+    crew.run(SILENCE);
+    crew.play([100, 105, 170, 220], |world| {
+        world.edit = use_quota::<97>;
+        world.warnings.clear();
+    });
+    crew.play([221, 222, 240], reach_quota);
+    assert_eq!(crew.rung(REPEATING_OPS, ..), [1]);
+}
+
+#[test]
+fn quota_that_was_full_long_before_the_silence_rings() {
+    let mut crew = Crew::of(&[OPS]);
+    crew.play([1, 2], reach_quota);
+    crew.play([100, 105, 3 * DAY], |world| {
+        world.edit = use_quota::<97>;
+        world.warnings.clear();
+    });
+    crew.run(SILENCE);
+    crew.play([3 * DAY + 60, 3 * DAY + 61], reach_quota);
+    assert_eq!(crew.rung(OPS, 3..), [3 * DAY + 60]);
+}
+
+#[test]
+fn osd_that_fills_twice_beside_a_silenced_quota_rings_twice() {
+    let mut crew = Crew::of(&[OPS]);
+    crew.play([1, 2], reach_quota);
+    crew.run(SILENCE);
+    for minute in [100, 300] {
+        crew.play([minute, minute + 1], report("OSD_FULL", "1 full osd(s)"));
+        let later = [10, 15, 80].map(|it| minute + it);
+        crew.play(later, |world| _ = world.warnings.remove("OSD_FULL"));
+    }
+    assert_eq!(crew.rung(OPS, 3..), [100, 300]);
 }
