@@ -1,8 +1,8 @@
 //! Notices that a recovery stands still, by following single placement groups.
 //!
 //! The number of missing copies alone cannot tell: clients that write and delete change it, and it
-//! stays the same while copies wait behind a rebalance. A clear fall keeps a standstill from
-//! beginning, because a backfill that finds its objects in place copies none. But it ends no
+//! stays the same while copies wait behind a rebalance. A clear fall postpones a standstill for
+//! some hours, because a backfill that finds its objects in place copies none. But it ends no
 //! standstill that the groups have shown, because a deleted image lowers the number, too.
 
 #[cfg(test)]
@@ -34,6 +34,9 @@ const CLEAR_PROGRESS: u64 = 100;
 /// The missing copies must also fall by a thousandth in an hour, because deletions hit more of them
 /// the more there are. A slower recovery would take six weeks.
 const CLEAR_FALL_DIVISOR: u64 = 1000;
+
+/// A group may work this long without copying an object. After that, deletions explain a fall better.
+const LONGEST_SCAN: Duration = Duration::from_hours(4);
 
 /// The most groups that are watched of each kind: those that lack copies, and those that they may
 /// be waiting for.
@@ -246,7 +249,7 @@ impl RecoveryWatch {
     /// Follows a recovery that has been running. Returns `None` if no group is left to watch.
     fn follow(mut self, look: Look<'_>) -> Option<Self> {
         let mut chosen = look.choose();
-        let mut has_moved = (self.baseline).is_some_and(|it| look.missing.is_clearly_below(it));
+        let mut has_moved = false;
         for group in look.reporting() {
             let Some(old) = self.groups.get(&group.id) else {
                 continue;
@@ -258,6 +261,9 @@ impl RecoveryWatch {
                 kept.hangs_since = kept.hangs_since.and(old.hangs_since).or(kept.hangs_since);
             }
         }
+        let mut working = chosen.values().filter_map(|it| it.hangs_since);
+        has_moved |= working.any(|since| age(since, look.now) < LONGEST_SCAN)
+            && (self.baseline).is_some_and(|it| look.missing.is_clearly_below(it));
         if has_moved {
             self.moved = look.now;
         }

@@ -104,6 +104,17 @@ fn clear_fall_of_the_missing_copies_is_progress() {
 }
 
 #[test]
+fn deletions_hide_a_hung_group_for_only_some_hours() {
+    let (mut watch, hung) = (None, rows([(HUNG, 17)]));
+    let first = (0..6 * HOUR).find(|step| {
+        let missing = 20_000 - 30 * step.cast_unsigned();
+        watch = look(watch.take(), Some(&hung), missing, *step);
+        stands(watch.as_ref())
+    });
+    assert!(first.is_some_and(|it| it > 4 * HOUR), "{first:?}");
+}
+
+#[test]
 fn fall_of_many_missing_copies_must_be_a_thousandth_in_an_hour() {
     let falling =
         |each: u64| standing_steps_with(|it| 900_000 - each * it, |_| Some(rows([(HUNG, 17)])));
