@@ -162,13 +162,14 @@ fn what_was_removed_is_not_called_repaired() {
         .told("02:01")
         .told("02:05");
     let text = mail(&without_warnings(down).calm("02:10"));
-    assert_in_order(&text, &["a monitor was removed: Ceph has 2 instead of 3"]);
+    assert_in_order(&text, &["a monitor was removed: Ceph now has 2"]);
     let serving = |play: Play, number| play.with(|it| it.health.served_file_systems = number);
     let both = serving(with_monitors(3), 2).told("02:01");
     let offline = without_file_system(serving(both, 1))
         .told("02:02")
         .told("02:05");
-    for (left, said) in [(1, "a file system was removed"), (2, "works again")] {
+    let removed = "a file system was removed, and the remaining one is online";
+    for (left, said) in [(1, removed), (2, "works again")] {
         let over = serving(without_warnings(offline.clone()), left);
         assert_in_order(&mail(&over.calm("02:10")), &[said]);
     }
