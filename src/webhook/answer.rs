@@ -33,6 +33,9 @@ const SIGN_IN_TITLES: [&str; 11] = [
     "登录",
 ];
 
+/// Microsoft's servers answer 200, and say this, if they cannot pass a message on.
+const FAILED_DELIVERY: &str = "Webhook message delivery failed";
+
 pub(crate) struct Answer<'a> {
     pub status: u16,
     pub text: &'a str,
@@ -117,6 +120,7 @@ pub(super) fn by_status(answer: &Answer<'_>) -> Acceptance {
     match Acceptance::of_status(answer.status) {
         Acceptance::Refused if answer.is_bare_bad_request() => LATER,
         Acceptance::Accepted if is_refused => Acceptance::Refused,
+        Acceptance::Accepted if answer.text.starts_with(FAILED_DELIVERY) => LATER,
         Acceptance::Accepted if answer.is_sign_in_page() => Acceptance::Unconfirmed,
         acceptance => acceptance,
     }

@@ -108,6 +108,7 @@ fn answer_is_read_as_the_service_means_it() {
         ("discord", 429, r#"{"retry_after":65.0}"#, after(65)),
         ("discord", 429, r#"{"retry_after":-1e99}"#, LATER),
         ("teams", 202, "", Accepted),
+        ("slack", 200, "Webhook message delivery failed", LATER),
         ("ntfy", 200, "<html>log in</html>", Unconfirmed),
         ("mattermost", 200, "<html>log in</html>", Unconfirmed),
         ("dingtalk", 200, r#"{"errcode":130101}"#, after(600)),
