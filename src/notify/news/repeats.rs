@@ -50,7 +50,9 @@ impl Case<'_> {
         // A mail that may be lost has called nobody.
         let mails = self.comparison.told.mails.iter().rev().copied();
         let mut mails = mails.filter(|it| Some(*it) != self.unconfirmed_at);
-        let (last, previous) = (mails.next()?, mails.next());
+        let (last, called) = (mails.next()?, self.escalation.call.open_since()?);
+        // A repeat is counted from the begin of the call, if that is later than the mail before it.
+        let previous = mails.next().map(|it| it.max(called));
         let every = self.recipient.repeat?;
         let news = self
             .escalation
