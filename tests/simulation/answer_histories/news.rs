@@ -78,6 +78,10 @@ pub(super) fn judge_news(
     verdicts.collect()
 }
 
+fn is_discounted(mail: &Mail) -> bool {
+    mail.text.answers.as_ref().is_ok_and(|it| it.is_discounted)
+}
+
 struct News<'a> {
     mail: &'a Mail,
     known: &'a Knowledge<'a>,
@@ -114,8 +118,6 @@ impl News<'_> {
     fn has_new_answers(&self) -> bool {
         self.last().is_none_or(|last| {
             let mut harms = [Thing::Clients, Thing::Requests, Thing::AllMonitors].into_iter();
-            let is_discounted =
-                |it: &Mail| it.text.answers.as_ref().is_ok_and(|it| it.is_discounted);
             let is_back = harms.any(|it| self.has_begun_since_last_mail(it));
             last.gist() != self.mail.gist()
                 || (is_discounted(last) && !is_discounted(self.mail))
@@ -251,6 +253,8 @@ impl News<'_> {
                 || self.is_called_again()
                 || self.has_silence_of_harm_ended()
                 || (mail.is_takeover && was_urgent)
+                // Promise 4: all that is still urgent has been acknowledged.
+                || (is_discounted(mail) && self.last().is_some_and(Mail::rings))
         } else {
             // "Too early to call it over" takes nothing back.
             was_urgent || (self.last()).is_some_and(|it| it.claims().contains(&Claim::TooEarly))

@@ -176,6 +176,8 @@ pub(super) struct Mailbox<'a> {
     /// For how many minutes the passes have found nothing wrong.
     calm_for: Minute,
     has_seen_ack: bool,
+    /// The first pass that had this recipient in the settings.
+    joined: Option<Minute>,
     /// When an acknowledgement last ran out, and the first pass after that.
     expiry: Option<(Minute, Minute)>,
     /// Set if a pass was killed during a mail since the last one arrived.
@@ -191,6 +193,7 @@ impl<'a> Mailbox<'a> {
             down: BTreeMap::new(),
             calm_for: 0,
             has_seen_ack: false,
+            joined: None,
             expiry: None,
             may_miss_mail: false,
         }
@@ -414,6 +417,7 @@ impl<'a> Mailbox<'a> {
             ..
         } = moment;
         let now = truth.now;
+        self.joined.get_or_insert(now);
         let mut visible = truth.visible_stops();
         visible.retain(|_| !moment.is_harm_silenced() && !moment.may_sleep_on(self.recipient));
         count_pass(&mut self.stops, &visible, now);
@@ -596,7 +600,8 @@ impl<'a> Mailbox<'a> {
         let (now, ledger) = (moment.truth.now, moment.ledger);
         let last = self.last_about(OUTAGE);
         let spells = ledger.spells(thing);
-        let onsets = spells.iter().filter(|it| since - it.first_wrong < 2 * HOUR);
+        let onsets = (spells.iter())
+            .filter(|it| since - it.first_wrong < 2 * HOUR && Some(it.last_wrong) >= self.joined);
         let is_named = last.is_some_and(|it| it.names(thing, moment.world));
         let is_first = last.is_none() && spells.iter().all(|it| it.first_wrong == now);
         let kind = if is_asleep(self.recipient, now) {
