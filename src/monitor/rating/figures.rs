@@ -1,6 +1,7 @@
 //! Reads what Ceph's figures of this pass show about clients and data.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use jiff::Timestamp;
 
@@ -23,7 +24,7 @@ use crate::monitor::diagnosis::standstill::{MissingCopies, RecoveryWatch};
 use crate::monitor::effect::Restriction;
 use crate::monitor::harm::HarmLevel;
 use crate::monitor::problems::entity::Entity;
-use crate::monitor::{age, codes};
+use crate::monitor::{Category, age, codes};
 use crate::timing::RECOVERY_GRACE;
 
 impl Cluster {
@@ -74,6 +75,41 @@ impl Cluster {
     pub(in crate::monitor) fn forget_awaited_osds(&mut self, health: &Health) {
         if let Some(impact) = &mut self.harm.impact {
             impact.awaited_osds = impact.awaited_osds.min(health.awaited_osds);
+        }
+    }
+
+    /// Gives Ceph its time anew if the missing copies are those of a later failure: the OSDs that
+    /// were down at first have returned, or no pass has watched their repair.
+    pub(in crate::monitor) fn follow_cause_of_missing_copies(
+        &mut self,
+        tree: &OsdTree,
+        pause: Duration,
+        now: Timestamp,
+    ) {
+        let is_held_up = self.work.maintenance.flags_blocking_recovery().count() > 0;
+        let Some(since) = self.copies.lacks_copies_since.filter(|_| !is_held_up) else {
+            return;
+        };
+        let failed_at = |id: &OsdId| {
+            let problem = self.problem(&Entity::Osd(*id));
+            problem
+                .filter(|it| it.is_active())
+                .map_or(now, |it| it.since)
+        };
+        let awaited = tree.down.iter().filter(|(_, osd)| !osd.out);
+        let Some(first_awaited) = awaited.map(|(id, _)| failed_at(id)).min() else {
+            return;
+        };
+        let restored = self.restored_osds();
+        let causes: Vec<OsdId> = (self.active(Category::Osds))
+            .filter_map(|(entity, it)| entity.osd().filter(|_| it.since <= since))
+            .filter(|id| !restored.contains(id))
+            .collect();
+        let have_returned = !causes.is_empty() && causes.iter().all(|id| tree.up.contains(id));
+        // Under hourly cron, a stuck repair must not get another hour with each further failure.
+        let was_unwatched = first_awaited == now && pause > 2 * RECOVERY_GRACE;
+        if have_returned || was_unwatched {
+            self.copies.lacks_copies_since = Some(first_awaited);
         }
     }
 

@@ -5,7 +5,9 @@ use petanotify::facts::{OsdId, Stop};
 use petanotify::simulator::FailureCause;
 use serde_json::{Value, json};
 
-use super::site::{Site, World, add_group, assert_says, start_osds, stop_osds};
+use super::site::{
+    Site, World, add_group, assert_says, start_osds, stop_osds, take_file_system_offline,
+};
 
 /// Copies the progress events from this recorded answer of a real cephadm 18.2.
 fn add_events(recorded: &str, question: &str, answer: &mut Value) {
@@ -293,4 +295,15 @@ fn noout_does_not_hide_the_last_copy_that_a_reboot_leaves_during_a_recovery() {
     };
     assert_eq!(site.play(3, recover), "");
     assert_says(&site.play(2, stop(&[6, 7])), &["1 of 3 copies"], &[]);
+}
+
+#[test]
+fn noout_holds_a_reboot_back_beside_an_older_outage() {
+    let mut site = Site::new();
+    site.cluster.set("checks.osds.hold_while_noout", "\"2h\"");
+    assert_says(&site.play(3, take_file_system_offline), &["URGENT"], &[]);
+    site.play(1, |world| world.cluster.has_noout = true);
+    assert_eq!(site.play(8, stop(&[6, 7])), "");
+    let blocked = site.play(2, stop(&[0, 1, 2, 3]));
+    assert_says(&blocked, &["6 OSDs down"], &[]);
 }

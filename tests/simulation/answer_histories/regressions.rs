@@ -111,3 +111,18 @@ fn block_is_no_passing_state_after_a_long_pause() {
 fn reader_of_an_acknowledged_block_gets_no_calm_mail_without_monitors() {
     assert_true(Story::draw_restless, &[715_111_553, 715_111_678]);
 }
+
+#[test]
+fn osd_that_fails_after_an_older_outage_gets_its_own_time_for_a_repair() {
+    assert_true(Story::draw, &[326_961_754, 326_962_179, 326_962_526]);
+}
+
+#[test]
+fn first_repeat_after_a_late_call_shortens_no_pause() {
+    assert_true(Story::draw, &[326_961_415]);
+}
+
+#[test]
+fn storage_has_its_own_duration_after_a_full_quota() {
+    assert_true(Story::draw, &[126_306_412, 126_306_969]);
+}
