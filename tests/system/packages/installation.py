@@ -1,5 +1,6 @@
 """Installation, upgrade and removal."""
 
+import functools
 import json
 import os
 import re
@@ -27,6 +28,7 @@ from tests.system.parts.processes import (
 )
 
 
+@functools.cache
 def deb_of_last_release():
     """The .deb that the last release's own scripts make of its program."""
     source = common.folder / "last-release"
@@ -208,15 +210,50 @@ class Removal(OnMachine):
         print(f"who sends after {step}: {' and '.join(self.senders()) or 'nobody'}")
         self.assertEqual(self.senders(), list(names))
 
-    def test_from_last_release(self):
-        """install the last release, replace PetaSAN's service, upgrade and purge: somebody always sends"""
+    def install_last_release(self):
         machine, ceph = self.machine, cluster().ceph
         machine.write("/etc/ceph/ceph.conf", re.sub(r"(?m)^keyring = .*\n", "", ceph.conf.read_text()))
         machine.write(OWN_KEYRING, ceph.readonly_keyring.read_text(), mode=0o600)
         self.configure(self.settings())
         shutil.copy(deb_of_last_release(), machine.path("/root/last.deb"))
-        install = ["dpkg", "--no-triggers", "--force-confold", "--install"]
-        machine.run(*install, "/root/last.deb")
+        machine.run("dpkg", "--no-triggers", "--force-confold", "--install", "/root/last.deb")
+
+    def test_upgrade_in_an_outage(self):
+        """the upgrade from the last release keeps an alert, its acknowledgement and a queued mail"""
+        machine, ceph = self.machine, cluster().ceph
+
+        def answer(*words):
+            return machine.run("petanotify", *words, check=False).stdout
+
+        def has_queued_mail():
+            machine.run("systemctl", "start", SERVICE, check=False)
+            return "ops@" in answer("queue", "list")
+
+        self.install_last_release()
+        machine.run("systemctl", "stop", TIMER)
+        ceph.kill_osd(2)
+        incident = re.search(r"outage-\w+", self.expect_mail("osd.2"))[0]
+        machine.run("petanotify", "ack", "osd.2", "--why", "disk ordered")
+        self.addCleanup(self.mail.heal)
+        self.mail.stop()
+        ceph.kill_osd(1)
+        wait_until(has_queued_mail, "the mail about osd.1 to be queued", limit=120)
+
+        machine.run("dpkg", "--no-triggers", "--force-confold", "--install", deb())
+        self.assertIn(field("Version"), answer("--version"))
+        self.assertTrue(has_queued_mail())
+        self.mail.start()
+        machine.run("petanotify", "queue", "flush")
+        mail = self.mail.read("ops")[0].get_body(("plain",)).get_content()
+        self.assertIn(incident, mail)
+        for text in (mail, answer("status", "--all")):
+            for kept in ("osd.1", "disk ordered"):
+                self.assertIn(kept, " ".join(text.split()))
+
+    def test_from_last_release(self):
+        """install the last release, replace PetaSAN's service, upgrade and purge: somebody always sends"""
+        machine, ceph = self.machine, cluster().ceph
+        self.install_last_release()
         self.expect_senders(f"installing {last_release.LAST_RELEASE}", "petanotify", "PetaSAN")
         self.replace_petasan()
         self.expect_senders("replacing PetaSAN's service", "petanotify")
