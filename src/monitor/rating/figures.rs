@@ -78,8 +78,8 @@ impl Cluster {
         }
     }
 
-    /// Gives Ceph its time anew if the missing copies are those of a later failure: the OSDs that
-    /// were down at first have returned, or no pass has watched their repair.
+    /// Restarts [`RECOVERY_GRACE`] if a later failure explains the missing copies: the OSDs that failed
+    /// first are up again, or an OSD has failed during a long pause of the timer.
     pub(in crate::monitor) fn follow_cause_of_missing_copies(
         &mut self,
         tree: &OsdTree,

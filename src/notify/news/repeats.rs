@@ -51,7 +51,7 @@ impl Case<'_> {
         let mails = self.comparison.told.mails.iter().rev().copied();
         let mut mails = mails.filter(|it| Some(*it) != self.unconfirmed_at);
         let (last, called) = (mails.next()?, self.escalation.call.open_since()?);
-        // A repeat is counted from the begin of the call, if that is later than the mail before it.
+        // No repeat is due before the call has lasted for one interval.
         let previous = mails.next().map(|it| it.max(called));
         let every = self.recipient.repeat?;
         let news = self

@@ -18,7 +18,7 @@ use crate::timing::DAY;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Refusal {
     pub since: Timestamp,
-    /// The highest number of full pools.
+    /// The number of full pools, including those in a dip.
     pools: u64,
     has_full_osd: bool,
     /// Since when Ceph accepts writes again.
@@ -68,8 +68,8 @@ impl Problem {
     }
 }
 
-/// Dates the refusal of [`Entity::Full`] by its quotas, if these are all that is full. That problem
-/// ends with each dip, and outlasts the repair of one pool among several.
+/// Gives [`Entity::Full`] the time of the latest quota that was reached, if only quotas are full. Its
+/// own time is wrong after a dip, and after one of several pools has been repaired.
 pub(in crate::monitor::problems) fn date_by_quotas(problems: &mut BTreeMap<Entity, Problem>) {
     let Some(full) = problems.get(&Entity::Full).filter(|it| it.is_active()) else {
         return;
